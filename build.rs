@@ -18,21 +18,21 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Whether this package is being built directly, rather than as a dependency.
-const IS_ASKED_FOR: bool = option_env!("CARGO_PRIMARY_PACKAGE").is_some();
+const IS_PRIMARY_PACKAGE: bool = option_env!("CARGO_PRIMARY_PACKAGE").is_some();
 
 /// The environment variable that points to a directory with the built page.
-const BUILT_PAGE: &str = "TERRARIUM_PAGE";
+const PAGE_DIR_VAR: &str = "TERRARIUM_PAGE";
 
 /// The environment variable that makes this script build a development page in an existing target directory. Tests use
 /// it to get the install down to a minute.
-const TARGET_OF_TESTS: &str = "TERRARIUM_PAGE_TARGET";
+const TEST_TARGET_DIR_VAR: &str = "TERRARIUM_PAGE_TARGET";
 
 /// The error message for a working copy in which the page hasn't been built.
-const NOT_BUILT: &str = "missing web page in this build: run `cargo xtask serve` to view it, or run `cargo xtask build --release` \
+const NOT_BUILT_MESSAGE: &str = "missing web page in this build: run `cargo xtask serve` to view it, or run `cargo xtask build --release` \
  and then make a release build to embed it";
 
 /// Prefixes of the environment variables that describe the binary's build. They must not leak into the page's build.
-const OF_THIS_BUILD: [&str; 8] = [
+const OUTER_BUILD_VAR_PREFIXES: [&str; 8] = [
     "CARGO_BUILD_",
     "CARGO_CFG_",
     "CARGO_ENCODED_RUSTFLAGS",
@@ -50,23 +50,23 @@ fn main() {
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return;
     }
-    println!("cargo::rerun-if-env-changed={BUILT_PAGE}");
+    println!("cargo::rerun-if-env-changed={PAGE_DIR_VAR}");
     let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
     // Cargo leaves this file in the checkouts it creates.
-    let is_cargos_checkout = root.join(".cargo-ok").is_file();
-    let page = match env::var_os(BUILT_PAGE) {
-        Some(folder) => built_page(root.join(folder)),
-        None if is_cargos_checkout && IS_ASKED_FOR => build_page(&root, &out.join("page")),
-        None if is_release && !is_cargos_checkout => built_page(root.join("dist")),
-        None => Err(NOT_BUILT.to_owned()),
+    let is_cargo_checkout = root.join(".cargo-ok").is_file();
+    let page = match env::var_os(PAGE_DIR_VAR) {
+        Some(folder) => find_built_page(root.join(folder)),
+        None if is_cargo_checkout && IS_PRIMARY_PACKAGE => build_page(&root, &out.join("page")),
+        None if is_release && !is_cargo_checkout => find_built_page(root.join("dist")),
+        None => Err(NOT_BUILT_MESSAGE.to_owned()),
     };
-    fs::write(out.join("page.rs"), table(&page.map(|folder| files_in(&folder)))).expect("OUT_DIR is writable");
+    fs::write(out.join("page.rs"), generate_page_source(&page.map(|folder| files_in(&folder)))).expect("OUT_DIR is writable");
 }
 
 /// Returns `folder` if it contains a page, and tells cargo to watch it.
-fn built_page(folder: PathBuf) -> Result<PathBuf, String> {
+fn find_built_page(folder: PathBuf) -> Result<PathBuf, String> {
     println!("cargo::rerun-if-changed={}", folder.display());
-    if folder.join("index.html").is_file() { Ok(folder) } else { Err(NOT_BUILT.to_owned()) }
+    if folder.join("index.html").is_file() { Ok(folder) } else { Err(NOT_BUILT_MESSAGE.to_owned()) }
 }
 
 /// Builds the page the same way `cargo xtask build` does.
@@ -77,21 +77,21 @@ fn build_page(root: &Path, folder: &Path) -> Result<PathBuf, String> {
     let mut build = Command::new(env::var_os("CARGO").expect("cargo sets CARGO"));
     build.current_dir(root).args(["run", "--package=xtask", "--", "build", "--without-node", "--out"]).arg(folder);
     for (name, _) in env::vars_os() {
-        if OF_THIS_BUILD.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+        if OUTER_BUILD_VAR_PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
             build.env_remove(name);
         }
     }
     // Use a separate target directory, because the outer build holds the lock on its own.
-    match env::var_os(TARGET_OF_TESTS) {
+    match env::var_os(TEST_TARGET_DIR_VAR) {
         Some(target) => build.env("CARGO_TARGET_DIR", target),
         None => build.arg("--release").env("CARGO_TARGET_DIR", folder.with_file_name("page-target")),
     };
-    let built = build.output().map_err(|error| error.to_string())?;
-    if built.status.success() {
+    let output = build.output().map_err(|error| error.to_string())?;
+    if output.status.success() {
         return Ok(folder.to_owned());
     }
-    let told = String::from_utf8_lossy(&built.stderr);
-    let reason = told.lines().rev().find_map(|line| line.strip_prefix("error: ")).unwrap_or("the page failed to build");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let reason = stderr.lines().rev().find_map(|line| line.strip_prefix("error: ")).unwrap_or("the page failed to build");
     let message = format!("missing web page in this installation: {reason}; then reinstall with --force");
     println!("cargo::warning={message}");
     Err(message)
@@ -116,7 +116,7 @@ fn files_in(folder: &Path) -> Vec<(String, PathBuf)> {
 }
 
 /// Generates the Rust source for `PAGE`: each file's name and bytes, or the reason the page is missing.
-fn table(files: &Result<Vec<(String, PathBuf)>, String>) -> String {
+fn generate_page_source(files: &Result<Vec<(String, PathBuf)>, String>) -> String {
     let mut text = String::from("const PAGE: Result<&[(&str, &[u8])], &str> = ");
     match files {
         Err(missing) => writeln!(text, "Err({missing:?});").expect("writing to a String cannot fail"),

@@ -13,7 +13,7 @@ fn main() {
 }
 
 /// Builds a log of the given size that's entirely dirty.
-fn log(megabytes: usize) -> Log {
+fn dirty_log(megabytes: usize) -> Log {
     let mut log = Log::new(16 << 20);
     let value = vec![b'v'; 80];
     let keys = megabytes * 1_000;
@@ -31,12 +31,12 @@ fn log(megabytes: usize) -> Log {
 
 #[divan::bench(args = [1, 10, 100], sample_count = 10, sample_size = 1)]
 fn clean(bencher: Bencher, megabytes: usize) {
-    let log = log(megabytes);
-    let cleaning = CleanerParams { first_dirty: 0, end: log.log_end_offset(), room: usize::MAX, now_ms: 0 };
+    let log = dirty_log(megabytes);
+    let params = CleanerParams { first_dirty: 0, end: log.log_end_offset(), room: usize::MAX, now_ms: 0 };
     let input = || log.clone();
     bencher.counter(BytesCount::new(log.size())).with_inputs(input).bench_local_values(|mut log| {
-        let done = log.clean(&cleaning).expect("the log is readable");
-        assert!(done.after.records * 9 < done.before.records);
+        let result = log.clean(&params).expect("the log is readable");
+        assert!(result.after.records * 9 < result.before.records);
         log
     });
 }

@@ -36,7 +36,7 @@ impl Group {
     fn turn(&mut self, input: impl FnOnce(&mut GroupShard, &mut Turn<'_>)) -> Vec<GroupResponse> {
         let mut effects = Vec::new();
         input(&mut self.shard, &mut Turn::new(self.now, 0, &mut self.rng, &mut effects));
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         while !effects.is_empty() {
             let mut next = Vec::new();
             for effect in effects {
@@ -44,13 +44,13 @@ impl Group {
                     Effect::Append { write, .. } => {
                         self.shard.committed(&mut Turn::new(self.now, 0, &mut self.rng, &mut next), write);
                     }
-                    Effect::Respond { response, .. } => answers.push(response),
+                    Effect::Respond { response, .. } => responses.push(response),
                     Effect::Event(_) => {}
                 }
             }
             effects = next;
         }
-        answers
+        responses
     }
 
     fn context(&mut self) -> RequestContext {
@@ -74,15 +74,15 @@ impl Group {
             .with_protocol_type(StrBytes::from_static_str("consumer"))
             .with_protocols(vec![protocol.with_metadata(Bytes::from_static(&[0; 60]))]);
         let context = self.context();
-        let answers = self.turn(|shard, turn| shard.join_group(turn, &context, &request));
-        self.take(answers);
+        let responses = self.turn(|shard, turn| shard.join_group(turn, &context, &request));
+        self.handle_responses(responses);
     }
 
-    fn take(&mut self, answers: Vec<GroupResponse>) {
-        for answer in answers {
-            if let GroupResponse::Join(answer) = answer {
-                self.generation = answer.generation_id;
-                self.members.push(answer.member_id);
+    fn handle_responses(&mut self, responses: Vec<GroupResponse>) {
+        for response in responses {
+            if let GroupResponse::Join(response) = response {
+                self.generation = response.generation_id;
+                self.members.push(response.member_id);
             }
         }
     }
@@ -109,7 +109,7 @@ impl Group {
     }
 }
 
-fn stable(members: usize) -> Group {
+fn stable_group(members: usize) -> Group {
     let mut group = Group {
         shard: GroupShard::new(GroupConfig::default()),
         now: SimTime::ZERO,
@@ -124,8 +124,8 @@ fn stable(members: usize) -> Group {
     (0..members).for_each(|_| group.join(StrBytes::new()));
     for _ in 0..2 {
         group.now += SimDuration::from_millis(3_000);
-        let answers = group.turn(|shard, turn| shard.poll(turn));
-        group.take(answers);
+        let responses = group.turn(|shard, turn| shard.poll(turn));
+        group.handle_responses(responses);
     }
     assert_eq!(group.members.len(), members);
     group.sync();
@@ -135,7 +135,7 @@ fn stable(members: usize) -> Group {
 /// The leader rejoins, the other members follow, and then they all sync. Compare the time per item.
 #[divan::bench(args = [10, 100, 1_000, 4_000])]
 fn rebalance(bencher: Bencher, members: usize) {
-    let group = stable(members);
+    let group = stable_group(members);
     bencher.counter(ItemsCount::new(members)).with_inputs(|| group.clone()).bench_local_values(|mut group| {
         let leader = group.shard.groups().next().and_then(|group| group.leader().cloned()).expect("a leader");
         let members = std::mem::take(&mut group.members);
@@ -163,23 +163,23 @@ type Consumer = (StrBytes, i32, Option<Vec<TopicPartitions>>);
 
 impl Group {
     /// Sends a heartbeat and handles the response.
-    fn beat(&mut self, (member_id, epoch, owned): &mut Consumer) {
-        let joins = *epoch == 0;
+    fn heartbeat(&mut self, (member_id, epoch, owned): &mut Consumer) {
+        let is_joining = *epoch == 0;
         let request = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(GroupId(StrBytes::from_static_str("g")))
             .with_member_id(member_id.clone())
             .with_member_epoch(*epoch)
-            .with_rebalance_timeout_ms(if joins { 300_000 } else { -1 })
-            .with_subscribed_topic_names(joins.then(|| vec![TopicName(StrBytes::from_static_str("t"))]))
-            .with_topic_partitions(if joins { Some(Vec::new()) } else { owned.take() });
+            .with_rebalance_timeout_ms(if is_joining { 300_000 } else { -1 })
+            .with_subscribed_topic_names(is_joining.then(|| vec![TopicName(StrBytes::from_static_str("t"))]))
+            .with_topic_partitions(if is_joining { Some(Vec::new()) } else { owned.take() });
         let context = self.context();
-        for answer in self.turn(|shard, turn| shard.consumer_group_heartbeat(turn, &context, &request)) {
-            let GroupResponse::ConsumerHeartbeat(answer) = answer else { continue };
-            *epoch = answer.member_epoch;
-            *owned = answer.assignment.map(|assignment| {
+        for response in self.turn(|shard, turn| shard.consumer_group_heartbeat(turn, &context, &request)) {
+            let GroupResponse::ConsumerHeartbeat(response) = response else { continue };
+            *epoch = response.member_epoch;
+            *owned = response.assignment.map(|assignment| {
                 let topics = assignment.topic_partitions.into_iter();
-                let topic = |it: consumer_group_heartbeat_response::TopicPartitions| {
-                    TopicPartitions::default().with_topic_id(it.topic_id).with_partitions(it.partitions)
+                let topic = |assigned: consumer_group_heartbeat_response::TopicPartitions| {
+                    TopicPartitions::default().with_topic_id(assigned.topic_id).with_partitions(assigned.partitions)
                 };
                 topics.map(topic).collect()
             });
@@ -202,11 +202,11 @@ fn consumer_group_settles(members: usize) {
     group.turn(|shard, turn| {
         shard.loaded(turn);
     });
-    let mut all: Vec<Consumer> =
+    let mut consumers: Vec<Consumer> =
         (0..members).map(|number| (StrBytes::from_string(format!("{number:05}")), 0, None)).collect();
     let mut rounds = 0;
     while group.shard.consumer_groups().next().is_none_or(|group| group.state() != ConsumerGroupState::Stable) {
-        all.iter_mut().for_each(|consumer| group.beat(consumer));
+        consumers.iter_mut().for_each(|consumer| group.heartbeat(consumer));
         rounds += 1;
         assert!(rounds < 10, "it does not settle");
     }

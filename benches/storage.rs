@@ -56,14 +56,14 @@ fn snapshot_of_a_thousand(bencher: Bencher) {
 fn append_after_a_snapshot(bencher: Bencher, batches: usize) {
     let batch = batch();
     let header = records::check_crc(&batch).expect("it was just built");
-    let mut one = Disk::default();
+    let mut original = Disk::default();
     let tp = TopicPartition::new("t", 0);
-    one.create(tp.clone(), 1 << 30);
-    let log = one.log_mut(&tp).expect("the log was just created");
+    original.create(tp.clone(), 1 << 30);
+    let log = original.log_mut(&tp).expect("the log was just created");
     (0..batches).for_each(|_| {
         log.append_as_leader(&header, &batch, 0);
     });
-    bencher.with_inputs(|| one.clone()).bench_local_values(|mut disk| {
+    bencher.with_inputs(|| original.clone()).bench_local_values(|mut disk| {
         disk.log_mut(&tp).expect("the log exists").append_as_leader(&header, &batch, 0);
         disk
     });

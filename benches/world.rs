@@ -39,11 +39,11 @@ fn main() {
     let world = loaded_world();
     let (mut queue_best, mut world_best, mut snapshot_best) = (f64::MAX, f64::MAX, f64::MAX);
     for _ in 0..20 {
-        queue_best = queue_best.min(seconds(|| bare_queue(messages)));
+        queue_best = queue_best.min(measure_seconds(|| bare_queue(messages)));
         let mut copy = world.clone();
-        world_best = world_best.min(seconds(|| round(&mut copy)));
+        world_best = world_best.min(measure_seconds(|| run_round(&mut copy)));
         // Time many snapshots together, because the first one after a round pays for the memory that the round freed.
-        let snapshots = seconds(|| (0..SNAPSHOTS).for_each(|_| drop(black_box(world.clone()))));
+        let snapshots = measure_seconds(|| (0..SNAPSHOTS).for_each(|_| drop(black_box(world.clone()))));
         snapshot_best = snapshot_best.min(snapshots / f64::from(SNAPSHOTS));
     }
     let per_second = messages as f64 / world_best;
@@ -77,12 +77,12 @@ fn busy_topics() {
 /// Runs a script, draining the trace as the CLI does, and returns the simulated seconds per second.
 fn speed(script: &str) -> f64 {
     let mut session = Session::start(script, 1).expect("the script parses");
-    let taken = seconds(|| {
+    let elapsed = measure_seconds(|| {
         while !session.run_lines(128) {
             session.take_trace();
         }
     });
-    session.world().now().0 as f64 / 1e6 / taken
+    session.world().now().0 as f64 / 1e6 / elapsed
 }
 
 /// Measures the cost of creating many topics. Ten times as many should take about ten times as long.
@@ -91,12 +91,12 @@ fn many_topics() {
         let lines: Vec<String> = (0..topics).map(|n| format!("kafka-topics.sh --create --topic t{n}")).collect();
         let script = Script::parse(&format!("cluster --brokers 3 --controllers 1\n{}", lines.join("\n")));
         let mut runner = Runner::new(script.expect("a script"), 1);
-        seconds(|| runner.finish())
+        measure_seconds(|| runner.finish())
     };
     println!("ratio of creating 10,000 topics / 1,000 topics: {:.1}", create(10_000) / create(1_000));
 }
 
-fn seconds<T>(run: impl FnOnce() -> T) -> f64 {
+fn measure_seconds<T>(run: impl FnOnce() -> T) -> f64 {
     let start = Instant::now();
     black_box(run());
     start.elapsed().as_secs_f64()
@@ -112,8 +112,8 @@ fn world_with_topic(brokers: u16, partitions: u32, replication_factor: u16) -> W
     let topic = Command::Tool(Invocation::new("kafka-topics", args.split(' ')));
     world.apply("", &topic).expect("a topic is created");
     // Drain the trace as we go. Starting 10,000 partitions would otherwise accumulate half a gigabyte of it.
-    round(&mut world);
-    round(&mut world);
+    run_round(&mut world);
+    run_round(&mut world);
     world
 }
 
@@ -160,12 +160,12 @@ fn hundred_clients() {
     }
     // Wait out the three-second initial rebalance delay.
     for _ in 0..5 {
-        round(&mut world);
+        run_round(&mut world);
     }
     let before = world.message_count();
-    let taken = seconds(|| (0..SECONDS).for_each(|_| round(&mut world))) / f64::from(SECONDS);
+    let elapsed = measure_seconds(|| (0..SECONDS).for_each(|_| run_round(&mut world))) / f64::from(SECONDS);
     let messages = (world.message_count() - before) / u64::from(SECONDS);
-    println!("100 producers, 100 consumers, 100,000 records a second: {taken:.2} s a second; {messages} messages");
+    println!("100 producers, 100 consumers, 100,000 records a second: {elapsed:.2} s a second; {messages} messages");
 }
 
 /// Measures memory usage, a minute of heartbeats and idle fetches, and a snapshot, for 100 brokers and 10,000
@@ -173,14 +173,14 @@ fn hundred_clients() {
 fn large_cluster() {
     let start = resident_bytes();
     let mut world = world_with_topic(100, 10_000, 3);
-    round(&mut world);
+    run_round(&mut world);
     let megabytes = (resident_bytes() - start) / 1_000_000;
-    let minute = seconds(|| {
+    let minute = measure_seconds(|| {
         for _ in 0..60 {
-            round(&mut world);
+            run_round(&mut world);
         }
     });
-    let snapshot = (0..20).map(|_| seconds(|| world.clone())).fold(f64::MAX, f64::min);
+    let snapshot = (0..20).map(|_| measure_seconds(|| world.clone())).fold(f64::MAX, f64::min);
     println!(
         "100 brokers, 10,000 partitions, RF 3: {megabytes} MB; a minute at rest in {minute:.1} s; snapshot \
          {:.0} us",
@@ -212,8 +212,8 @@ fn large_group() {
     }
     let mut group = LargeGroup::new(&mut world, MEMBERS);
     // The first rebalance includes the three-second initial delay, which is extended while members keep joining.
-    let first = seconds(|| group.rebalance(&mut world));
-    let again = (0..3).map(|_| seconds(|| group.rebalance(&mut world))).fold(f64::MAX, f64::min);
+    let first = measure_seconds(|| group.rebalance(&mut world));
+    let again = (0..3).map(|_| measure_seconds(|| group.rebalance(&mut world))).fold(f64::MAX, f64::min);
     println!("{MEMBERS} members, 10,000 partitions: first rebalance in {first:.2} s, another in {again:.2} s");
 }
 
@@ -235,8 +235,8 @@ impl LargeGroup {
         world.run_until(world.now() + SimDuration::from_secs(1));
         let topics = PartitionsPerTopic::from([("orders".into(), vec![Vec::new(); 10_000])]);
         let mut group = Self { conns, ids: vec![StrBytes::new(); members], topics, leader: 0, correlation_id: 0 };
-        let answers = group.all_ask(world, |group, member| group.join(member));
-        group.ids = answers.into_iter().map(|answer| joined(answer).member_id).collect();
+        let responses = group.send_from_all(world, |group, member| group.join(member));
+        group.ids = responses.into_iter().map(|response| join_response(response).member_id).collect();
         group
     }
 
@@ -265,69 +265,69 @@ impl LargeGroup {
     }
 
     /// Sends a request from every member, and runs the simulation until they all have a response.
-    fn all_ask(&mut self, world: &mut World, ask: impl Fn(&Self, usize) -> RequestKind) -> Vec<ResponseKind> {
+    fn send_from_all(&mut self, world: &mut World, build_request: impl Fn(&Self, usize) -> RequestKind) -> Vec<ResponseKind> {
         self.correlation_id += 1;
         let api = |body: &RequestKind| match body {
             RequestKind::JoinGroup(_) => (ApiKey::JoinGroup, 5),
             _ => (ApiKey::SyncGroup, 3),
         };
-        let mut asked = (ApiKey::JoinGroup, 5);
+        let mut api_version = (ApiKey::JoinGroup, 5);
         let others = (0..self.conns.len()).filter(|member| *member != self.leader);
         for member in std::iter::once(self.leader).chain(others) {
-            let body = ask(self, member);
-            asked = api(&body);
+            let body = build_request(self, member);
+            api_version = api(&body);
             let (correlation_id, client_id) = (self.correlation_id, StrBytes::from_static_str("outside"));
-            let request = Request { api: asked.0, version: asked.1, correlation_id, client_id, body };
+            let request = Request { api: api_version.0, version: api_version.1, correlation_id, client_id, body };
             world.external_send(self.conns[member], request.frame().slice(4..));
             if member == self.leader {
                 world.run_until(world.now() + SimDuration::from_millis(1));
             }
         }
-        let mut answers = vec![None; self.conns.len()];
-        while answers.iter().any(Option::is_none) {
+        let mut responses = vec![None; self.conns.len()];
+        while responses.iter().any(Option::is_none) {
             world.run_until(world.now() + SimDuration::from_millis(100));
             world.take_trace();
-            for (answer, conn) in answers.iter_mut().zip(&self.conns).filter(|(answer, _)| answer.is_none()) {
+            for (response, conn) in responses.iter_mut().zip(&self.conns).filter(|(response, _)| response.is_none()) {
                 let frame = world.external_take(*conn).pop();
                 let read = |frame: bytes::Bytes| {
-                    Response::decode(&frame.slice(4..), asked.0, asked.1).expect("the response decodes")
+                    Response::decode(&frame.slice(4..), api_version.0, api_version.1).expect("the response decodes")
                 };
-                *answer = frame.map(|frame| read(frame).body);
+                *response = frame.map(|frame| read(frame).body);
             }
         }
-        answers.into_iter().flatten().collect()
+        responses.into_iter().flatten().collect()
     }
 
     fn rebalance(&mut self, world: &mut World) {
         let joined: Vec<JoinGroupResponse> =
-            self.all_ask(world, |group, member| group.join(member)).into_iter().map(joined).collect();
+            self.send_from_all(world, |group, member| group.join(member)).into_iter().map(join_response).collect();
         let leader =
-            joined.iter().position(|answer| answer.leader == answer.member_id).expect("the group has a leader");
+            joined.iter().position(|response| response.leader == response.member_id).expect("the group has a leader");
         self.leader = leader;
         let members = read_members(&joined[leader].members).expect("the subscriptions parse");
         let assigned =
             Assignor::Range.perform_assignment(&members, &self.topics).expect("the range assignor can't fail");
         let generation = joined[leader].generation_id;
-        let answers = self.all_ask(world, |group, member| {
+        let responses = self.send_from_all(world, |group, member| {
             group.sync(member, generation, if member == leader { assigned.clone() } else { Vec::new() })
         });
-        let empty = |answer: &ResponseKind| match answer {
-            ResponseKind::SyncGroup(answer) => answer.error_code != 0 || answer.assignment.is_empty(),
+        let is_unassigned = |response: &ResponseKind| match response {
+            ResponseKind::SyncGroup(response) => response.error_code != 0 || response.assignment.is_empty(),
             other => panic!("{other:?}"),
         };
-        assert!(!answers.iter().any(empty), "every member has its ten partitions");
+        assert!(!responses.iter().any(is_unassigned), "every member has its ten partitions");
     }
 }
 
-fn joined(answer: ResponseKind) -> JoinGroupResponse {
-    match answer {
-        ResponseKind::JoinGroup(answer) => answer,
+fn join_response(response: ResponseKind) -> JoinGroupResponse {
+    match response {
+        ResponseKind::JoinGroup(response) => response,
         other => panic!("{other:?}"),
     }
 }
 
 /// Runs one round, draining the trace every few milliseconds as the page and the CLI do.
-fn round(world: &mut World) {
+fn run_round(world: &mut World) {
     let end = world.now() + ROUND;
     while world.now() < end {
         world.run_until(end.min(world.now() + SimDuration::from_millis(10)));
@@ -338,7 +338,7 @@ fn round(world: &mut World) {
 fn messages_in_a_round() -> u64 {
     let mut world = loaded_world();
     let before = world.message_count();
-    round(&mut world);
+    run_round(&mut world);
     world.message_count() - before
 }
 
@@ -369,7 +369,7 @@ fn three_broker_world(bencher: Bencher) {
     bencher
         .counter(ItemsCount::new(messages_in_a_round()))
         .with_inputs(|| world.clone())
-        .bench_values(|mut world| round(&mut world));
+        .bench_values(|mut world| run_round(&mut world));
 }
 
 #[divan::bench]

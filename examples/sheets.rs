@@ -51,7 +51,7 @@ fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> 
         let session = Session::start(&fs::read_to_string(name)?, STORY_SEED)?;
         return Ok((stem.into(), Stop::of_steps(&Watch::start(session).0)));
     }
-    let text = terrarium_course::text_of(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
+    let text = terrarium_course::lesson_source(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
     let lesson = Lesson::named(&text, 1)?;
     Ok((lesson.heading.id.clone(), Stop::of_lesson(&lesson, 1)?))
 }
@@ -59,7 +59,7 @@ fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> 
 fn figure(stop: &Stop, screen: Screen) -> String {
     let picture = stop.draw(screen);
     let [name, caption, detail] = [&stop.name, &stop.text[0], &stop.text[1]]
-        .map(|it| picture.rename(it).replace('&', "&amp;").replace('<', "&lt;"));
+        .map(|it| picture.apply_aliases(it).replace('&', "&amp;").replace('<', "&lt;"));
     let entries: String =
         picture.legend.iter().map(|mark| format!("<span>{}{}</span>", mark.picture().svg(), mark.name())).collect();
     let class = if matches!(stop.kind, StopKind::Step(_)) { "step" } else { "" };

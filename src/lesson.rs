@@ -5,48 +5,18 @@
 
 use std::sync::LazyLock;
 
+#[expect(deprecated, reason = "released names stay exported after a rename")]
+pub use terrarium_legacy::renamed::lesson::{Bars, Begun, Checking, Elsewhere, Found, Had, Made, Making, Offers, Sure, Told, ToldChoice, ToldTask, ToldTool, Unread, Wrong, answer};
 pub use terrarium_course::{Class, LessonResult, PredictionTally, Progress, Results, ResultsFileError};
-#[deprecated(note = "renamed to `PredictionTally`")]
-pub type Bars = PredictionTally;
-#[deprecated(note = "renamed to `LessonResult`")]
-pub type Had = LessonResult;
-#[deprecated(note = "renamed to `ResultsFileError`")]
-pub use self::ResultsFileError as Unread;
 pub use terrarium_model::lesson::{
     Confidence, Draft, DraftProblem, DraftReport, DraftSuggestions, Fact, Field, LEFT_OUT, LessonFinding, Moments,
     OptionVariant, Phase, Reading, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput, SEEDS, Slide,
     Step, file_name, lesson_in, lesson_of_link, letter, link_of_lesson,
 };
-#[deprecated(note = "renamed to `LessonFinding`")]
-pub type Found = LessonFinding;
-#[deprecated(note = "renamed to `OptionVariant`")]
-pub type Elsewhere = OptionVariant;
-#[deprecated(note = "renamed to `DraftProblem`")]
-pub type Wrong = DraftProblem;
-#[deprecated(note = "renamed to `DraftReport`")]
-pub type Made = DraftReport;
-#[deprecated(note = "renamed to `DraftSuggestions`")]
-pub type Offers = DraftSuggestions;
-#[deprecated(note = "renamed to `Confidence`")]
-pub use self::Confidence as Sure;
-#[deprecated(note = "renamed to `ResolvedLesson`")]
-pub type Told = ResolvedLesson;
-#[deprecated(note = "renamed to `ResolvedChoice`")]
-pub type ToldChoice = ResolvedChoice;
-#[deprecated(note = "renamed to `ResolvedToolOutput`")]
-pub type ToldTool = ResolvedToolOutput;
-#[deprecated(note = "renamed to `ResolvedTask`")]
-pub type ToldTask = ResolvedTask;
 pub use terrarium_watch::lesson::{
-    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, Text, answer,
+    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, Text, run_to_completion,
     check, lesson_of, lesson_of_file,
 };
-#[deprecated(note = "renamed to `StartedLesson`")]
-pub type Begun = StartedLesson;
-#[deprecated(note = "renamed to `DraftRuns`")]
-pub type Making = DraftRuns;
-#[deprecated(note = "renamed to `LessonCheck`")]
-pub type Checking = LessonCheck;
 
 /// A module of the course.
 #[derive(Clone, Debug, PartialEq)]
@@ -69,7 +39,7 @@ pub fn lessons() -> &'static [Lesson] {
 
 /// Returns the source text of a course lesson.
 pub fn text_of(id: &str) -> Option<&'static str> {
-    terrarium_course::text_of(id)
+    terrarium_course::lesson_source(id)
 }
 
 /// Returns the lesson with this number. A merged lesson's number resolves to its replacement.

@@ -14,21 +14,21 @@ fn main() {
     paths.sort();
     let texts: String = paths.iter().map(|path| format!("include_str!({path:?}),\n")).collect();
     // The page has room for only the headings and the options. It downloads the rest when a lesson opens.
-    let head = |path: &PathBuf| {
+    let outline_of = |path: &PathBuf| {
         let text = fs::read_to_string(path).expect("a lesson is text");
         let lines = text.lines().filter(|line| line.starts_with("lesson ") || line.starts_with("option "));
-        let short = |line: &str| {
+        let shorten = |line: &str| {
             let id = line.split_once(" --id ").and_then(|(_, rest)| rest.get(..1)).map(|id| format!(" --id {id}"));
             let quoted = line.strip_prefix("option \"").and_then(|rest| rest.split('"').next());
             quoted.map_or(line.to_owned(), |answer| format!("option \"{answer}\"{}", id.unwrap_or_default()))
         };
-        format!("{:?},\n", lines.map(short).collect::<Vec<_>>().join("\n"))
+        format!("{:?},\n", lines.map(shorten).collect::<Vec<_>>().join("\n"))
     };
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
     let (incidents, files) = incidents(&root.join("../../www/incidents"));
-    let heads = paths.iter().map(head).collect();
+    let outlines = paths.iter().map(outline_of).collect();
     for (name, items) in
-        [("texts.rs", texts), ("heads.rs", heads), ("incidents.rs", incidents), ("incident_files.rs", files)]
+        [("texts.rs", texts), ("heads.rs", outlines), ("incidents.rs", incidents), ("incident_files.rs", files)]
     {
         fs::write(out.join(name), format!("&[\n{items}]\n")).expect("OUT_DIR is writable");
     }

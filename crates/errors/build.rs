@@ -21,18 +21,18 @@ fn main() {
         let id = path.file_stem().expect("it has a name");
         messages += &format!(
             "Message {{ index: {index}, id: {id:?}, verdict: Verdict::{}, hides: &{:?}, {} }},\n",
-            variant(&mut file, "verdict"),
-            list(&mut file, "hides"),
-            fields(&mut file, &["title"], &[]),
+            take_variant(&mut file, "verdict"),
+            take_list(&mut file, "hides"),
+            take_fields(&mut file, &["title"], &[]),
         );
         meanings += &format!(
             "Meaning {{ role: Role::{}, follows: &{:?}, {} }},\n",
-            variant(&mut file, "role"),
-            list(&mut file, "follows"),
-            fields(&mut file, &["name", "summary"], &["look_in"]),
+            take_variant(&mut file, "role"),
+            take_list(&mut file, "follows"),
+            take_fields(&mut file, &["name", "summary"], &["look_in"]),
         );
-        fragments += &(list(&mut file, "match").join("\t") + "\n");
-        articles += &article(&mut file);
+        fragments += &(take_list(&mut file, "match").join("\t") + "\n");
+        articles += &take_article(&mut file);
         assert!(file.is_empty(), "unknown keys: {file:?}");
     }
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
@@ -42,7 +42,7 @@ fn main() {
     }
 }
 
-fn article(file: &mut Table) -> String {
+fn take_article(file: &mut Table) -> String {
     let wording = file.remove("wording").and_then(|item| item.into_table().ok()).expect("missing [wording]");
     let wording = Vec::from_iter(wording.iter().map(|(client, text)| (client, text.as_str().expect("it is a string"))));
     let mut causes = String::new();
@@ -50,35 +50,35 @@ fn article(file: &mut Table) -> String {
         file.remove("causes").and_then(|item| item.into_array_of_tables().ok()).expect("missing [[causes]]")
     {
         let required = ["title", "text", "sign", "fix", "wrong_fix", "scenario"];
-        causes += &format!("Cause {{ {} }},", fields(&mut cause, &required, &["clue", "nearest"]));
+        causes += &format!("Cause {{ {} }},", take_fields(&mut cause, &required, &["clue", "nearest"]));
         assert!(cause.is_empty(), "unknown keys: {cause:?}");
     }
-    let (lessons, rest) = (list(file, "lessons"), fields(file, &["check"], &["code", "command"]));
+    let (lessons, rest) = (take_list(file, "lessons"), take_fields(file, &["check"], &["code", "command"]));
     format!("Article {{ wording: &{wording:?}, causes: &[{causes}], lessons: &{lessons:?}, {rest} }},\n")
 }
 
-fn optional(table: &mut Table, key: &str) -> Option<String> {
+fn take_optional(table: &mut Table, key: &str) -> Option<String> {
     table.remove(key).map(|item| item.as_str().unwrap_or_else(|| panic!("`{key}` must be a string")).to_owned())
 }
 
-fn required(table: &mut Table, key: &str) -> String {
-    optional(table, key).unwrap_or_else(|| panic!("missing `{key}`"))
+fn take_required(table: &mut Table, key: &str) -> String {
+    take_optional(table, key).unwrap_or_else(|| panic!("missing `{key}`"))
 }
 
 /// Removes strings from the table, and returns them as a struct's fields.
-fn fields(table: &mut Table, required_keys: &[&str], optional_keys: &[&str]) -> String {
-    let mut code: String = required_keys.iter().map(|key| format!("{key}: {:?},", required(table, key))).collect();
-    code.extend(optional_keys.iter().map(|key| format!("{key}: {:?},", optional(table, key))));
+fn take_fields(table: &mut Table, required_keys: &[&str], optional_keys: &[&str]) -> String {
+    let mut code: String = required_keys.iter().map(|key| format!("{key}: {:?},", take_required(table, key))).collect();
+    code.extend(optional_keys.iter().map(|key| format!("{key}: {:?},", take_optional(table, key))));
     code
 }
 
-fn list(table: &mut Table, key: &str) -> Vec<String> {
+fn take_list(table: &mut Table, key: &str) -> Vec<String> {
     let item = table.remove(key);
     let values = item.iter().flat_map(|item| item.as_array().unwrap_or_else(|| panic!("`{key}` must be an array")));
     values.map(|value| value.as_str().expect("it is a string").to_owned()).collect()
 }
 
 /// Turns `act-now` into `ActNow`.
-fn variant(table: &mut Table, key: &str) -> String {
-    required(table, key).split('-').map(|word| word[..1].to_uppercase() + &word[1..]).collect()
+fn take_variant(table: &mut Table, key: &str) -> String {
+    take_required(table, key).split('-').map(|word| word[..1].to_uppercase() + &word[1..]).collect()
 }

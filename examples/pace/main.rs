@@ -117,11 +117,11 @@ fn tell(lines: &[String]) -> Result<(), Error> {
     for line in lines {
         println!("--- {line}");
         playback.command(line)?;
-        let mut marks = playback.player().chronicle().marks().len();
+        let mut marks = playback.player().timeline().marks().len();
         for half in 0..30 {
             println!("{:5.1} {}", f64::from(half) / 2.0, words(playback.player()));
             playback.seconds_until(0.5, |_| false);
-            let all = playback.player().chronicle().marks();
+            let all = playback.player().timeline().marks();
             all[marks.min(all.len())..].iter().for_each(|mark| println!("          {} {}", mark.at, mark.text));
             marks = all.len();
         }

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    std::panic::set_hook(Box::new(our_fault));
+    std::panic::set_hook(Box::new(report_panic));
     // Don't lock these, because the gateway's threads print too.
     let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
     #[expect(clippy::disallowed_methods, reason = "the entry point reads the command line")]
@@ -18,11 +18,11 @@ fn main() -> ExitCode {
 
 /// Reports a panic as an internal error: prints one line asking for a bug report, and exits with a dedicated status.
 #[expect(clippy::disallowed_methods, reason = "the process has to exit after a panic")]
-fn our_fault(panic: &std::panic::PanicHookInfo<'_>) {
-    let place = panic.location().map(|place| format!(" at {place}")).unwrap_or_default();
-    let what = panic.payload_as_str().unwrap_or("an internal check failed").replace('\n', " ");
+fn report_panic(panic: &std::panic::PanicHookInfo<'_>) {
+    let location = panic.location().map(|location| format!(" at {location}")).unwrap_or_default();
+    let message = panic.payload_as_str().unwrap_or("an internal check failed").replace('\n', " ");
     let text = format!(
-        "terrarium: internal error{place}: {what}; please report this bug, and include the script, the seed, \
+        "terrarium: internal error{location}: {message}; please report this bug, and include the script, the seed, \
          and the output of `terrarium --version`"
     );
     let _ = writeln!(std::io::stderr(), "{text}");

@@ -1,7 +1,7 @@
 //! `terrarium experiment`: runs every variant of an experiment on all cores, and reports the results.
 
 use super::arguments::ExperimentArguments;
-use super::run::{name_of, nonempty_text_of, read_bytes, text_of};
+use super::run::{display_name, decode_nonempty_text, read_bytes, decode_text};
 use super::run_queue::RunQueue;
 use super::{Console, Status};
 use crate::base::link::{part_of, unpacked};
@@ -16,54 +16,54 @@ use terrarium_sim::sim::default_memory_limit;
 use terrarium_watch::queries::cluster_numbers;
 
 /// The time estimate is printed only if it's longer than this many seconds.
-const LONG: u64 = 10;
+const ESTIMATE_THRESHOLD_SECONDS: u64 = 10;
 
 /// Lists the built-in questions for a message.
-pub(super) fn names() -> String {
+pub(super) fn built_in_names() -> String {
     QUESTIONS.map(|(name, _)| name).join(", ")
 }
 
 pub(super) fn run(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Status {
-    report(arguments, console).unwrap_or_else(|message| {
+    run_and_report(arguments, console).unwrap_or_else(|message| {
         console.err(&format!("{message}\n"));
         Status::Wrong
     })
 }
 
 #[expect(clippy::disallowed_methods, reason = "the command line writes the CSV file")]
-fn report(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Result<Status, String> {
-    let experiment = configured(arguments, console)?;
+fn run_and_report(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Result<Status, String> {
+    let experiment = load_experiment(arguments, console)?;
     if arguments.script {
         console.out(&experiment.script);
         return Ok(Status::Good);
     }
-    let write = |text: &str| match &arguments.csv {
+    let write_csv = |text: &str| match &arguments.csv {
         Some(path) => {
             std::fs::write(path, text).map_err(|error| format!("terrarium: cannot write {}: {error}", path.display()))
         }
         None => Ok(()),
     };
     // Find out about a bad path before the runs, not after them.
-    write("")?;
+    write_csv("")?;
     let results = run_all(experiment, console)?;
-    write(&results.csv())?;
-    console.out(&if arguments.json { format!("{}\n", json(&results)) } else { text(&results) });
+    write_csv(&results.csv())?;
+    console.out(&if arguments.json { format!("{}\n", results_json(&results)) } else { results_text(&results) });
     Ok(if results.failures().is_empty() { Status::Good } else { Status::Failed })
 }
 
 /// Reads the experiment and applies the command line to it.
-fn configured(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Result<Experiment, String> {
-    let (file, what) = (&arguments.what, arguments.what.to_string_lossy());
-    let mut text = match (question(&what), part_of(&what, "#experiment")) {
+fn load_experiment(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Result<Experiment, String> {
+    let (file, source) = (&arguments.what, arguments.what.to_string_lossy());
+    let mut text = match (question(&source), part_of(&source, "#experiment")) {
         (Some(script), _) => script.to_owned(),
-        (_, Some(link)) => text_of(file, unpacked(link).map_err(|error| format!("terrarium: {error}"))?)?,
-        _ => nonempty_text_of(
+        (_, Some(link)) => decode_text(file, unpacked(link).map_err(|error| format!("terrarium: {error}"))?)?,
+        _ => decode_nonempty_text(
             file,
-            read_bytes(file).map_err(|error| format!("{error}. The built-in experiments are {}", names()))?,
+            read_bytes(file).map_err(|error| format!("{error}. The built-in experiments are {}", built_in_names()))?,
         )?,
     };
     // A group's table with lag can only be asking when the group will catch up.
-    let is_described = super::import::describes_a_cluster(&text);
+    let is_described = super::import::is_cluster_description(&text);
     let numbers = is_described.then(|| cluster_numbers(&text).ok()).flatten().filter(ClusterNumbers::has_lag);
     if numbers.is_some() {
         text = question("scale-out").expect("it's built in").into();
@@ -71,21 +71,21 @@ fn configured(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Res
         return Err(format!(
             "terrarium: {} is the output of `--describe`, not an experiment: open it with `terrarium sh`, or pass its \
              numbers with `--set` to one of {}. A group's table works here only if it shows some lag",
-            name_of(file),
-            names()
+            display_name(file),
+            built_in_names()
         ));
     }
-    let mut experiment = read(&text).map_err(|error| error.in_file(&name_of(file)))?;
+    let mut experiment = read(&text).map_err(|error| error.in_file(&display_name(file)))?;
     if let Some(numbers) = &numbers {
         numbers.fill(&mut experiment);
     }
     for (name, value) in &arguments.set {
         let known: Vec<&str> = experiment.parameters.iter().map(|it| &*it.name).collect();
-        let Some(nth) = known.iter().position(|it| it == name) else {
+        let Some(index) = known.iter().position(|it| it == name) else {
             let known = if known.is_empty() { "a name from a `param` line".into() } else { known.join(", ") };
             return Err(format!("terrarium: unknown parameter `{name}`: expected {known}"));
         };
-        experiment.parameters[nth].value.clone_from(value);
+        experiment.parameters[index].value.clone_from(value);
         experiment.vary.retain(|(varied, _)| varied != name);
     }
     if !arguments.vary.is_empty() {
@@ -100,7 +100,7 @@ fn configured(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Res
         ));
     }
     experiment.seeds = arguments.seeds.map_or(experiment.seeds, |seeds| u32::try_from(seeds).unwrap_or(u32::MAX));
-    text = experiment.written();
+    text = experiment.to_script();
     arguments.expect.iter().for_each(|condition| text += &format!("expect {condition}\n"));
     plan(&text).map_err(|error| format!("terrarium: {}", error.message))
 }
@@ -134,7 +134,7 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
     let queue = RunQueue::new(runs, default_memory_limit());
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(runs);
     let seconds = experiment.cost_ms / 1_000 / threads as u64;
-    if seconds > LONG {
+    if seconds > ESTIMATE_THRESHOLD_SECONDS {
         let runs = terrarium_model::text::count(runs as i64, "simulation");
         console.err(&format!("Running {runs}, which will take roughly {seconds} seconds.\n"));
     }
@@ -144,41 +144,41 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
         for sender in vec![sender; threads] {
             let (experiment, queue) = (&experiment, &queue);
             scope.spawn(move || {
-                while let Some(nth) = queue.start() {
-                    let (variant, seed) = experiment.run(nth);
+                while let Some(index) = queue.start() {
+                    let (variant, seed) = experiment.run(index);
                     let mut may_continue = true;
                     let result = run_while(&experiment.variant_script(variant), seed, &mut |memory| {
-                        may_continue = queue.may_continue(nth, memory);
+                        may_continue = queue.may_continue(index, memory);
                         may_continue
                     });
                     if !may_continue {
                         return;
                     }
-                    queue.finish(nth, result.is_err());
-                    sender.send((nth, result)).expect("the receiver waits for every thread");
+                    queue.finish(index, result.is_err());
+                    sender.send((index, result)).expect("the receiver waits for every thread");
                 }
             });
         }
         let mut errors = Vec::new();
-        for (nth, result) in receiver {
-            let (variant, seed) = experiment.run(nth);
+        for (index, result) in receiver {
+            let (variant, seed) = experiment.run(index);
             let failed = |error: crate::script::Error| {
                 format!("terrarium: {}, seed {seed}: line {}: {}", results.name(variant), error.line, error.message)
             };
             match result.map_err(failed) {
-                Ok(result) => results.runs[nth] = Some(result),
-                Err(message) => errors.push((nth, message)),
+                Ok(result) => results.runs[index] = Some(result),
+                Err(message) => errors.push((index, message)),
             }
             if std::io::stderr().is_terminal() {
-                let progress = format!("Finished {} of {runs} simulations", results.finished());
-                console.err(&format!("\r{:<40}\r", if results.finished() < runs { &progress } else { "" }));
+                let progress = format!("Finished {} of {runs} simulations", results.finished_runs());
+                console.err(&format!("\r{:<40}\r", if results.finished_runs() < runs { &progress } else { "" }));
             }
         }
         errors.into_iter().min().map_or(Ok(results), |(_, message)| Err(message))
     })
 }
 
-fn text(results: &Results) -> String {
+fn results_text(results: &Results) -> String {
     let experiment = &results.experiment;
     let heading = results.heading();
     let columns = results.columns();
@@ -206,7 +206,7 @@ fn text(results: &Results) -> String {
     text.trim_end().to_owned() + "\n"
 }
 
-fn json(results: &Results) -> Value {
+fn results_json(results: &Results) -> Value {
     let experiment = &results.experiment;
     let number = |unit: Unit, value: u64| unit.exact(value).parse::<Value>().unwrap_or(Value::Null);
     let by_measure = |value: &dyn Fn(Measure, Unit) -> Value| -> Map<String, Value> {
@@ -219,7 +219,7 @@ fn json(results: &Results) -> Value {
             let spread = results.spread(variant, measure);
             json!(spread.map(|it| json!({ "median": number(unit, it.median), "min": number(unit, it.min), "max": number(unit, it.max) })))
         };
-        let runs = results.of(variant).into_iter().map(|(seed, run)| {
+        let runs = results.runs_of(variant).into_iter().map(|(seed, run)| {
             json!({
                 "seed": seed,
                 "metrics": by_measure(&|measure, unit| number(unit, run.metrics.total(measure))),

@@ -2,8 +2,8 @@
 
 #![expect(clippy::disallowed_types, reason = "the log is a file")]
 
-use super::run::name_of;
-use super::{Console, Status, text};
+use super::run::display_name;
+use super::{Console, Status, help_text};
 use lexopt::{Arg, Parser};
 use serde_json::{Value, json};
 use std::fs::File;
@@ -13,10 +13,10 @@ use terrarium_errors::{Cause, MAX_BYTES, Message, OTHER_CAUSES, TOO_LARGE, decod
 use terrarium_model::logs::{Explanation, Finding, QuotedLine, Section};
 
 /// How many unrecognized errors to quote.
-const QUOTED_ERRORS: usize = 5;
+const MAX_QUOTED_ERRORS: usize = 5;
 
 pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    match output(parser) {
+    match try_run(parser) {
         Ok(text) => {
             console.out(&text);
             Status::Good
@@ -28,25 +28,25 @@ pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
     }
 }
 
-fn output(mut parser: Parser) -> Result<String, lexopt::Error> {
+fn try_run(mut parser: Parser) -> Result<String, lexopt::Error> {
     let (mut file, mut is_json) = (None, false);
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("json") => is_json = true,
-            Arg::Long("help") | Arg::Short('h') => return Ok(text::HELP_EXPLAIN.into()),
+            Arg::Long("help") | Arg::Short('h') => return Ok(help_text::HELP_EXPLAIN.into()),
             Arg::Value(name) if file.is_none() => file = Some(PathBuf::from(name)),
             other => return Err(format!("{}: `explain` takes one file, plus --json", other.unexpected()).into()),
         }
     }
     let file = file.ok_or("missing file: expected a log, or `-` for standard input")?;
-    let bytes = read(&file).map_err(|error| format!("cannot read {}: {error}", name_of(&file)))?;
+    let bytes = read_limited(&file).map_err(|error| format!("cannot read {}: {error}", display_name(&file)))?;
     let explanation = if bytes.len() > MAX_BYTES { Err(TOO_LARGE) } else { explain(&decode(bytes)) };
-    let explanation = explanation.map_err(|reason| format!("cannot explain {}: {reason}", name_of(&file)))?;
-    Ok(if is_json { format!("{}\n", json(&explanation)) } else { words(&explanation) })
+    let explanation = explanation.map_err(|reason| format!("cannot explain {}: {reason}", display_name(&file)))?;
+    Ok(if is_json { format!("{}\n", explanation_json(&explanation)) } else { explanation_text(&explanation) })
 }
 
 /// Stops just past the limit, because a stream may never end.
-fn read(file: &Path) -> io::Result<Vec<u8>> {
+fn read_limited(file: &Path) -> io::Result<Vec<u8>> {
     let source: Box<dyn Read> =
         if file == Path::new("-") { Box::new(io::stdin()) } else { Box::new(File::open(file)?) };
     let mut bytes = Vec::new();
@@ -54,24 +54,24 @@ fn read(file: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn message(finding: &Finding) -> &'static Message {
+fn catalog_message(finding: &Finding) -> &'static Message {
     terrarium_errors::message(&finding.id).expect("a finding is in the catalog")
 }
 
-fn plain(prose: &str) -> String {
+fn strip_bold(prose: &str) -> String {
     prose.replace("**", "")
 }
 
 fn unrecognized_errors(explanation: &Explanation) -> impl Iterator<Item = &QuotedLine> {
-    explanation.quoted.iter().filter(|line| line.is_unrecognized_error).take(QUOTED_ERRORS)
+    explanation.quoted.iter().filter(|line| line.is_unrecognized_error).take(MAX_QUOTED_ERRORS)
 }
 
-fn words(explanation: &Explanation) -> String {
+fn explanation_text(explanation: &Explanation) -> String {
     let mut text = format!("{}.\n", explanation.headline);
     for findings in explanation.findings.chunk_by(|a, b| a.section == b.section) {
         text += &format!("\n{}\n", findings[0].section.heading());
         for finding in findings {
-            let message = message(finding);
+            let message = catalog_message(finding);
             text += &format!("  {} · {} · {}\n", message.title, message.verdict.label(), finding.occurrences());
             text.extend(
                 [&finding.excerpt].into_iter().chain(&finding.last_excerpt).map(|line| format!("    > {line}\n")),
@@ -81,7 +81,7 @@ fn words(explanation: &Explanation) -> String {
             if finding.section <= Section::Symptom {
                 text += "    Common reasons:\n";
                 for Cause { title, sign, fix, .. } in message.article().causes {
-                    text += &plain(&format!("    - {title}\n      How to tell: {sign}\n      Fix: {fix}\n"));
+                    text += &strip_bold(&format!("    - {title}\n      How to tell: {sign}\n      Fix: {fix}\n"));
                 }
                 text += &format!("    {OTHER_CAUSES}\n");
             }
@@ -92,10 +92,10 @@ fn words(explanation: &Explanation) -> String {
     text
 }
 
-fn json(explanation: &Explanation) -> Value {
-    let cause = |cause: &Cause| json!({ "title": cause.title, "sign": plain(cause.sign), "fix": plain(cause.fix), "wrong_fix": plain(cause.wrong_fix) });
+fn explanation_json(explanation: &Explanation) -> Value {
+    let cause = |cause: &Cause| json!({ "title": cause.title, "sign": strip_bold(cause.sign), "fix": strip_bold(cause.fix), "wrong_fix": strip_bold(cause.wrong_fix) });
     let finding = |finding: &Finding| {
-        let message = message(finding);
+        let message = catalog_message(finding);
         json!({
             "id": message.id,
             "title": message.title,

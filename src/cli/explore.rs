@@ -11,39 +11,39 @@ use terrarium_model::text::count;
 #[derive(Default)]
 struct SeedTotals {
     failed: u64,
-    with_loss: u64,
+    seeds_with_loss: u64,
     lost: u64,
     messages: u64,
 }
 
 pub(super) fn run(arguments: &ExploreArguments, console: &mut Console<'_>) -> Status {
-    let mut sum = SeedTotals::default();
-    let upto = arguments.from.saturating_add(arguments.seeds);
+    let mut totals = SeedTotals::default();
+    let end_seed = arguments.from.saturating_add(arguments.seeds);
     // The binary's panic hook exits on the first panic. Here, a panic is just another finding.
     let hook = take_hook();
     set_hook(Box::new(|panic| {
-        let place = panic.location().map(|place| place.to_string()).unwrap_or_default();
-        let _ = writeln!(std::io::stderr(), "terrarium: the engine panicked at {place}");
+        let location = panic.location().map(|location| location.to_string()).unwrap_or_default();
+        let _ = writeln!(std::io::stderr(), "terrarium: the engine panicked at {location}");
     }));
-    for seed in arguments.from..upto {
+    for seed in arguments.from..end_seed {
         let mut script = String::new();
-        let found = catch_unwind(AssertUnwindSafe(|| explore(seed, &mut script)));
-        match found {
-            Ok(finding) => sum.take(seed, &finding, &script, arguments, console),
+        let result = catch_unwind(AssertUnwindSafe(|| explore(seed, &mut script)));
+        match result {
+            Ok(finding) => totals.record_finding(seed, &finding, &script, arguments, console),
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| text.to_string()));
                 let text = text.unwrap_or_else(|| "the engine panicked".into());
-                sum.fail(seed, &[format!("panic: {text}")], &script, console);
+                totals.record_failure(seed, &[format!("panic: {text}")], &script, console);
             }
         }
     }
     set_hook(hook);
-    let SeedTotals { failed, with_loss, lost, messages } = sum;
-    let [seeds, with_loss] = [arguments.seeds, with_loss].map(|n| count(n as i64, "seed"));
+    let SeedTotals { failed, seeds_with_loss, lost, messages } = totals;
+    let [seeds, seeds_with_loss] = [arguments.seeds, seeds_with_loss].map(|n| count(n as i64, "seed"));
     let lost = count(lost as i64, "record");
     console.out(&format!(
-        "{seeds} from {} · {failed} failed · {lost} lost in {with_loss} (allowed by \
+        "{seeds} from {} · {failed} failed · {lost} lost in {seeds_with_loss} (allowed by \
          the settings) · {messages} messages\n",
         arguments.from
     ));
@@ -51,7 +51,7 @@ pub(super) fn run(arguments: &ExploreArguments, console: &mut Console<'_>) -> St
 }
 
 impl SeedTotals {
-    fn take(
+    fn record_finding(
         &mut self,
         seed: u64,
         finding: &Finding,
@@ -60,10 +60,10 @@ impl SeedTotals {
         console: &mut Console<'_>,
     ) {
         self.lost += finding.lost;
-        self.with_loss += u64::from(finding.lost > 0);
+        self.seeds_with_loss += u64::from(finding.lost > 0);
         self.messages += finding.messages;
         if !finding.problems.is_empty() {
-            return self.fail(seed, &finding.problems, script, console);
+            return self.record_failure(seed, &finding.problems, script, console);
         }
         if arguments.script {
             console.out(script);
@@ -74,7 +74,7 @@ impl SeedTotals {
         }
     }
 
-    fn fail(&mut self, seed: u64, problems: &[String], script: &str, console: &mut Console<'_>) {
+    fn record_failure(&mut self, seed: u64, problems: &[String], script: &str, console: &mut Console<'_>) {
         self.failed += 1;
         console.out(&format!("seed {seed} failed:\n"));
         problems.iter().for_each(|problem| console.out(&format!("  {problem}\n")));

@@ -2,10 +2,10 @@
 
 mod stdin;
 
-use super::arguments::{GatewayArguments, LISTEN};
-use super::import::Reports;
-use super::lines::JsonLines;
-use super::run::{name_of, read_setup};
+use super::arguments::{GatewayArguments, DEFAULT_LISTEN};
+use super::import::ImportReports;
+use super::json_lines::JsonLines;
+use super::run::{display_name, read_setup};
 use super::wire::WireLog;
 use super::{Console, Status, http, keyboard, live, serve, tool};
 use crate::gateway::{Gateway, GatewayError, GatewaySpec, Service, Stopped, Watcher};
@@ -19,8 +19,8 @@ use std::sync::Arc;
 use stdin::Stdin;
 use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Narrator, summary_json, unfired_warning};
 
-pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
-    match attempt(arguments, console) {
+pub(super) fn run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
+    match try_run(arguments, console) {
         Ok(status) => status,
         Err(message) => {
             console.err(&format!("{message}\n"));
@@ -29,17 +29,17 @@ pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -
     }
 }
 
-fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<Status, String> {
-    let name = arguments.file.as_deref().map_or("script".into(), name_of);
-    let mut reports = Reports::default();
-    let on_host = arguments.listen == LISTEN && arguments.advertised_host.is_none();
-    let script = arguments.file.as_deref().map(|file| reports.script_of(file, read_setup(file, console)?, on_host));
+fn try_run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<Status, String> {
+    let name = arguments.file.as_deref().map_or("script".into(), display_name);
+    let mut reports = ImportReports::default();
+    let uses_host_ports = arguments.listen == DEFAULT_LISTEN && arguments.advertised_host.is_none();
+    let script = arguments.file.as_deref().map(|file| reports.to_script(file, read_setup(file, console)?, uses_host_ports));
     let script = script.transpose()?.unwrap_or_else(|| if arguments.live { DEFAULT_LIVE_SCRIPT } else { "" }.into());
-    let page = arguments.live.then(serve::page).transpose().map_err(|message| format!("terrarium: {message}"))?;
+    let page = arguments.live.then(serve::page_handler).transpose().map_err(|message| format!("terrarium: {message}"))?;
     reports.check_clients(&arguments.clients, &script)?;
     reports.print(console, arguments.quiet);
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));
-    let narrator = Narrator::new(name.clone(), !arguments.quiet, print);
+    let narrator = Narrator::new(name.clone(), !arguments.quiet, print_to_stderr);
     let spec = GatewaySpec {
         script,
         seed: arguments.seed,
@@ -47,16 +47,16 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
         advertised_host: arguments.advertised_host.clone(),
         control: Some(arguments.control),
         record: arguments.record.is_some(),
-        watcher: Some(Box::new(Logs { narrator, wire })),
+        watcher: Some(Box::new(LogWatcher { narrator, wire })),
     };
     let reads_stdin = arguments.file.as_deref().and_then(Path::to_str) != Some("-");
-    let stdin = reads_stdin.then(|| Stdin::read(arguments.until_eof));
-    let reel = arguments.live.then(Arc::default);
-    let gateway = Gateway::start_with(spec, reel.clone()).map_err(|error| told(&name, &error))?;
-    for (what, address) in [("Kafka clients", arguments.listen), ("commands", arguments.control)] {
+    let stdin = reads_stdin.then(|| Stdin::start_reading(arguments.until_eof));
+    let updates = arguments.live.then(Arc::default);
+    let gateway = Gateway::start_with(spec, updates.clone()).map_err(|error| format_error(&name, &error))?;
+    for (traffic, address) in [("Kafka clients", arguments.listen), ("commands", arguments.control)] {
         if !address.ip().is_loopback() {
             console.err(&format!(
-                "WARNING: accepting {what} on {}, not just from this machine. Anyone who can reach that \
+                "WARNING: accepting {traffic} on {}, not just from this machine. Anyone who can reach that \
                  address can connect without a password.\n",
                 address.ip()
             ));
@@ -64,40 +64,40 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     }
     // Install the handler first, because the caller may send a signal as soon as it sees the ready line.
     let commander = gateway.commander();
-    keyboard::interrupts(true, move || commander.stop())?;
-    if let Some(folder) = &arguments.tools {
+    keyboard::on_interrupt(true, move || commander.stop())?;
+    if let Some(directory) = &arguments.tools {
         let control = gateway.ready().control.expect("the CLI's gateway always has a control port");
-        tool::put_into(folder, control)?;
+        tool::write_wrappers(directory, control)?;
         if !arguments.quiet {
             console.err(&format!(
                 "Wrote scripts for Kafka's tools to {}. They run against this cluster.\n",
-                folder.display()
+                directory.display()
             ));
         }
     }
-    let link = page.zip(reel).map(|(page, reel)| live::start(page, reel, gateway.commander()));
+    let link = page.zip(updates).map(|(page, updates)| live::start(page, updates, gateway.commander()));
     let link = link.transpose().map_err(|message| format!("terrarium: {message}"))?;
     let mut ready = serde_json::to_string(gateway.ready()).expect("addresses serialize to JSON");
-    for (name, list) in urls(gateway.services(), link.as_deref()).chain(reports.fields()) {
+    for (name, list) in url_fields(gateway.services(), link.as_deref()).chain(reports.json_fields()) {
         // Splice the fields in as text, so that the addresses stay first.
         ready.insert_str(ready.len() - 1, &format!(",\"{name}\":{list}"));
     }
     console.out(&format!("{{\"ready\":{ready}}}\n"));
     if let Some(link) = &link {
         console.err(&format!("Watch the cluster at {link}\n"));
-        if let Some(Err(message)) = arguments.open.then(|| http::open(link)) {
+        if let Some(Err(message)) = arguments.open.then(|| http::open_browser(link)) {
             console.err(&format!("terrarium: {message}\n"));
         }
     }
     if let Some(stdin) = stdin {
         stdin.run_commands(gateway.commander());
     }
-    let (stopped, unfired) = gateway.outcome().map_err(|error| told(&name, &error))?;
-    end(arguments, console, &stopped, &unfired)
+    let (stopped, unfired) = gateway.outcome().map_err(|error| format_error(&name, &error))?;
+    finish(arguments, console, &stopped, &unfired)
 }
 
 /// Returns the fields of the ready line that only some gateways have.
-fn urls(services: &[Service], link: Option<&str>) -> impl Iterator<Item = (&'static str, serde_json::Value)> {
+fn url_fields(services: &[Service], link: Option<&str>) -> impl Iterator<Item = (&'static str, serde_json::Value)> {
     let registry = services.iter().find(|it| it.is_registry()).map(|it| ("schema_registry", json!(it.url())));
     let workers: Vec<String> = services.iter().filter(|it| !it.is_registry()).map(Service::url).collect();
     let connect = (!workers.is_empty()).then(|| ("connect", json!(workers)));
@@ -105,15 +105,15 @@ fn urls(services: &[Service], link: Option<&str>) -> impl Iterator<Item = (&'sta
 }
 
 /// Logs events to stderr, and protocol messages to the `--wire` file.
-struct Logs {
+struct LogWatcher {
     narrator: Narrator,
     wire: Option<(JsonLines, WireLog)>,
 }
 
-impl Watcher for Logs {
+impl Watcher for LogWatcher {
     fn events(&mut self, session: &Session, events: &[TraceEvent]) -> Result<(), String> {
         if let Some((file, log)) = &mut self.wire {
-            file.write(events.iter().filter_map(|event| log.line(session.world(), event)))?;
+            file.write(events.iter().filter_map(|event| log.event_json(session.world(), event)))?;
         }
         self.narrator.events(session, events)
     }
@@ -128,18 +128,18 @@ impl Watcher for Logs {
 }
 
 /// Prints a line to stderr. Errors are ignored, so the gateway keeps running if stderr is closed.
-fn print(line: &str) {
+fn print_to_stderr(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
 
-fn end(
+fn finish(
     arguments: &GatewayArguments,
     console: &mut Console<'_>,
     stopped: &Stopped,
     unfired: &[String],
 ) -> Result<Status, String> {
     if let (Some(file), Some(save)) = (&arguments.record, &stopped.save) {
-        write(file, save)?;
+        write_save(file, save)?;
     }
     for command in unfired {
         console.err(&format!("{}\n", unfired_warning(command)));
@@ -151,7 +151,7 @@ fn end(
     Ok(if stopped.summary.is_good() { Status::Good } else { Status::Failed })
 }
 
-fn told(name: &str, error: &GatewayError) -> String {
+fn format_error(name: &str, error: &GatewayError) -> String {
     match error {
         GatewayError::Script(error) => error.in_file(name),
         GatewayError::Address(message) | GatewayError::Failed(message) => format!("terrarium: {message}"),
@@ -159,6 +159,6 @@ fn told(name: &str, error: &GatewayError) -> String {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the command line writes the run to a file")]
-fn write(file: &Path, save: &[u8]) -> Result<(), String> {
+fn write_save(file: &Path, save: &[u8]) -> Result<(), String> {
     std::fs::write(file, save).map_err(|error| format!("terrarium: cannot write {}: {error}", file.display()))
 }

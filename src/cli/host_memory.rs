@@ -6,19 +6,19 @@ use std::path::Path;
 use terrarium_sim::sim::{MEGABYTE, set_default_memory_limit};
 
 /// The environment variable that replaces the default. Unlike `limit memory`, it also applies to a saved session.
-const VARIABLE: &str = "TERRARIUM_MEMORY_MB";
+const MEMORY_ENV_VAR: &str = "TERRARIUM_MEMORY_MB";
 
 /// The address space for the program, its threads, and what one step can allocate before the limit is checked.
-const RESERVED: u64 = 548 * MEGABYTE;
+const RESERVED_BYTES: u64 = 548 * MEGABYTE;
 
 /// Sets the limit for every simulation that this process starts from now on.
 #[expect(clippy::disallowed_methods, reason = "the engine can't look at its host, so the CLI does")]
-pub(super) fn apply() -> Result<(), String> {
-    let limit = match std::env::var_os(VARIABLE).filter(|value| !value.is_empty()) {
+pub(super) fn apply_default_limit() -> Result<(), String> {
+    let limit = match std::env::var_os(MEMORY_ENV_VAR).filter(|value| !value.is_empty()) {
         Some(value) => {
             let value = value.to_string_lossy();
             let megabytes = value.parse::<u64>().ok().filter(|megabytes| *megabytes > 0);
-            let invalid = || format!("invalid {VARIABLE} `{value}`: expected a number of megabytes, such as 4000");
+            let invalid = || format!("invalid {MEMORY_ENV_VAR} `{value}`: expected a number of megabytes, such as 4000");
             Some(megabytes.ok_or_else(invalid)?.saturating_mul(MEGABYTE))
         }
         None => host_limit(&|path| std::fs::read_to_string(path).ok()),
@@ -38,7 +38,7 @@ fn host_limit(read: ReadFile<'_>) -> Option<u64> {
     let resident = physical.into_iter().chain(cgroup_limit(read)).map(|bytes| bytes / 5 * 4);
     let ulimits = ["Max address space", "Max data size"].map(|label| number_after(&read("/proc/self/limits")?, label));
     // The allocator can reserve twice the size of a large record, without touching the rest.
-    let mapped = ulimits.into_iter().flatten().map(|bytes| (bytes.saturating_sub(RESERVED) / 2).max(bytes / 4));
+    let mapped = ulimits.into_iter().flatten().map(|bytes| (bytes.saturating_sub(RESERVED_BYTES) / 2).max(bytes / 4));
     resident.chain(mapped).min()
 }
 

@@ -10,29 +10,27 @@ use std::thread;
 use std::time::Duration;
 
 /// The timeout for each read and write.
-const PATIENCE: Duration = Duration::from_secs(25);
+const IO_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// The maximum size of the request line and headers.
-const MAX_HEAD: u64 = 64 << 10;
+const MAX_HEAD_BYTES: u64 = 64 << 10;
 
-/// An HTTP response.
-pub(crate) struct Reply {
+pub(crate) struct HttpResponse {
     /// A status such as `200 OK`.
     pub(crate) status: &'static str,
-    /// The value of `Cache-Control`.
-    pub(crate) caching: &'static str,
+    pub(crate) cache_control: &'static str,
     /// All other headers except `Content-Length` and `Connection`, each ending in CRLF.
     pub(crate) headers: String,
     pub(crate) body: Vec<u8>,
 }
 
-impl Reply {
+impl HttpResponse {
     /// Returns a response that a later visit won't reuse, with the content type that the file name implies.
     pub(crate) fn file(name: &str, body: Vec<u8>) -> Self {
-        let kind = media_type(name);
+        let content_type = media_type(name);
         // With `no-store`, Chromium downloads the icon sprite again for each icon on the page.
-        let caching = if kind == "image/svg+xml" { "no-cache" } else { "no-store" };
-        Self { status: "200 OK", caching, headers: format!("Content-Type: {kind}\r\n"), body }
+        let cache_control = if content_type == "image/svg+xml" { "no-cache" } else { "no-store" };
+        Self { status: "200 OK", cache_control, headers: format!("Content-Type: {content_type}\r\n"), body }
     }
 
     pub(crate) fn not_found() -> Self {
@@ -41,7 +39,7 @@ impl Reply {
 }
 
 /// A request handler. It receives the URL's path and query.
-pub(crate) type Answer = dyn Fn(&str) -> Reply + Send + Sync;
+pub(crate) type Handler = dyn Fn(&str) -> HttpResponse + Send + Sync;
 
 /// Returns the file name in a URL, which for a folder is its `index.html`.
 pub(crate) fn file_name(url: &str) -> Option<String> {
@@ -86,9 +84,9 @@ pub(crate) fn listen(port: u16) -> Result<TcpListener, String> {
 ///
 /// # Errors
 /// Fails if the listener has no local address.
-pub(crate) fn start(listener: TcpListener, answer: Arc<Answer>) -> io::Result<String> {
+pub(crate) fn start(listener: TcpListener, handler: Arc<Handler>) -> io::Result<String> {
     let address = format!("http://{}/", listener.local_addr()?);
-    serve_each(listener, move |stream| respond(&stream, &*answer));
+    serve_each(listener, move |stream| respond(&stream, &*handler));
     Ok(address)
 }
 
@@ -105,31 +103,31 @@ pub(crate) fn serve_each(listener: TcpListener, serve: impl Fn(TcpStream) -> io:
 }
 
 /// Reads one request, and writes its response.
-pub(crate) fn respond(stream: &TcpStream, answer: &Answer) -> io::Result<()> {
-    respond_with(stream, &|url, _| answer(url))
+pub(crate) fn respond(stream: &TcpStream, handler: &Handler) -> io::Result<()> {
+    respond_with(stream, &|url, _| handler(url))
 }
 
 /// Like [`respond`], but also tells the handler whether the client accepts gzip.
-pub(crate) fn respond_with(mut stream: &TcpStream, answer: &dyn Fn(&str, bool) -> Reply) -> io::Result<()> {
-    stream.set_write_timeout(Some(PATIENCE))?;
-    stream.set_read_timeout(Some(PATIENCE))?;
-    let mut head = BufReader::new(stream.take(MAX_HEAD));
+pub(crate) fn respond_with(mut stream: &TcpStream, handler: &dyn Fn(&str, bool) -> HttpResponse) -> io::Result<()> {
+    stream.set_write_timeout(Some(IO_TIMEOUT))?;
+    stream.set_read_timeout(Some(IO_TIMEOUT))?;
+    let mut head = BufReader::new(stream.take(MAX_HEAD_BYTES));
     let mut request = String::new();
     head.read_line(&mut request)?;
     let (mut line, mut accepts_gzip) = (String::new(), false);
     while head.read_line(&mut line)? > 2 {
         line.make_ascii_lowercase();
         accepts_gzip |=
-            line.strip_prefix("accept-encoding:").is_some_and(|all| all.split(',').any(|it| it.trim() == "gzip"));
+            line.strip_prefix("accept-encoding:").is_some_and(|encodings| encodings.split(',').any(|it| it.trim() == "gzip"));
         line.clear();
     }
-    let Reply { status, caching, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
-        ["GET", url, _] => answer(url, accepts_gzip),
+    let HttpResponse { status, cache_control, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
+        ["GET", url, _] => handler(url, accepts_gzip),
         _ => {
-            Reply { status: "405 Method Not Allowed", ..Reply::file("error.txt", b"only GET is supported\n".to_vec()) }
+            HttpResponse { status: "405 Method Not Allowed", ..HttpResponse::file("error.txt", b"only GET is supported\n".to_vec()) }
         }
     };
-    write!(stream, "HTTP/1.1 {status}\r\nCache-Control: {caching}\r\n{headers}")?;
+    write!(stream, "HTTP/1.1 {status}\r\nCache-Control: {cache_control}\r\n{headers}")?;
     write!(stream, "Content-Length: {}\r\nConnection: close\r\n\r\n", body.len())?;
     stream.write_all(&body)
 }
@@ -138,7 +136,7 @@ pub(crate) fn respond_with(mut stream: &TcpStream, answer: &dyn Fn(&str, bool) -
 ///
 /// # Errors
 /// Fails if no browser can be started. The user can still copy the URL from the terminal.
-pub(crate) fn open(address: &str) -> Result<(), String> {
+pub(crate) fn open_browser(address: &str) -> Result<(), String> {
     let program = match () {
         () if cfg!(target_os = "macos") => "open",
         () if cfg!(windows) => "rundll32",
@@ -183,25 +181,25 @@ mod tests {
     fn serves_files_over_http_without_caching() {
         let listener = listen(0).expect("a free port");
         let port = listener.local_addr().expect("an address").port();
-        let answer = |url: &str| match file_name(url).as_deref() {
-            Some("web_bg.wasm") => Reply::file("web_bg.wasm", b"\0asm".to_vec()),
-            _ => Reply::not_found(),
+        let handler = |url: &str| match file_name(url).as_deref() {
+            Some("web_bg.wasm") => HttpResponse::file("web_bg.wasm", b"\0asm".to_vec()),
+            _ => HttpResponse::not_found(),
         };
-        start(listener, Arc::new(answer)).expect("it has an address");
-        let ask = |request: &str| {
+        start(listener, Arc::new(handler)).expect("it has an address");
+        let send = |request: &str| {
             let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("it listens");
             stream.write_all(request.as_bytes()).expect("it reads");
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).expect("text");
-            answer
+            let mut response = String::new();
+            stream.read_to_string(&mut response).expect("text");
+            response
         };
-        let found = ask("GET /web_bg.wasm HTTP/1.1\r\nHost: x\r\n\r\n");
+        let found = send("GET /web_bg.wasm HTTP/1.1\r\nHost: x\r\n\r\n");
         assert!(found.starts_with("HTTP/1.1 200 OK\r\n") && found.ends_with("\r\n\r\n\0asm"), "{found}");
         assert!(
             found.contains("Content-Type: application/wasm") && found.contains("Cache-Control: no-store"),
             "{found}"
         );
-        assert!(ask("GET /../Cargo.toml HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 404"));
-        assert!(ask("POST / HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 405"));
+        assert!(send("GET /../Cargo.toml HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 404"));
+        assert!(send("POST / HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 405"));
     }
 }

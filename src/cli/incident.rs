@@ -2,7 +2,7 @@
 
 mod play;
 
-use super::{Console, Status, text};
+use super::{Console, Status, help_text};
 use lexopt::{Arg, Parser, ValueExt};
 use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_course::{INCIDENTS, incident_file};
@@ -23,7 +23,7 @@ fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lex
     while let Some(argument) = parser.next()? {
         match argument {
             Arg::Long("help") | Arg::Short('h') => {
-                console.out(text::HELP_INCIDENT);
+                console.out(help_text::HELP_INCIDENT);
                 return Ok(Status::Good);
             }
             Arg::Long("json") => is_json = true,
@@ -38,8 +38,8 @@ fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lex
     match (&words.iter().map(String::as_str).collect::<Vec<_>>()[..], is_json, seed, seeds) {
         (["list"], _, None, None) => Ok(list(is_json, console)),
         (["play", name], false, _, None) => {
-            let (name, file) = read(name)?;
-            play::play(&file, seed.unwrap_or_else(super::sick::any_seed), console)
+            let (name, file) = read_incident(name)?;
+            play::play(&file, seed.unwrap_or_else(super::sick::random_seed), console)
                 .map_err(|error| error.in_file(&name))?;
             Ok(Status::Good)
         }
@@ -48,7 +48,7 @@ fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lex
             let names = if *name == "--all" { INCIDENTS.iter().map(|it| it.0).collect() } else { vec![*name] };
             let mut status = Status::Good;
             for name in names {
-                let (name, file) = read(name)?;
+                let (name, file) = read_incident(name)?;
                 if !check_file(&name, &file, range.clone(), console) {
                     status = Status::Failed;
                 }
@@ -71,7 +71,7 @@ fn list(is_json: bool, console: &mut Console<'_>) -> Status {
 
 /// Returns the name and the text of a built-in incident or a file.
 #[expect(clippy::disallowed_methods, reason = "an incident can be a file")]
-fn read(name: &str) -> Result<(String, String), String> {
+fn read_incident(name: &str) -> Result<(String, String), String> {
     if let Some(file) = incident_file(name) {
         return Ok((format!("www/incidents/{name}.incident"), file.into()));
     }

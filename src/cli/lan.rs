@@ -2,7 +2,7 @@
 
 #![expect(clippy::disallowed_types, reason = "the server uses real sockets and threads")]
 
-use super::http::{self, Answer, Reply};
+use super::http::{self, Handler, HttpResponse};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use qrcodegen::{QrCode, QrCodeEcc};
@@ -13,23 +13,23 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// The width of a QR code's quiet zone, in modules.
-const QUIET: i32 = 4;
+const QR_QUIET_ZONE: i32 = 4;
 
 /// Removes `--lan [ADDRESS]` from the arguments of `serve`, and returns its value. `ServeArguments` is released, so it has
 /// no field for this.
 pub(super) fn take_flag(arguments: &mut Vec<OsString>) -> Option<String> {
     let words: Vec<String> = arguments.iter().map(|word| word.to_string_lossy().into()).collect();
-    let at = words.iter().position(|word| word.split('=').next() == Some("--lan")).filter(|_| words[0] == "serve")?;
-    arguments.remove(at);
-    if let Some((_, address)) = words[at].split_once('=') {
+    let index = words.iter().position(|word| word.split('=').next() == Some("--lan")).filter(|_| words[0] == "serve")?;
+    arguments.remove(index);
+    if let Some((_, address)) = words[index].split_once('=') {
         return Some(address.into());
     }
-    let has_address = words.get(at + 1).is_some_and(|next| !next.starts_with('-'));
-    Some(if has_address { arguments.remove(at).to_string_lossy().into() } else { String::new() })
+    let has_address = words.get(index + 1).is_some_and(|next| !next.starts_with('-'));
+    Some(if has_address { arguments.remove(index).to_string_lossy().into() } else { String::new() })
 }
 
 /// Starts serving on loopback and on `address`. Returns the local URL, and the text that tells a room how to join.
-pub(super) fn start(address: &str, port: u16, page: Arc<Answer>) -> Result<(String, String), String> {
+pub(super) fn start(address: &str, port: u16, page: Arc<Handler>) -> Result<(String, String), String> {
     let ip = match address {
         "" => {
             main_address().ok_or("cannot find this machine's network address: name it, as in `--lan 192.168.1.20`")?
@@ -40,15 +40,15 @@ pub(super) fn start(address: &str, port: u16, page: Arc<Answer>) -> Result<(Stri
     };
     // The browser keeps a teacher's classes by address, so they need the local one, which never changes.
     let local = http::listen(port)?;
-    let own = local.local_addr().map_err(|error| error.to_string())?;
-    let (shared, mut listeners) = (SocketAddr::new(ip, own.port()), vec![local]);
-    if shared != own {
+    let local_address = local.local_addr().map_err(|error| error.to_string())?;
+    let (shared, mut listeners) = (SocketAddr::new(ip, local_address.port()), vec![local]);
+    if shared != local_address {
         listeners.push(TcpListener::bind(shared).map_err(|error| format!("cannot listen on {shared}: {error}"))?);
     }
     let files = Arc::new(CompressedFiles { page, cache: Mutex::default() });
     for listener in listeners {
         let files = files.clone();
-        http::serve_each(listener, move |stream| http::respond_with(&stream, &|url, gzip| files.reply(url, gzip)));
+        http::serve_each(listener, move |stream| http::respond_with(&stream, &|url, gzip| files.respond(url, gzip)));
     }
     let url = format!("http://{shared}/");
     let invitation = format!(
@@ -56,7 +56,7 @@ pub(super) fn start(address: &str, port: u16, page: Arc<Answer>) -> Result<(Stri
          To use that address in a class's links, enter it on the Teach page.\n\n{}",
         qr_code(&url)
     );
-    Ok((format!("http://{own}/"), invitation))
+    Ok((format!("http://{local_address}/"), invitation))
 }
 
 /// Returns the address of the interface with the default route. Connecting a UDP socket sends nothing.
@@ -68,25 +68,25 @@ fn main_address() -> Option<IpAddr> {
 
 /// The page's files, each compressed once, because a whole room shares one wireless network.
 struct CompressedFiles {
-    page: Arc<Answer>,
+    page: Arc<Handler>,
     cache: Mutex<BTreeMap<String, Arc<OnceLock<Vec<u8>>>>>,
 }
 
 impl CompressedFiles {
-    fn reply(&self, url: &str, accepts_gzip: bool) -> Reply {
-        let mut reply = (self.page)(url);
-        let Some(name) = http::file_name(url).filter(|_| reply.status == "200 OK") else { return reply };
+    fn respond(&self, url: &str, accepts_gzip: bool) -> HttpResponse {
+        let mut response = (self.page)(url);
+        let Some(name) = http::file_name(url).filter(|_| response.status == "200 OK") else { return response };
         // Without HTTPS, there's no service worker to keep the files.
         if url.contains("?v=") {
-            reply.caching = "max-age=86400";
-            reply.headers += "Vary: Accept-Encoding\r\n";
+            response.cache_control = "max-age=86400";
+            response.headers += "Vary: Accept-Encoding\r\n";
         }
         if accepts_gzip {
             let entry = self.cache.lock().unwrap_or_else(PoisonError::into_inner).entry(name).or_default().clone();
-            reply.body = entry.get_or_init(|| gzip(&reply.body)).clone();
-            reply.headers += "Content-Encoding: gzip\r\n";
+            response.body = entry.get_or_init(|| gzip(&response.body)).clone();
+            response.headers += "Content-Encoding: gzip\r\n";
         }
-        reply
+        response
     }
 }
 
@@ -98,7 +98,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 /// Draws a QR code with two modules per character, in black on white whatever the terminal's colors are.
 fn qr_code(url: &str) -> String {
     let code = QrCode::encode_text(url, QrCodeEcc::Low).expect("an address is short");
-    let modules = -QUIET..code.size() + QUIET;
+    let modules = -QR_QUIET_ZONE..code.size() + QR_QUIET_ZONE;
     let line = |y: i32| {
         let block = |x: i32| {
             [[' ', '▄'], ['▀', '█']][usize::from(code.get_module(x, y))][usize::from(code.get_module(x, y + 1))]
@@ -114,21 +114,21 @@ mod tests {
 
     #[test]
     fn the_address_is_optional() {
-        for (line, address, left) in [
+        for (line, address, remaining) in [
             ("serve --lan --open", Some(""), 2),
             ("serve --lan 127.0.0.1 --open", Some("127.0.0.1"), 2),
             ("serve --lan=::1", Some("::1"), 1),
             ("gateway --lan", None, 2),
         ] {
             let mut arguments = line.split(' ').map(OsString::from).collect();
-            assert_eq!((take_flag(&mut arguments).as_deref(), arguments.len()), (address, left), "{line}");
+            assert_eq!((take_flag(&mut arguments).as_deref(), arguments.len()), (address, remaining), "{line}");
         }
     }
 
     #[test]
     fn an_address_that_no_phone_could_open_is_rejected() {
         for address in ["0.0.0.0", "my-laptop"] {
-            let error = start(address, 0, Arc::new(|_| Reply::not_found())).unwrap_err();
+            let error = start(address, 0, Arc::new(|_| HttpResponse::not_found())).unwrap_err();
             assert!(error.starts_with("invalid address"), "{error}");
         }
     }

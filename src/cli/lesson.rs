@@ -4,21 +4,21 @@ use super::arguments::LessonArguments;
 use super::{Console, Status};
 use crate::lesson::{Heading, Lesson, LessonCheck, LessonFinding, ResolvedLesson, lessons, text_of};
 use terrarium_base::syntax::{plain_text, text_of_file};
-use terrarium_model::lesson::varied;
+use terrarium_model::lesson::substitute_for_seed;
 use terrarium_model::tour::Tour;
 
 pub(super) fn run(arguments: &LessonArguments, console: &mut Console<'_>) -> Status {
     match arguments {
         LessonArguments::List { json } => list(*json, console),
-        LessonArguments::Show { what, seed } => {
-            let told = texts(Some(what)).and_then(|all| {
-                let (name, text) = all.into_iter().next().expect("exactly one lesson was requested");
-                let lesson = Lesson::parse(&varied(&text, *seed)).and_then(|lesson| lesson.begin(*seed));
+        LessonArguments::Show { what: id_or_file, seed } => {
+            let result = lesson_sources(Some(id_or_file)).and_then(|sources| {
+                let (name, text) = sources.into_iter().next().expect("exactly one lesson was requested");
+                let lesson = Lesson::parse(&substitute_for_seed(&text, *seed)).and_then(|lesson| lesson.start(*seed));
                 lesson.map_err(|error| error.in_file(&name))
             });
-            match told {
-                Ok(begun) => {
-                    console.out(&as_text(&begun.told, begun.watched.0.tour()));
+            match result {
+                Ok(started) => {
+                    console.out(&lesson_text(&started.told, started.watched.0.tour()));
                     Status::Good
                 }
                 Err(message) => {
@@ -27,7 +27,7 @@ pub(super) fn run(arguments: &LessonArguments, console: &mut Console<'_>) -> Sta
                 }
             }
         }
-        LessonArguments::Check { what, seeds, json } => match texts(what.as_deref()) {
+        LessonArguments::Check { what: id_or_file, seeds, json } => match lesson_sources(id_or_file.as_deref()) {
             Ok(texts) => check_all(&texts, *seeds, *json, console),
             Err(message) => {
                 console.err(&format!("terrarium: {message}\n"));
@@ -38,43 +38,43 @@ pub(super) fn run(arguments: &LessonArguments, console: &mut Console<'_>) -> Sta
 }
 
 /// Renders a lesson as plain text, in the order a learner sees it.
-fn as_text(told: &ResolvedLesson, tour: Option<&Tour>) -> String {
-    let mut out = vec![format!("{} {}", told.id, told.title)];
-    out.extend(told.text.iter().cloned());
-    out.extend(told.marks.iter().map(|(term, text)| format!("  {term}: {text}")));
-    out.push(format!("\n{}", told.question));
-    for choice in &told.choices {
+fn lesson_text(lesson: &ResolvedLesson, tour: Option<&Tour>) -> String {
+    let mut out = vec![format!("{} {}", lesson.id, lesson.title)];
+    out.extend(lesson.text.iter().cloned());
+    out.extend(lesson.marks.iter().map(|(term, text)| format!("  {term}: {text}")));
+    out.push(format!("\n{}", lesson.question));
+    for choice in &lesson.choices {
         let mark = if choice.holds { '*' } else { ' ' };
         out.push(format!("{mark} {}: {}", choice.answer, choice.reason));
         out.extend(choice.reply.iter().chain(&choice.elsewhere).map(|text| format!("      {text}")));
     }
-    out.push(format!("[{}]", told.deed));
-    out.extend(told.watch.iter().cloned());
+    out.push(format!("[{}]", lesson.deed));
+    out.extend(lesson.watch.iter().cloned());
     for (index, step) in tour.iter().flat_map(|tour| &tour.steps).enumerate() {
         let line =
             format!("{:>10}  {}. {}: {} {}", step.key.to_string(), index + 1, step.title, step.caption, step.detail);
         out.push(line.trim_end().to_owned());
     }
-    out.push(format!("\n{}", told.look));
+    out.push(format!("\n{}", lesson.look));
     // In format 1, the answers are the options above. In format 2, the causes are the steps above.
     let (answers, causes) =
-        if told.format == 1 { (&[][..], &told.causes[..]) } else { (&told.check.answers[..], &[][..]) };
+        if lesson.format == 1 { (&[][..], &lesson.causes[..]) } else { (&lesson.check.answers[..], &[][..]) };
     out.extend(answers.iter().map(|(answer, is_right)| format!("{} {answer}", if *is_right { '*' } else { ' ' })));
-    out.push(told.result());
+    out.push(lesson.result());
     for cause in causes {
         let setting = cause.setting.as_ref().map_or(String::new(), |setting| format!(" [{setting}]"));
         out.push(format!("{:>10}  {}{setting}", cause.at.to_string(), cause.text));
     }
-    out.extend(told.explanation.iter().cloned());
-    for real in &told.real {
+    out.extend(lesson.explanation.iter().cloned());
+    for real in &lesson.real {
         out.push(format!("\n{}: {}\n{}", real.kind.label(), real.text.join(" "), real.code).trim_end().to_owned());
     }
-    for task in &told.tasks {
+    for task in &lesson.tasks {
         out.push(format!("\n{}", task.goal));
         out.extend(task.goals.iter().map(|goal| format!("  - {} {}", goal.text, goal.broken).trim_end().to_owned()));
         out.extend(task.offers.iter().map(|(label, line)| format!("  [{label}] {}", line.replace('\n', "; "))));
         out.extend(task.hints.iter().map(|hint| format!("  {hint}")));
-        out.extend(task.slips.iter().map(|(slip, text)| format!("  if {slip}: {text}")));
+        out.extend(task.slips.iter().map(|(mistake, text)| format!("  if {mistake}: {text}")));
         out.extend((!task.success.is_empty()).then(|| format!("  if solved: {}", task.success)));
     }
     out.join("\n") + "\n"
@@ -97,45 +97,45 @@ fn list(json: bool, console: &mut Console<'_>) -> Status {
 
 /// Returns the name and text of the requested lessons: a file, one course lesson, or all of them.
 #[expect(clippy::disallowed_methods, reason = "the command line reads lessons from files")]
-fn texts(what: Option<&str>) -> Result<Vec<(String, String)>, String> {
-    let Some(what) = what else {
-        let all = lessons().iter().filter_map(|lesson| own(&lesson.heading.id));
-        return Ok(all.collect());
+fn lesson_sources(id_or_file: Option<&str>) -> Result<Vec<(String, String)>, String> {
+    let Some(id_or_file) = id_or_file else {
+        let sources = lessons().iter().filter_map(|lesson| built_in_source(&lesson.heading.id));
+        return Ok(sources.collect());
     };
-    match std::fs::read(what).map(text_of_file) {
-        Ok(Some(text)) => Ok(vec![(what.to_owned(), plain_text(&text))]),
-        Ok(None) => Err(format!("`{what}` isn't a lesson: it is not UTF-8 text")),
-        Err(_) if text_of(what).is_some() => Ok(own(what).into_iter().collect()),
-        Err(error) => Err(format!("`{what}` isn't a lesson in the course or a readable file: {error}")),
+    match std::fs::read(id_or_file).map(text_of_file) {
+        Ok(Some(text)) => Ok(vec![(id_or_file.to_owned(), plain_text(&text))]),
+        Ok(None) => Err(format!("`{id_or_file}` isn't a lesson: it is not UTF-8 text")),
+        Err(_) if text_of(id_or_file).is_some() => Ok(built_in_source(id_or_file).into_iter().collect()),
+        Err(error) => Err(format!("`{id_or_file}` isn't a lesson in the course or a readable file: {error}")),
     }
 }
 
-fn own(id: &str) -> Option<(String, String)> {
+fn built_in_source(id: &str) -> Option<(String, String)> {
     Some((format!("www/lessons/{}.lesson", terrarium_course::lesson(id)?.id), text_of(id)?.to_owned()))
 }
 
 fn check_all(texts: &[(String, String)], seeds: u64, json: bool, console: &mut Console<'_>) -> Status {
     let mut status = Status::Good;
     for (name, text) in texts {
-        let (found, warnings) = findings(text, seeds);
+        let (errors, warnings) = findings(text, seeds);
         if json {
-            let found: Vec<_> = found.iter().map(as_json).collect();
-            let mut line = serde_json::json!({ "lesson": name, "seeds": seeds, "wrong": found });
+            let errors: Vec<_> = errors.iter().map(finding_json).collect();
+            let mut line = serde_json::json!({ "lesson": name, "seeds": seeds, "wrong": errors });
             if !warnings.is_empty() {
-                line["warnings"] = warnings.iter().map(as_json).collect();
+                line["warnings"] = warnings.iter().map(finding_json).collect();
             }
             console.out(&format!("{line}\n"));
-        } else if found.is_empty() {
+        } else if errors.is_empty() {
             console.out(&format!("{name}: passed on {seeds} {}\n", if seeds == 1 { "seed" } else { "seeds" }));
         }
-        for LessonFinding { error, seed } in found.iter().filter(|_| !json) {
+        for LessonFinding { error, seed } in errors.iter().filter(|_| !json) {
             let seed = seed.map_or(String::new(), |seed| format!(" (seed {seed})"));
             console.err(&format!("{}{seed}\n", error.in_file(name)));
         }
         for LessonFinding { error, .. } in warnings.iter().filter(|_| !json) {
             console.err(&format!("{name}:{}:{}: warning: {}\n", error.line, error.column, error.message));
         }
-        if !found.is_empty() {
+        if !errors.is_empty() {
             status = Status::Failed;
         }
     }
@@ -148,9 +148,9 @@ fn findings(text: &str, seeds: u64) -> (Vec<LessonFinding>, Vec<LessonFinding>) 
     if let Err(error) = Lesson::parse(text) {
         return (vec![unseeded(error)], Vec::new());
     }
-    let mut checking = LessonCheck::new(text, seeds);
-    while checking.go_on() {}
-    let (mut errors, mut warnings) = (checking.found, checking.warnings.into_iter().map(unseeded).collect());
+    let mut lesson_check = LessonCheck::new(text, seeds);
+    while lesson_check.check_next_seed() {}
+    let (mut errors, mut warnings) = (lesson_check.found, lesson_check.warnings.into_iter().map(unseeded).collect());
     // The course's own lessons have to meet every rule.
     if terrarium_course::lessons().iter().any(|lesson| text_of(&lesson.id) == Some(text)) {
         errors.append(&mut warnings);
@@ -158,7 +158,7 @@ fn findings(text: &str, seeds: u64) -> (Vec<LessonFinding>, Vec<LessonFinding>) 
     (errors, warnings)
 }
 
-fn as_json(found: &LessonFinding) -> serde_json::Value {
-    let LessonFinding { error, seed } = found;
+fn finding_json(finding: &LessonFinding) -> serde_json::Value {
+    let LessonFinding { error, seed } = finding;
     serde_json::json!({ "line": error.line, "column": error.column, "message": error.message, "seed": seed })
 }

@@ -5,7 +5,7 @@
 
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the server uses real sockets and entropy")]
 
-use super::http::{self, Answer};
+use super::http::{self, Handler};
 use crate::gateway::Commander;
 use crate::script::MAX_SCRIPT_BYTES;
 use bytes::Bytes;
@@ -13,26 +13,26 @@ use std::io::{self, ErrorKind};
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use terrarium_gateway::Reel;
+use terrarium_gateway::UpdateBuffer;
 use tungstenite::handshake::server::{Callback, ErrorResponse, Request, Response};
 use tungstenite::http::StatusCode;
 use tungstenite::protocol::WebSocketConfig;
 use tungstenite::{Message, WebSocket};
 
 /// How a request for the WebSocket starts.
-const UPGRADE: &[u8] = b"GET /live?";
+const UPGRADE_PREFIX: &[u8] = b"GET /live?";
 
 /// How long to wait for a command before checking for updates.
-const TICK: Duration = Duration::from_millis(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(30);
 
 /// How long a page may stall before it's disconnected.
-const PATIENCE: Duration = Duration::from_secs(25);
+const STALL_TIMEOUT: Duration = Duration::from_secs(25);
 
 struct Server {
     token: String,
     port: u16,
-    page: Arc<Answer>,
-    reel: Arc<Mutex<Reel>>,
+    page: Arc<Handler>,
+    updates: Arc<Mutex<UpdateBuffer>>,
     commander: Commander,
 }
 
@@ -40,32 +40,32 @@ struct Server {
 ///
 /// # Errors
 /// Fails if there is no free port or no source of entropy.
-pub(super) fn start(page: Arc<Answer>, reel: Arc<Mutex<Reel>>, commander: Commander) -> Result<String, String> {
+pub(super) fn start(page: Arc<Handler>, updates: Arc<Mutex<UpdateBuffer>>, commander: Commander) -> Result<String, String> {
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|error| format!("cannot generate a token: {error}"))?;
     let token = format!("{:032x}", u128::from_le_bytes(random));
     let listener = http::listen(0)?;
     let port = listener.local_addr().map_err(|error| error.to_string())?.port();
     let link = format!("http://127.0.0.1:{port}/?live={token}");
-    let server = Server { token, port, page, reel, commander };
+    let server = Server { token, port, page, updates, commander };
     http::serve_each(listener, move |stream| server.serve(stream));
     Ok(link)
 }
 
 impl Server {
     fn serve(&self, stream: TcpStream) -> io::Result<()> {
-        stream.set_read_timeout(Some(PATIENCE))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
-        let mut start = [0; UPGRADE.len()];
+        stream.set_read_timeout(Some(STALL_TIMEOUT))?;
+        stream.set_write_timeout(Some(STALL_TIMEOUT))?;
+        let mut start = [0; UPGRADE_PREFIX.len()];
         stream.peek(&mut start)?;
-        if start != UPGRADE {
+        if start != UPGRADE_PREFIX {
             return http::respond(&stream, &*self.page);
         }
         let limit = Some(MAX_SCRIPT_BYTES);
         let config = WebSocketConfig::default().max_message_size(limit).max_frame_size(limit);
         let socket = tungstenite::accept_hdr_with_config(stream, self, Some(config));
         let socket = socket.map_err(|error| io::Error::other(error.to_string()))?;
-        socket.get_ref().set_read_timeout(Some(TICK))?;
+        socket.get_ref().set_read_timeout(Some(POLL_INTERVAL))?;
         socket.get_ref().set_nodelay(true)?;
         self.relay(socket).map_err(io::Error::other)
     }
@@ -74,7 +74,7 @@ impl Server {
     fn relay(&self, mut socket: WebSocket<TcpStream>) -> tungstenite::Result<()> {
         let mut next = 0;
         loop {
-            while let Some(update) = self.update(&mut next) {
+            while let Some(update) = self.next_update(&mut next) {
                 socket.write(Message::Binary(update))?;
             }
             socket.flush()?;
@@ -90,15 +90,15 @@ impl Server {
     }
 
     /// Returns the update with the number `next`, or the oldest one after it, and moves `next` past it.
-    fn update(&self, next: &mut u64) -> Option<Bytes> {
-        let reel = self.reel.lock().ok()?;
-        *next = reel.first().max(*next);
-        let bytes = reel.get(*next)?.bytes.clone();
+    fn next_update(&self, next: &mut u64) -> Option<Bytes> {
+        let updates = self.updates.lock().ok()?;
+        *next = updates.first_number().max(*next);
+        let bytes = updates.get(*next)?.bytes.clone();
         *next += 1;
         Some(Bytes::from_owner(bytes))
     }
 
-    fn allows(&self, request: &Request) -> bool {
+    fn is_authorized(&self, request: &Request) -> bool {
         let header = |name| request.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let is_loopback =
             ["127.0.0.1", "localhost"].iter().any(|name| header("Host") == format!("{name}:{}", self.port));
@@ -112,7 +112,7 @@ impl Server {
 
 impl Callback for &Server {
     fn on_request(self, request: &Request, response: Response) -> Result<Response, ErrorResponse> {
-        if self.allows(request) {
+        if self.is_authorized(request) {
             return Ok(response);
         }
         let mut forbidden = ErrorResponse::new(Some("open the link that the gateway printed\n".into()));

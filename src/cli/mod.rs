@@ -17,7 +17,7 @@ mod incident;
 mod keyboard;
 mod lan;
 mod lesson;
-mod lines;
+mod json_lines;
 mod live;
 mod risk;
 mod run;
@@ -26,7 +26,7 @@ mod search;
 mod serve;
 mod sh;
 mod sick;
-mod text;
+mod help_text;
 mod tool;
 mod trace;
 mod wire;
@@ -63,20 +63,20 @@ pub fn main(
     let mut console = Console::new(out, err);
     // `Call` is released, so it has no variant for newer commands.
     let mut arguments = arguments.into_iter().peekable();
-    let newer: Option<fn(lexopt::Parser, &mut Console<'_>) -> Status> =
+    let newer_command: Option<fn(lexopt::Parser, &mut Console<'_>) -> Status> =
         match arguments.peek().and_then(|it| it.to_str()) {
             Some("risk") => Some(risk::run),
             Some("explain") => Some(explain::run),
             Some("incident") => Some(incident::run),
             _ => None,
         };
-    if let Some(run) = newer {
+    if let Some(run) = newer_command {
         let status = run(lexopt::Parser::from_args(arguments.skip(1)), &mut console);
-        return console.end(status);
+        return console.finish(status);
     }
     let mut arguments: Vec<_> = arguments.collect();
     let lan = lan::take_flag(&mut arguments);
-    let status = match host_memory::apply().and_then(|()| parse(arguments)) {
+    let status = match host_memory::apply_default_limit().and_then(|()| parse(arguments)) {
         Ok(Call::Print(text)) => {
             console.out(text);
             Status::Good
@@ -88,17 +88,17 @@ pub fn main(
         Ok(Call::Search(arguments)) => search::run(&arguments, &mut console),
         Ok(Call::Export(arguments)) => export::run(&arguments, &mut console),
         Ok(Call::Sick(seed)) => sick::run(seed, &mut console),
-        Ok(Call::Gateway(arguments)) => gateway::gateway(&arguments, &mut console),
-        Ok(Call::Sh(arguments)) => sh::sh(&arguments, &mut console),
-        Ok(Call::Tool(arguments)) => tool::tool(&arguments, &mut console),
+        Ok(Call::Gateway(arguments)) => gateway::run(&arguments, &mut console),
+        Ok(Call::Sh(arguments)) => sh::run(&arguments, &mut console),
+        Ok(Call::Tool(arguments)) => tool::run(&arguments, &mut console),
         Ok(Call::Lesson(arguments)) => lesson::run(&arguments, &mut console),
-        Ok(Call::Serve(arguments)) => serve::serve(&arguments, lan.as_deref(), &mut console),
+        Ok(Call::Serve(arguments)) => serve::run(&arguments, lan.as_deref(), &mut console),
         Err(message) => {
             console.err(&format!("terrarium: {message}\n"));
             Status::Wrong
         }
     };
-    console.end(status)
+    console.finish(status)
 }
 
 /// The process's stdout and stderr.
@@ -106,17 +106,17 @@ struct Console<'a> {
     out: &'a mut dyn Write,
     err: &'a mut dyn Write,
     /// The error that ended writing to `out`, if any.
-    closed: Option<std::io::Error>,
+    write_error: Option<std::io::Error>,
 }
 
 impl<'a> Console<'a> {
     fn new(out: &'a mut dyn Write, err: &'a mut dyn Write) -> Self {
-        Self { out, err, closed: None }
+        Self { out, err, write_error: None }
     }
 
     fn out(&mut self, text: &str) {
-        if self.closed.is_none() {
-            self.closed = self.out.write_all(text.as_bytes()).and_then(|()| self.out.flush()).err();
+        if self.write_error.is_none() {
+            self.write_error = self.out.write_all(text.as_bytes()).and_then(|()| self.out.flush()).err();
         }
     }
 
@@ -127,8 +127,8 @@ impl<'a> Console<'a> {
 
     /// Returns the final exit status. A write error is a failure, unless the reader just closed the pipe, as `head`
     /// does.
-    fn end(mut self, status: Status) -> Status {
-        match self.closed.take() {
+    fn finish(mut self, status: Status) -> Status {
+        match self.write_error.take() {
             Some(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
                 self.err(&format!("terrarium: cannot write the output: {error}\n"));
                 Status::Wrong

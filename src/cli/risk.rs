@@ -1,7 +1,7 @@
 //! `terrarium risk`: lists what would break if a broker or a rack stopped now.
 
-use super::run::{name_of, read};
-use super::{Console, Status, text};
+use super::run::{display_name, read_text};
+use super::{Console, Status, help_text};
 use lexopt::{Arg, Parser, ValueExt as _};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -51,15 +51,15 @@ fn parse(mut parser: Parser) -> Result<Arguments, lexopt::Error> {
 
 pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
     let arguments = parse(parser).map_err(|error| format!("terrarium: {error}"));
-    arguments.and_then(|arguments| report(&arguments, console)).unwrap_or_else(|message| {
+    arguments.and_then(|arguments| try_run(&arguments, console)).unwrap_or_else(|message| {
         console.err(&format!("{message}\n"));
         Status::Wrong
     })
 }
 
-fn report(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, String> {
+fn try_run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, String> {
     if arguments.help {
-        console.out(text::HELP_RISK);
+        console.out(help_text::HELP_RISK);
         return Ok(Status::Good);
     }
     let file = arguments
@@ -69,7 +69,7 @@ fn report(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, St
     let racks = arguments.racks.iter().try_for_each(|rack| Racks::parse(rack).map(drop));
     let racks =
         racks.and_then(|()| Racks::parse(&arguments.racks.join(" "))).map_err(|error| format!("terrarium: {error}"))?;
-    let (name, text) = (name_of(file), read(file)?);
+    let (name, text) = (display_name(file), read_text(file)?);
     let mut risk = Risk::assess(&text, &racks).map_err(|error| error.in_file(&name))?;
     if let Some(id) = arguments.stop {
         risk.brokers.retain(|impact| impact.brokers == [id]);
@@ -84,9 +84,9 @@ fn report(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, St
         let script = risk::script(&name, &text, &racks, arguments.stop.map(Outage::Broker).as_ref());
         console.out(&script.map_err(|error| error.in_file(&name))?);
     } else if arguments.json {
-        console.out(&format!("{}\n", json(&risk)));
+        console.out(&format!("{}\n", risk_json(&risk)));
     } else {
-        console.out(&words(&risk, arguments.stop.is_none()));
+        console.out(&risk_text(&risk, arguments.stop.is_none()));
     }
     match arguments.stop.map_or(Some(true), |_| risk.is_safe(&risk.brokers[0])) {
         Some(true) => Ok(Status::Good),
@@ -97,11 +97,11 @@ fn report(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, St
 
 /// Says which brokers are safe to restart, if the text describes a cluster's partitions.
 pub(super) fn headline(text: &str) -> Option<String> {
-    let risk = super::import::describes_a_cluster(text).then(|| Risk::assess(text, &Racks::default()))?;
+    let risk = super::import::is_cluster_description(text).then(|| Risk::assess(text, &Racks::default()))?;
     Some(risk.ok()?.summary().headline)
 }
 
-fn words(risk: &Risk, has_headline: bool) -> String {
+fn risk_text(risk: &Risk, has_headline: bool) -> String {
     let summary = risk.summary();
     let mut text = if has_headline { format!("{}\n\n", summary.headline) } else { String::new() };
     for row in &summary.rows {
@@ -111,7 +111,7 @@ fn words(risk: &Risk, has_headline: bool) -> String {
     format!("{text}\n{}\n", summary.notes.join("\n"))
 }
 
-fn json(risk: &Risk) -> Value {
+fn risk_json(risk: &Risk) -> Value {
     let names = |partitions: &[TopicPartition]| Vec::from_iter(partitions.iter().map(ToString::to_string));
     let entry = |impact: &Impact| {
         let mut entry = match &impact.outage {

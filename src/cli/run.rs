@@ -1,8 +1,8 @@
 //! `terrarium run` and `terrarium check`, for scripts and saved sessions.
 
 use super::arguments::{DEFAULT_SEED, RunArguments};
-use super::import::Reports;
-use super::lines::JsonLines;
+use super::import::ImportReports;
+use super::json_lines::JsonLines;
 use super::trace;
 use super::wire::WireLog;
 use super::{Console, Status};
@@ -22,10 +22,10 @@ use terrarium_sim::sim::unwritable_imports;
 use terrarium_watch::tour::{Plan, Recorder};
 
 /// The number of turns between checks for new output.
-const SLICE: u32 = 128;
+const TURNS_PER_SLICE: u32 = 128;
 
 pub(super) fn run(arguments: &RunArguments, console: &mut Console<'_>) -> Status {
-    match attempt(arguments, console) {
+    match try_run(arguments, console) {
         Ok(status) => status,
         Err(message) => {
             console.err(&format!("{message}\n"));
@@ -45,28 +45,28 @@ struct Run<'a, 'b> {
     history: Option<History>,
     /// Checks the script's `#:` lines, if it has any.
     recorder: Option<Recorder>,
-    reports: Reports,
-    printed: usize,
+    reports: ImportReports,
+    printed_outputs: usize,
     quiet: bool,
     console: &'a mut Console<'b>,
 }
 
-fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status, String> {
-    let name = name_of(&arguments.file);
+fn try_run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status, String> {
+    let name = display_name(&arguments.file);
     for expression in &arguments.show {
-        Line::parse(&show(expression))
+        Line::parse(&show_command(expression))
             .map_err(|error| format!("terrarium: --show `{expression}`: {}", error.message))?;
     }
     let bytes = read_bytes(&arguments.file)?;
-    let mut reports = Reports::default();
+    let mut reports = ImportReports::default();
     let (session, saved) = match is_save(&bytes) {
-        true => open(&bytes, arguments, console).map_err(|error| format!("terrarium: {name}: {error}"))?,
+        true => open_save(&bytes, arguments, console).map_err(|error| format!("terrarium: {name}: {error}"))?,
         false => {
             // `run -` accepts empty input, because it gives no verdict.
             let may_be_empty = arguments.file == Path::new("-") && !arguments.judged;
             let text =
-                if may_be_empty { text_of(&arguments.file, bytes)? } else { nonempty_text_of(&arguments.file, bytes)? };
-            let script = reports.script_of(&arguments.file, text, false)?;
+                if may_be_empty { decode_text(&arguments.file, bytes)? } else { decode_nonempty_text(&arguments.file, bytes)? };
+            let script = reports.to_script(&arguments.file, text, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
         }
@@ -83,7 +83,7 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let history = arguments.judged.then(History::default);
     let (plan, problems) = Plan::of_script(session.source());
     let has_tour = saved.is_none() && !(plan.is_empty() && problems.is_empty());
-    let recorder = has_tour.then(|| Recorder::of_script(session.source()));
+    let recorder = has_tour.then(|| Recorder::for_script(session.source()));
     let mut run = Run {
         name,
         session,
@@ -93,17 +93,17 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
         history,
         recorder,
         reports,
-        printed: 0,
+        printed_outputs: 0,
         quiet: arguments.json,
         console,
     };
     run.drive(arguments.until)?;
-    run.end(&arguments.show)
+    run.finish(&arguments.show)
 }
 
 /// Returns the session to run and the loaded save. The session replays from the start if its events are needed or
 /// `--until` is before the save's end.
-fn open(
+fn open_save(
     bytes: &[u8],
     arguments: &RunArguments,
     console: &mut Console<'_>,
@@ -111,10 +111,10 @@ fn open(
     if arguments.seed.is_some() {
         return Err("cannot use `--seed` with a saved session, which has its own seed".into());
     }
-    let saved = load(bytes, console)?;
-    let is_watched = arguments.trace.is_some() || arguments.wire.is_some() || arguments.judged;
+    let saved = load_save(bytes, console)?;
+    let needs_events = arguments.trace.is_some() || arguments.wire.is_some() || arguments.judged;
     let ends_before = arguments.until.is_some_and(|until| until < saved.world().now());
-    if !is_watched && !ends_before {
+    if !needs_events && !ends_before {
         return Ok((saved.clone(), Some(saved)));
     }
     let mut session = Session::start(saved.source(), saved.seed()).map_err(|error| error.to_string())?;
@@ -123,7 +123,7 @@ fn open(
 }
 
 /// Replays a save to its saved position.
-fn load(bytes: &[u8], console: &mut Console<'_>) -> Result<Session, String> {
+fn load_save(bytes: &[u8], console: &mut Console<'_>) -> Result<Session, String> {
     if let Some(warning) = limits::replay_warning(bytes) {
         console.err(&format!("{warning} Press Ctrl+C to stop.\n"));
     }
@@ -131,7 +131,7 @@ fn load(bytes: &[u8], console: &mut Console<'_>) -> Result<Session, String> {
 }
 
 /// Returns the `show` command for an expression.
-fn show(expression: &str) -> String {
+fn show_command(expression: &str) -> String {
     format!("show {expression}")
 }
 
@@ -140,49 +140,49 @@ impl Run<'_, '_> {
     /// saved session runs to its saved position unless `until` is set.
     fn drive(&mut self, until: Option<SimTime>) -> Result<(), String> {
         let limit = until.unwrap_or(SimTime(u64::MAX));
-        let mut goes_on = true;
+        let mut continues = true;
         // A step's predicate has to be tested after every turn.
-        let slice = if self.recorder.is_some() { 1 } else { SLICE };
-        while goes_on {
+        let slice = if self.recorder.is_some() { 1 } else { TURNS_PER_SLICE };
+        while continues {
             for _ in 0..slice {
-                goes_on = match (&self.saved, until) {
+                continues = match (&self.saved, until) {
                     (Some(saved), None) => self.session.is_before(saved),
                     (None, None) => !self.session.is_done(),
                     (Some(_), Some(_)) => true,
                     (None, Some(_)) => self.session.stopped().is_none(),
                 };
                 let limit = self.saved.as_ref().filter(|_| until.is_none()).map_or(limit, |saved| saved.world().now());
-                if !goes_on || self.session.advance_within(limit, 1) {
-                    goes_on = false;
+                if !continues || self.session.advance_within(limit, 1) {
+                    continues = false;
                     break;
                 }
                 if limits::has_large_trace(&self.session) {
                     break;
                 }
             }
-            self.show_news()?;
+            self.flush_output()?;
         }
         Ok(())
     }
 
     /// Prints and logs everything since the last call.
-    fn show_news(&mut self) -> Result<(), String> {
+    fn flush_output(&mut self) -> Result<(), String> {
         let events = self.session.take_trace();
         let world = self.session.world();
         if let Some(file) = &mut self.trace {
-            file.write(events.iter().map(|event| trace::line(world, event)))?;
+            file.write(events.iter().map(|event| trace::event_json(world, event)))?;
         }
         if let Some((file, log)) = &mut self.wire {
-            file.write(events.iter().filter_map(|event| log.line(world, event)))?;
+            file.write(events.iter().filter_map(|event| log.event_json(world, event)))?;
         }
         if let Some(recorder) = &mut self.recorder {
-            recorder.hear(&self.session, &events);
+            recorder.on_turn(&self.session, &events);
         }
         if let Some(history) = &mut self.history {
             events.iter().for_each(|event| history.read(event));
         }
-        while let Some(output) = self.session.outputs().get(self.printed).cloned() {
-            self.printed += 1;
+        while let Some(output) = self.session.outputs().get(self.printed_outputs).cloned() {
+            self.printed_outputs += 1;
             self.print(&output);
         }
         Ok(())
@@ -200,33 +200,33 @@ impl Run<'_, '_> {
         }
     }
 
-    fn end(mut self, show: &[String]) -> Result<Status, String> {
+    fn finish(mut self, show: &[String]) -> Result<Status, String> {
         for file in [self.trace.take(), self.wire.take().map(|(file, _)| file)].into_iter().flatten() {
             file.finish()?;
         }
         match self.session.stopped().map(|error| error.in_file(&self.name)) {
             // In a saved session the error is in the past, and the user continued from there.
-            Some(error) if self.saved.is_some() && limits::exhausted(&self.session).is_none() => {
+            Some(error) if self.saved.is_some() && limits::memory_limit_error(&self.session).is_none() => {
                 self.console.err(&format!("{error}\n"))
             }
             Some(error) => return Err(error),
-            None if self.saved.is_none() && !self.session.is_done() => self.tell_the_rest(),
+            None if self.saved.is_none() && !self.session.is_done() => self.report_unreached_line(),
             None => {}
         }
         for problem in self.recorder.take().into_iter().flat_map(|it| it.finish(self.session.world()).problems) {
             let (name, line, column) = (&self.name, problem.line, problem.column);
             self.console.err(&format!("{name}:{line}:{column}: warning: {}\n", problem.message));
         }
-        let values = show.iter().map(|expression| self.value(expression)).collect::<Result<Vec<_>, _>>()?;
+        let values = show.iter().map(|expression| self.evaluate(expression)).collect::<Result<Vec<_>, _>>()?;
         let difference = self.saved.as_ref().and_then(Session::difference).map(ToString::to_string);
         let summary = self.session.summary();
-        let judgement = self.history.take().map(|history| history.judge(self.session.world()));
+        let analysis = self.history.take().map(|history| history.analyze(self.session.world()));
         let world = self.session.world();
-        let note = |expression: &String| match Line::parse(&self::show(expression)).ok()?.kind {
+        let note = |expression: &String| match Line::parse(&self::show_command(expression)).ok()?.kind {
             Statement::Show(expression) => loss_note(&expression, world),
             _ => None,
         };
-        let notes = if judgement.is_some() { coverage_notes(world) } else { show.iter().filter_map(note).collect() };
+        let notes = if analysis.is_some() { coverage_notes(world) } else { show.iter().filter_map(note).collect() };
         let unfired = unfired_faults(world);
         for command in &unfired {
             self.console.err(&format!("{}: {}\n", self.name, unfired_warning(command)));
@@ -238,15 +238,15 @@ impl Run<'_, '_> {
             }
             if !world.losses().is_empty() {
                 object["lost"] = world.lost().into();
-                object["losses"] = world.losses().iter().map(loss).collect();
+                object["losses"] = world.losses().iter().map(loss_json).collect();
             }
-            if let Some(judgement) = &judgement {
-                object["anomalies"] = judgement.kinds.iter().map(anomaly).collect();
+            if let Some(analysis) = &analysis {
+                object["anomalies"] = analysis.kinds.iter().map(anomaly_json).collect();
             }
             if !show.is_empty() {
                 object["show"] = show.iter().cloned().zip(values.iter().map(value_json)).collect();
             }
-            self.reports.fields().into_iter().for_each(|(name, list)| object[name] = list);
+            self.reports.json_fields().into_iter().for_each(|(name, list)| object[name] = list);
             if let Some(difference) = difference {
                 object["difference"] = difference.into();
             }
@@ -255,24 +255,24 @@ impl Run<'_, '_> {
             for (expression, value) in show.iter().zip(&values) {
                 self.console.out(&format!("show {expression}\n{value}\n"));
             }
-            let judged = judgement.as_ref().map(ToString::to_string).unwrap_or_default();
-            let differs = difference.map(|sentence| format!("{sentence}\n")).unwrap_or_default();
+            let analysis_text = analysis.as_ref().map(ToString::to_string).unwrap_or_default();
+            let difference_text = difference.map(|sentence| format!("{sentence}\n")).unwrap_or_default();
             let lost = world.first_loss().map(|loss| format!("Data loss: {}.\n", loss.what)).unwrap_or_default();
             let notes: String = notes.into_iter().map(|note| note + "\n").collect();
-            self.console.out(&format!("{lost}{judged}{notes}{differs}{summary}\n"));
+            self.console.out(&format!("{lost}{analysis_text}{notes}{difference_text}{summary}\n"));
         }
-        let unwritable = if judgement.is_some() { unwritable_imports(world) } else { Vec::new() };
+        let unwritable = if analysis.is_some() { unwritable_imports(world) } else { Vec::new() };
         for tp in &unwritable {
             self.console.err(&format!("{}: {tp} still has too few in-sync replicas for acks=all writes\n", self.name));
         }
         let is_good =
-            summary.is_good() && unwritable.is_empty() && judgement.is_none_or(|judgement| judgement.is_good());
+            summary.is_good() && unwritable.is_empty() && analysis.is_none_or(|analysis| analysis.is_good());
         Ok(if is_good { Status::Good } else { Status::Failed })
     }
 
     /// Evaluates an expression at the end of the run. Uses a clone, so the run isn't affected.
-    fn value(&self, expression: &str) -> Result<Value, String> {
-        match self.session.clone().command(&show(expression)) {
+    fn evaluate(&self, expression: &str) -> Result<Value, String> {
+        match self.session.clone().command(&show_command(expression)) {
             Ok(Reply::Said(CommandResult::Value(value))) => Ok(value),
             Ok(other) => panic!("expected a value from `show`, found {other:?}"),
             Err(error) => Err(format!("terrarium: --show `{expression}`: {}", error.message)),
@@ -280,17 +280,17 @@ impl Run<'_, '_> {
     }
 
     /// Reports the first line that didn't run because of `--until`.
-    fn tell_the_rest(&mut self) {
+    fn report_unreached_line(&mut self) {
         let next = self.session.script().lines[self.session.next_line()..].iter();
-        let undone = next.into_iter().find(|line| !matches!(line.kind, Statement::Note(_) | Statement::SetUp { .. }));
-        let Some(line) = undone else { return };
+        let unreached = next.into_iter().find(|line| !matches!(line.kind, Statement::Note(_) | Statement::SetUp { .. }));
+        let Some(line) = unreached else { return };
         let message = format!("not reached: --until ended the run at {}", self.session.world().now());
         self.console.err(&format!("{}:{}:{}: {message}\n", self.name, line.at.line, line.at.column));
     }
 }
 
 /// Converts a loss of acknowledged records to JSON.
-fn loss(loss: &Loss) -> serde_json::Value {
+fn loss_json(loss: &Loss) -> serde_json::Value {
     serde_json::json!({
         "partition": loss.partition.to_string(),
         "first_offset": loss.offsets.start,
@@ -300,12 +300,12 @@ fn loss(loss: &Loss) -> serde_json::Value {
 }
 
 /// Converts the count for one kind of anomaly to JSON.
-fn anomaly(kind: &AnomalyGroup) -> serde_json::Value {
+fn anomaly_json(kind: &AnomalyGroup) -> serde_json::Value {
     serde_json::json!({ "name": kind.name, "count": kind.count, "allowed": kind.is_allowed })
 }
 
 /// Returns the script's name for error messages.
-pub(super) fn name_of(file: &Path) -> String {
+pub(super) fn display_name(file: &Path) -> String {
     match file.to_str() {
         Some("-") => "stdin".into(),
         Some(address) if link_in(address).is_some() => "link".into(),
@@ -314,29 +314,29 @@ pub(super) fn name_of(file: &Path) -> String {
 }
 
 /// Reads a script file.
-pub(super) fn read(file: &Path) -> Result<String, String> {
-    text_of(file, read_bytes(file)?)
+pub(super) fn read_text(file: &Path) -> Result<String, String> {
+    decode_text(file, read_bytes(file)?)
 }
 
-pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
-    let text = text_of_file(bytes).map(terrarium_base::syntax::source::restored);
-    text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", name_of(file)))
+pub(super) fn decode_text(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+    let text = text_of_file(bytes).map(terrarium_base::syntax::source::repair_script);
+    text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", display_name(file)))
 }
 
 /// Reads the script that an interactive cluster starts with, and says so if it's empty.
 pub(super) fn read_setup(file: &Path, console: &mut Console<'_>) -> Result<String, String> {
-    let text = read(file)?;
+    let text = read_text(file)?;
     if is_blank(&text) {
-        console.err(&format!("{} is empty: starting a cluster with no topics\n", name_of(file)));
+        console.err(&format!("{} is empty: starting a cluster with no topics\n", display_name(file)));
     }
     Ok(text)
 }
 
-/// Like [`text_of`], but rejects an empty file, which usually means that the command that wrote it failed.
-pub(super) fn nonempty_text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
-    let text = text_of(file, bytes)?;
+/// Like [`decode_text`], but rejects an empty file, which usually means that the command that wrote it failed.
+pub(super) fn decode_nonempty_text(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+    let text = decode_text(file, bytes)?;
     if is_blank(&text) {
-        return Err(format!("{}:1:1: the file is empty", name_of(file)));
+        return Err(format!("{}:1:1: the file is empty", display_name(file)));
     }
     Ok(text)
 }
@@ -346,15 +346,15 @@ fn is_blank(text: &str) -> bool {
 }
 
 /// Opens a save at its saved position, or a script at its start. The flag is `true` for a script.
-pub(super) fn session_of(file: &Path, seed: Option<u64>, console: &mut Console<'_>) -> Result<(Session, bool), String> {
-    let (name, bytes) = (name_of(file), read_bytes(file)?);
+pub(super) fn open_session(file: &Path, seed: Option<u64>, console: &mut Console<'_>) -> Result<(Session, bool), String> {
+    let (name, bytes) = (display_name(file), read_bytes(file)?);
     match is_save(&bytes) {
         true if seed.is_some() => {
             Err("terrarium: cannot use `--seed` with a saved session, which has its own seed".into())
         }
-        true => Ok((load(&bytes, console).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
+        true => Ok((load_save(&bytes, console).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
         false => {
-            let script = super::import::script_of(file, nonempty_text_of(file, bytes)?, console)?;
+            let script = super::import::import_script(file, decode_nonempty_text(file, bytes)?, console)?;
             Ok((Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|error| error.in_file(&name))?, true))
         }
     }
@@ -370,5 +370,5 @@ pub(super) fn read_bytes(file: &Path) -> Result<Vec<u8>, String> {
         Some("-") => std::io::stdin().read_to_end(&mut bytes).map(drop),
         _ => std::fs::read(file).map(|content| bytes = content),
     };
-    result.map(|()| bytes).map_err(|error| format!("terrarium: cannot read {}: {error}", name_of(file)))
+    result.map(|()| bytes).map_err(|error| format!("terrarium: cannot read {}: {error}", display_name(file)))
 }

@@ -9,8 +9,8 @@ use std::sync::Arc;
 include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
 /// `lan` is the value of `--lan`, which can be empty.
-pub(super) fn serve(arguments: &ServeArguments, lan: Option<&str>, console: &mut Console<'_>) -> Status {
-    let started = page().and_then(|page| match lan {
+pub(super) fn run(arguments: &ServeArguments, lan: Option<&str>, console: &mut Console<'_>) -> Status {
+    let started = page_handler().and_then(|page| match lan {
         Some(lan) => super::lan::start(lan, arguments.port, page),
         None => {
             Ok((http::start(http::listen(arguments.port)?, page).map_err(|error| error.to_string())?, String::new()))
@@ -20,7 +20,7 @@ pub(super) fn serve(arguments: &ServeArguments, lan: Option<&str>, console: &mut
         Ok((address, invitation)) => {
             console.out(&format!("Kafka Terrarium is running at {address} (press Ctrl+C to stop)\n{invitation}"));
             if arguments.open
-                && let Err(message) = http::open(&address)
+                && let Err(message) = http::open_browser(&address)
             {
                 console.err(&format!("terrarium: {message}\n"));
             }
@@ -37,21 +37,21 @@ pub(super) fn serve(arguments: &ServeArguments, lan: Option<&str>, console: &mut
 
 /// Returns the handler that serves the page's files. A build without a page can use the directory in `TERRARIUM_PAGE`.
 #[expect(clippy::disallowed_methods, reason = "a development build reads the page from a directory")]
-pub(super) fn page() -> Result<Arc<http::Answer>, String> {
-    let folder = std::env::var_os("TERRARIUM_PAGE").map(PathBuf::from);
-    if let (Err(missing), None) = (PAGE, &folder) {
+pub(super) fn page_handler() -> Result<Arc<http::Handler>, String> {
+    let directory = std::env::var_os("TERRARIUM_PAGE").map(PathBuf::from);
+    if let (Err(missing), None) = (PAGE, &directory) {
         return Err(missing.into());
     }
-    let file = move |name: &str| match PAGE {
+    let read_file = move |name: &str| match PAGE {
         Ok(files) => files.iter().find(|(file, _)| *file == name).map(|(_, bytes)| bytes.to_vec()),
         Err(_) => {
             let is_inside = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
-            std::fs::read(folder.as_ref().filter(|_| is_inside)?.join(name)).ok()
+            std::fs::read(directory.as_ref().filter(|_| is_inside)?.join(name)).ok()
         }
     };
     Ok(Arc::new(move |url: &str| {
-        let found = http::file_name(url).and_then(|name| Some(http::Reply::file(&name, file(&name)?)));
-        found.unwrap_or_else(http::Reply::not_found)
+        let found = http::file_name(url).and_then(|name| Some(http::HttpResponse::file(&name, read_file(&name)?)));
+        found.unwrap_or_else(http::HttpResponse::not_found)
     }))
 }
 

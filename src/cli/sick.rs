@@ -4,16 +4,17 @@ use super::sh::Shell;
 use super::{Console, Status};
 use crate::explore::IncidentCase;
 use crate::session::Session;
-use crate::view::{help, tool_called};
+use terrarium_model::terminal::tool_called;
+use terrarium_watch::queries::help;
 use terrarium_watch::queries::vocabulary;
 
-const TO_FIND: &str = "\
+const DIAGNOSE_HELP: &str = "\
 Investigate with Kafka's tools, such as `kafka-topics.sh --describe`. Type `help` to list them, or `run 10s` to wait.
 Type `logs NAME` to see a client's errors, `logs broker 1` for a broker's log, or `metrics` for the metrics.
 Type `answer N` to name the cause, `case` to reread the incident, `give up` to see the cause, or `exit` to quit.
 ";
 
-const TO_CURE: &str = "\
+const FIX_HELP: &str = "\
 Now fix it. You can use any command from here on, such as `status` or `start broker 1`. Type `help` for more.
 Type `check` to test your fix, `repair` to see a solution, or `script` to see how the cluster was set up.
 ";
@@ -27,12 +28,12 @@ struct IncidentProgress {
 }
 
 pub(super) fn run(seed: Option<u64>, console: &mut Console<'_>) -> Status {
-    let case = IncidentCase::new(seed.unwrap_or_else(any_seed));
+    let case = IncidentCase::new(seed.unwrap_or_else(random_seed));
     let mut session = Session::start(&case.script, case.seed).expect("an incident's script is valid");
     session.run_lines(u64::MAX);
-    let mut visit = IncidentProgress { case, commands: 0, knows_cause: false };
-    console.out(&format!("{}\n{TO_FIND}", visit.question()));
-    match Shell::new(session, console).map(|shell| visit.run(shell)) {
+    let mut progress = IncidentProgress { case, commands: 0, knows_cause: false };
+    console.out(&format!("{}\n{DIAGNOSE_HELP}", progress.question()));
+    match Shell::new(session, console).map(|shell| progress.run(shell)) {
         Ok(()) => Status::Good,
         Err(message) => {
             console.err(&format!("{message}\n"));
@@ -47,7 +48,7 @@ pub(super) fn run(seed: Option<u64>, console: &mut Console<'_>) -> Status {
     clippy::disallowed_types,
     reason = "the clock only picks the seed, which is printed"
 )]
-pub(super) fn any_seed() -> u64 {
+pub(super) fn random_seed() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     (now.as_millis() % 10_000) as u64
 }
@@ -55,12 +56,12 @@ pub(super) fn any_seed() -> u64 {
 impl IncidentProgress {
     fn run(&mut self, mut shell: Shell<'_, '_>) {
         while let Some(text) = shell.next_command() {
-            let said = match (&text.split_whitespace().collect::<Vec<_>>()[..], self.knows_cause) {
+            let output = match (&text.split_whitespace().collect::<Vec<_>>()[..], self.knows_cause) {
                 ([], _) => continue,
                 (["exit" | "quit"], _) => return,
                 (["case"], _) => self.question(),
-                (["help"], false) => format!("{}\n{TO_FIND}", vocabulary().help_for("help tools").unwrap_or_default()),
-                (["help"], true) => format!("{}\n{TO_CURE}", help()),
+                (["help"], false) => format!("{}\n{DIAGNOSE_HELP}", vocabulary().help_for("help tools").unwrap_or_default()),
+                (["help"], true) => format!("{}\n{FIX_HELP}", help()),
                 (["answer", rest @ ..], false) => self.answer(&rest.concat()),
                 ([number], false) if number.parse::<usize>().is_ok() => self.answer(number),
                 (["give", "up"], _) | (["answer", ..], true) => self.reveal(),
@@ -73,22 +74,22 @@ impl IncidentProgress {
                 _ => match vocabulary().help_for(&text) {
                     Some(help) => help,
                     None => {
-                        self.command(&text, &mut shell);
+                        self.run_command(&text, &mut shell);
                         continue;
                     }
                 },
             };
-            shell.console.out(&said);
+            shell.console.out(&output);
         }
     }
 
-    fn command(&mut self, text: &str, shell: &mut Shell<'_, '_>) {
+    fn run_command(&mut self, text: &str, shell: &mut Shell<'_, '_>) {
         match IncidentCase::allows(text) {
-            Err(why) if !self.knows_cause => shell.console.err(&format!("{why}\n")),
+            Err(reason) if !self.knows_cause => shell.console.err(&format!("{reason}\n")),
             _ => {
                 let is_lookup = matches!(text.split_whitespace().next(), Some("logs" | "metrics"));
                 self.commands += u32::from((is_lookup || tool_called(text).is_some()) && !text.contains("--help"));
-                shell.command(text);
+                shell.run_command(text);
             }
         }
     }
@@ -110,7 +111,7 @@ impl IncidentProgress {
     fn reveal(&mut self) -> String {
         self.knows_cause = true;
         let IncidentCase { causes, cause, explanation, par, .. } = &self.case;
-        let par: String = par.iter().map(|clue| format!("  {}\n", clue.line)).collect();
-        format!("{}.\n{explanation}\nTo see the evidence, run:\n{par}\n{TO_CURE}", causes[*cause])
+        let evidence: String = par.iter().map(|clue| format!("  {}\n", clue.line)).collect();
+        format!("{}.\n{explanation}\nTo see the evidence, run:\n{evidence}\n{FIX_HELP}", causes[*cause])
     }
 }

@@ -6,8 +6,7 @@
 use crate::sim::{TraceEvent, World};
 use serde_json::{Map, Value};
 
-/// Converts an event to JSON.
-pub(super) fn line(world: &World, event: &TraceEvent) -> Value {
+pub(super) fn event_json(world: &World, event: &TraceEvent) -> Value {
     let mut line = Map::new();
     line.insert("id".into(), event.id.0.into());
     line.insert("t".into(), event.at.0.into());
@@ -15,7 +14,7 @@ pub(super) fn line(world: &World, event: &TraceEvent) -> Value {
     line.insert("host".into(), event.host.map(|host| host.0).into());
     line.insert("name".into(), event.host.map(|host| world.host_name(host)).into());
     let kind = serde_json::to_value(&event.kind).expect("events serialize to JSON");
-    let (kind, fields) = opened(kind);
+    let (kind, fields) = split_variant(kind);
     line.insert("kind".into(), snake_case(&kind).into());
     for (key, value) in fields {
         line.entry(key).or_insert(value);
@@ -24,12 +23,12 @@ pub(super) fn line(world: &World, event: &TraceEvent) -> Value {
 }
 
 /// Splits a serialized enum into its variant name and fields, flattening a nested `Fact` or `packet`.
-fn opened(kind: Value) -> (String, Map<String, Value>) {
+fn split_variant(kind: Value) -> (String, Map<String, Value>) {
     match kind {
         Value::Object(variant) if variant.len() == 1 => {
             let (name, content) = variant.into_iter().next().expect("one entry");
             match (name.as_str(), content) {
-                ("Fact", inner) => opened(inner),
+                ("Fact", inner) => split_variant(inner),
                 (_, Value::Object(mut fields)) => {
                     if let Some(Value::Object(packet)) = fields.remove("packet") {
                         fields.extend(packet);

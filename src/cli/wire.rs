@@ -18,45 +18,45 @@ use std::collections::BTreeMap;
 #[derive(Default)]
 pub(super) struct WireLog {
     /// Each connection's client and server.
-    ends: BTreeMap<ConnId, (HostId, HostId)>,
+    endpoints: BTreeMap<ConnId, (HostId, HostId)>,
     /// The client ID in each connection's requests.
-    clients: BTreeMap<ConnId, String>,
+    client_ids: BTreeMap<ConnId, String>,
 }
 
 impl WireLog {
     /// Converts an event to JSON, if it is a message or a disconnect.
-    pub(super) fn line(&mut self, world: &World, event: &TraceEvent) -> Option<Value> {
+    pub(super) fn event_json(&mut self, world: &World, event: &TraceEvent) -> Option<Value> {
         let t = event.at.as_secs_f64();
         match &event.kind {
             TraceKind::Connecting { conn, to: Some(to) } => {
-                self.ends.insert(*conn, (event.host?, *to));
+                self.endpoints.insert(*conn, (event.host?, *to));
                 None
             }
             TraceKind::Disconnected { conn } => {
                 let from = event.host?;
-                let (client, server) = *self.ends.get(conn)?;
+                let (client, server) = *self.endpoints.get(conn)?;
                 let to = if from == client { server } else { client };
-                let (from, to) = (node(world, from), node(world, to));
+                let (from, to) = (node_label(world, from), node_label(world, to));
                 Some(json!({ "t": t, "conn": conn.0, "from": from, "to": to, "kind": "close" }))
             }
             TraceKind::Sent { packet, message } => {
                 let mut line = Map::new();
                 line.insert("t".into(), t.into());
                 line.insert("conn".into(), packet.conn.0.into());
-                line.insert("from".into(), node(world, packet.from).into());
-                line.insert("to".into(), node(world, packet.to).into());
-                self.describe(packet.conn, message, &mut line);
+                line.insert("from".into(), node_label(world, packet.from).into());
+                line.insert("to".into(), node_label(world, packet.to).into());
+                self.add_message_fields(packet.conn, message, &mut line);
                 Some(Value::Object(line))
             }
             _ => None,
         }
     }
 
-    fn describe(&mut self, conn: ConnId, message: &Message, line: &mut Map<String, Value>) {
+    fn add_message_fields(&mut self, conn: ConnId, message: &Message, line: &mut Map<String, Value>) {
         let request = |frame: &Bytes| Some((Request::decode(frame).ok()?, inspect::request(frame)));
         let (kind, frame, api, version, correlation_id, fields) = match message {
             Message::Request(request) => {
-                self.clients.insert(conn, request.client_id.to_string());
+                self.client_ids.insert(conn, request.client_id.to_string());
                 let frame = request.frame().slice(4..);
                 let fields = inspect::request(&frame);
                 ("request", frame, request.api as i16, request.version, request.correlation_id, fields)
@@ -67,7 +67,7 @@ impl WireLog {
                 ("response", frame, response.api as i16, response.version, response.correlation_id, fields)
             }
             Message::Control(control) => {
-                self.clients.insert(conn, control.asker.to_string());
+                self.client_ids.insert(conn, control.asker.to_string());
                 let frame = control.frame().slice(4..);
                 let (kind, fields) =
                     (if control.is_response() { "response" } else { "request" }, inspect::control(&frame, control));
@@ -92,7 +92,7 @@ impl WireLog {
                     line.insert("size".into(), (frame.len() + 4).into());
                     return;
                 };
-                self.clients.insert(conn, request.client_id.to_string());
+                self.client_ids.insert(conn, request.client_id.to_string());
                 ("request", frame.clone(), request.api as i16, request.version, request.correlation_id, fields)
             }
         };
@@ -102,43 +102,43 @@ impl WireLog {
         line.insert("api".into(), api_key_name(api).into());
         line.insert("v".into(), version.into());
         line.insert("corr".into(), correlation_id.into());
-        line.insert("client".into(), self.clients.get(&conn).cloned().unwrap_or_default().into());
-        line.insert("body".into(), object(&body, &frame));
+        line.insert("client".into(), self.client_ids.get(&conn).cloned().unwrap_or_default().into());
+        line.insert("body".into(), fields_json(&body, &frame));
     }
 }
 
 /// Returns a broker's or controller's ID, or `client` for any other host.
-fn node(world: &World, host: HostId) -> String {
+fn node_label(world: &World, host: HostId) -> String {
     world.servers().find(|(id, _)| *id == host).map_or("client".into(), |(_, server)| server.id().to_string())
 }
 
-fn object(fields: &[Field], frame: &Bytes) -> Value {
-    let shown = |field: &Field| {
-        let of_group = match &field.value {
+fn fields_json(fields: &[Field], frame: &Bytes) -> Value {
+    let entry = |field: &Field| {
+        let group_data = match &field.value {
             Inspected::Bytes(range) => member_data(field.name, frame.slice(range.clone())),
             _ => None,
         };
-        (field.name.to_string(), of_group.unwrap_or_else(|| value(&field.value, frame)))
+        (field.name.to_string(), group_data.unwrap_or_else(|| value_json(&field.value, frame)))
     };
-    fields.iter().map(shown).collect()
+    fields.iter().map(entry).collect()
 }
 
 /// Decodes a consumer group subscription or assignment. Returns `None` if it doesn't parse.
 fn member_data(field: &str, bytes: Bytes) -> Option<Value> {
-    let all = |partitions: &[TopicPartition]| partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
+    let names = |partitions: &[TopicPartition]| partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
     match field {
         "Metadata" if bytes.len() > 2 => {
             let subscription = Subscription::decode(&bytes).ok()?;
             let topics: Vec<&str> = subscription.topics.iter().map(|topic| &**topic).collect();
-            let (owned, generation) = (all(&subscription.owned_partitions), subscription.generation_id);
+            let (owned, generation) = (names(&subscription.owned_partitions), subscription.generation_id);
             Some(json!({"topics": topics, "owned": owned, "generation": generation}))
         }
-        "Assignment" if bytes.len() > 2 => Some(json!(all(&Assignment::decode(&bytes).ok()?.partitions))),
+        "Assignment" if bytes.len() > 2 => Some(json!(names(&Assignment::decode(&bytes).ok()?.partitions))),
         _ => None,
     }
 }
 
-fn value(inspected: &Inspected, frame: &Bytes) -> Value {
+fn value_json(inspected: &Inspected, frame: &Bytes) -> Value {
     match inspected {
         Inspected::Null => Value::Null,
         Inspected::Bool(value) => (*value).into(),
@@ -147,13 +147,13 @@ fn value(inspected: &Inspected, frame: &Bytes) -> Value {
         Inspected::Text(text) => text.as_str().into(),
         Inspected::Uuid(id) => id.to_string().into(),
         Inspected::Bytes(range) => format!("<{} bytes>", range.len()).into(),
-        Inspected::Records(range) => batches(frame.slice(range.clone())),
-        Inspected::Array(elements) => elements.iter().map(|element| value(&element.value, frame)).collect(),
-        Inspected::Struct(fields) => object(fields, frame),
+        Inspected::Records(range) => batches_json(frame.slice(range.clone())),
+        Inspected::Array(elements) => elements.iter().map(|element| value_json(&element.value, frame)).collect(),
+        Inspected::Struct(fields) => fields_json(fields, frame),
     }
 }
 
-fn batches(bytes: Bytes) -> Value {
+fn batches_json(bytes: Bytes) -> Value {
     let batch = |(header, _): &(records::BatchHeader, Bytes)| {
         json!({
             "base": header.base_offset,

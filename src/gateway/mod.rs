@@ -37,12 +37,12 @@ pub use terrarium_gateway::{
 
 use mio::Waker;
 use serde::Serialize;
-use sockets::{Booted, Order};
+use sockets::{Booted, LoopRequest};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use terrarium_gateway::Reel;
+use terrarium_gateway::UpdateBuffer;
 
 /// A gateway's configuration.
 pub struct GatewaySpec {
@@ -101,7 +101,7 @@ pub struct Gateway {
 /// Sends commands to a gateway from any thread.
 #[derive(Clone)]
 pub struct Commander {
-    orders: Sender<Order>,
+    requests: Sender<LoopRequest>,
     waker: Arc<Waker>,
 }
 
@@ -114,13 +114,13 @@ impl Gateway {
         Self::start_with(spec, None)
     }
 
-    /// Like [`Gateway::start`], but it also adds the live view's updates to `reel`.
-    pub(crate) fn start_with(spec: GatewaySpec, reel: Option<Arc<Mutex<Reel>>>) -> Result<Self, GatewayError> {
-        let (orders, incoming) = channel();
-        let Booted { event_loop, ready, services, waker } = sockets::boot(spec, incoming, reel)?;
+    /// Like [`Gateway::start`], but it also adds the live view's updates to `updates`.
+    pub(crate) fn start_with(spec: GatewaySpec, updates: Option<Arc<Mutex<UpdateBuffer>>>) -> Result<Self, GatewayError> {
+        let (requests, incoming) = channel();
+        let Booted { event_loop, ready, services, waker } = sockets::boot(spec, incoming, updates)?;
         let thread = std::thread::Builder::new().name("gateway".into()).spawn(move || event_loop.run());
         let thread = thread.map_err(|error| GatewayError::Failed(format!("cannot start a thread: {error}")))?;
-        Ok(Self { ready, services, commander: Commander { orders, waker }, thread: Some(thread) })
+        Ok(Self { ready, services, commander: Commander { requests, waker }, thread: Some(thread) })
     }
 
     /// Returns the gateway's addresses.
@@ -188,24 +188,24 @@ impl Commander {
     /// # Errors
     /// Fails if the command is rejected, an `expect` isn't met, or the gateway has stopped.
     pub fn command(&self, line: &str) -> Result<Answer, Refusal> {
-        let (answer, answered) = channel();
-        self.give(Order::Command(line.to_owned(), answer));
-        answered.recv().unwrap_or_else(|_| Err(Refusal { message: "the gateway has stopped".into(), column: 1 }))
+        let (sender, receiver) = channel();
+        self.send(LoopRequest::Command(line.to_owned(), sender));
+        receiver.recv().unwrap_or_else(|_| Err(Refusal { message: "the gateway has stopped".into(), column: 1 }))
     }
 
     /// Runs a command from the live view, whose updates carry the response.
     pub(crate) fn live_command(&self, line: &str) {
-        self.give(Order::Live(line.to_owned()));
+        self.send(LoopRequest::Live(line.to_owned()));
     }
 
     /// Asks the gateway to stop.
     pub fn stop(&self) {
-        self.give(Order::Stop);
+        self.send(LoopRequest::Stop);
     }
 
-    fn give(&self, order: Order) {
+    fn send(&self, request: LoopRequest) {
         // The send fails if the gateway has stopped. A waiting caller finds out when its response channel closes.
-        if self.orders.send(order).is_ok() {
+        if self.requests.send(request).is_ok() {
             let _ = self.waker.wake();
         }
     }

@@ -9,21 +9,21 @@ use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use terrarium_gateway::{Driver, Options, Reel, System, plan};
+use terrarium_gateway::{Driver, Options, UpdateBuffer, System, plan_addresses};
 
 /// The OS poll may only have millisecond resolution, but a hop between brokers takes less than that. Shorter waits use
 /// a sleep instead, which delays the sockets too.
 const POLL_TICK: Duration = Duration::from_millis(1);
 
 /// The retry delay after `accept` runs out of a resource, such as file descriptors.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(500);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(500);
 
 const WAKER: Token = Token(0);
 const CONTROL: Token = Token(1);
-const FIRST_PORT: usize = 2;
+const FIRST_PORT_TOKEN: usize = 2;
 
 /// A request from another thread.
-pub(super) enum Order {
+pub(super) enum LoopRequest {
     /// Run a command and send back the result.
     Command(String, Sender<Result<Answer, Refusal>>),
     /// Run a command from the live view.
@@ -31,14 +31,14 @@ pub(super) enum Order {
     Stop,
 }
 
-struct Native {
+struct NativeSystem {
     poll: Poll,
     ports: Vec<Port>,
     started: Instant,
-    reel: Option<Arc<Mutex<Reel>>>,
+    updates: Option<Arc<Mutex<UpdateBuffer>>>,
 }
 
-impl System for Native {
+impl System for NativeSystem {
     type Stream = TcpStream;
 
     fn elapsed(&self) -> Duration {
@@ -47,23 +47,23 @@ impl System for Native {
 
     fn set_open(&mut self, index: usize, is_open: bool) -> Result<(), String> {
         let (port, registry) = (&mut self.ports[index], self.poll.registry());
-        let result = if is_open { port.open(registry, Token(FIRST_PORT + index)) } else { port.close(registry) };
+        let result = if is_open { port.open(registry, Token(FIRST_PORT_TOKEN + index)) } else { port.close(registry) };
         result.map_err(|error| cannot_listen(port.address(), &error).to_string())
     }
 
     fn publish(&mut self, update: Vec<u8>) {
-        if let Some(reel) = &self.reel {
-            reel.lock().expect("readers don't panic").push(update.into());
+        if let Some(updates) = &self.updates {
+            updates.lock().expect("readers don't panic").push(update.into());
         }
     }
 }
 
 pub(super) struct EventLoop {
-    driver: Driver<Native>,
-    orders: Receiver<Order>,
+    driver: Driver<NativeSystem>,
+    requests: Receiver<LoopRequest>,
     control: Option<TcpListener>,
     next_token: usize,
-    accept_again: Option<Instant>,
+    accept_retry_at: Option<Instant>,
 }
 
 /// A gateway that clients can connect to, and that is ready to run.
@@ -74,40 +74,40 @@ pub(super) struct Booted {
     pub(super) waker: Arc<Waker>,
 }
 
-/// Binds the ports and runs the script. The live view's updates go to `reel`, if there is one.
+/// Binds the ports and runs the script. The live view's updates go to `updates`, if there is one.
 pub(super) fn boot(
     spec: GatewaySpec,
-    orders: Receiver<Order>,
-    reel: Option<Arc<Mutex<Reel>>>,
+    requests: Receiver<LoopRequest>,
+    updates: Option<Arc<Mutex<UpdateBuffer>>>,
 ) -> Result<Booted, GatewayError> {
     let GatewaySpec { script, seed, listen, advertised_host, control, record, watcher } = spec;
-    let hold = |port| {
+    let reserve = |port| {
         let address = SocketAddr::new(listen.ip(), port);
-        Port::hold(address).map_err(|error| cannot_listen(address, &error))
+        Port::reserve(address).map_err(|error| cannot_listen(address, &error))
     };
-    let mut brokers = plan(&script, &advertised_host.unwrap_or_else(|| listen.ip().to_string()), listen.port())?;
-    let ports = brokers.iter().map(|broker| hold(broker.port)).collect::<Result<Vec<_>, _>>()?;
+    let mut brokers = plan_addresses(&script, &advertised_host.unwrap_or_else(|| listen.ip().to_string()), listen.port())?;
+    let ports = brokers.iter().map(|broker| reserve(broker.port)).collect::<Result<Vec<_>, _>>()?;
     brokers.iter_mut().zip(&ports).for_each(|(broker, port)| broker.port = port.address().port());
-    let poll = Poll::new().map_err(refused)?;
-    let waker = Arc::new(Waker::new(poll.registry(), WAKER).map_err(refused)?);
+    let poll = Poll::new().map_err(os_error)?;
+    let waker = Arc::new(Waker::new(poll.registry(), WAKER).map_err(os_error)?);
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
-    let options = Options { script, seed, brokers: brokers.clone(), now_ms, record, live: reel.is_some(), watcher };
-    let mut driver = Driver::new(Native { poll, ports, started: Instant::now(), reel }, options)?;
+    let options = Options { script, seed, brokers: brokers.clone(), now_ms, record, live: updates.is_some(), watcher };
+    let mut driver = Driver::new(NativeSystem { poll, ports, started: Instant::now(), updates }, options)?;
     let mut services = driver.services();
     for service in &mut services {
         let wanted = if listen.port() == 0 { 0 } else { service.port };
-        let port = hold(wanted).or_else(|_| hold(0))?;
+        let port = reserve(wanted).or_else(|_| reserve(0))?;
         service.port = port.address().port();
         if wanted != 0 && wanted != service.port {
-            driver.notice(&format!("Port {wanted} is in use, so the {} is at {}.", service.name, service.url()));
+            driver.notify(&format!("Port {wanted} is in use, so the {} is at {}.", service.name, service.url()));
         }
         driver.system().ports.push(port);
     }
     let control = control.map(|address| listen_for_control(address, &driver.system().poll)).transpose()?;
     driver.listen(&services)?;
     let ready = Ready { bootstrap: driver.bootstrap(), control: control.as_ref().map(|it| it.1), brokers };
-    let next_token = FIRST_PORT + driver.system().ports.len();
-    let event_loop = EventLoop { driver, orders, control: control.map(|it| it.0), next_token, accept_again: None };
+    let next_token = FIRST_PORT_TOKEN + driver.system().ports.len();
+    let event_loop = EventLoop { driver, requests, control: control.map(|it| it.0), next_token, accept_retry_at: None };
     Ok(Booted { event_loop, ready, services, waker })
 }
 
@@ -125,10 +125,10 @@ impl EventLoop {
     /// Runs until the gateway is stopped.
     pub(super) fn run(mut self) -> Outcome {
         let mut events = Events::with_capacity(1_024);
-        let listeners = CONTROL.0..FIRST_PORT + self.driver.system().ports.len();
+        let listeners = CONTROL.0..FIRST_PORT_TOKEN + self.driver.system().ports.len();
         loop {
             match self.wait(&mut events) {
-                Err(error) if error.kind() != io::ErrorKind::Interrupted => return Err(refused(error)),
+                Err(error) if error.kind() != io::ErrorKind::Interrupted => return Err(os_error(error)),
                 _ => {}
             }
             self.driver.advance();
@@ -136,14 +136,14 @@ impl EventLoop {
                 match event.token() {
                     WAKER => {}
                     token if listeners.contains(&token.0) => self.accept(token),
-                    Token(n) => self.driver.ready(n, event.is_readable() || event.is_read_closed() || event.is_error()),
+                    Token(n) => self.driver.mark_ready(n, event.is_readable() || event.is_read_closed() || event.is_error()),
                 }
             }
-            if self.accept_again.take_if(|at| *at <= Instant::now()).is_some() {
+            if self.accept_retry_at.take_if(|at| *at <= Instant::now()).is_some() {
                 listeners.clone().for_each(|token| self.accept(Token(token)));
             }
             self.driver.serve()?;
-            if !self.take_orders() || self.driver.is_stopping() {
+            if !self.handle_requests() || self.driver.is_stopping() {
                 // Report what the last commands did.
                 self.driver.serve()?;
                 return Ok(self.driver.stop());
@@ -153,21 +153,21 @@ impl EventLoop {
 
     /// Sleeps until there is something to do.
     fn wait(&mut self, events: &mut Events) -> io::Result<()> {
-        let accept = self.accept_again.map(|at| at.saturating_duration_since(Instant::now()));
+        let accept = self.accept_retry_at.map(|at| at.saturating_duration_since(Instant::now()));
         let timeout = self.driver.timeout().into_iter().chain(accept).min();
-        let nap = timeout.filter(|timeout| (Duration::from_nanos(1)..POLL_TICK).contains(timeout));
-        self.driver.system().poll.poll(events, if nap.is_some() { Some(Duration::ZERO) } else { timeout })?;
-        if let Some(nap) = nap
+        let short_sleep = timeout.filter(|timeout| (Duration::from_nanos(1)..POLL_TICK).contains(timeout));
+        self.driver.system().poll.poll(events, if short_sleep.is_some() { Some(Duration::ZERO) } else { timeout })?;
+        if let Some(short_sleep) = short_sleep
             && events.is_empty()
         {
-            std::thread::sleep(nap);
+            std::thread::sleep(short_sleep);
         }
         Ok(())
     }
 
     /// Accepts every connection that is waiting at a listener.
     fn accept(&mut self, listener: Token) {
-        let port = listener.0.checked_sub(FIRST_PORT);
+        let port = listener.0.checked_sub(FIRST_PORT_TOKEN);
         loop {
             let accepted = match (port, &self.control) {
                 (Some(port), _) => self.driver.system().ports[port].accept(),
@@ -179,8 +179,8 @@ impl EventLoop {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return,
                 Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
                 Err(error) => {
-                    if self.accept_again.replace(Instant::now() + ACCEPT_AGAIN).is_none() {
-                        self.driver.notice(&format!("Cannot accept connections, so they are waiting: {error}."));
+                    if self.accept_retry_at.replace(Instant::now() + ACCEPT_RETRY_DELAY).is_none() {
+                        self.driver.notify(&format!("Cannot accept connections, so they are waiting: {error}."));
                     }
                     return;
                 }
@@ -194,8 +194,8 @@ impl EventLoop {
         self.next_token += 1;
         // Send responses without delay. If this fails, they are only slightly slower.
         let _ = stream.set_nodelay(true);
-        let (registry, both) = (self.driver.system().poll.registry(), Interest::READABLE | Interest::WRITABLE);
-        registry.register(&mut stream, Token(token), both).expect("a new socket is registered once");
+        let (registry, interests) = (self.driver.system().poll.registry(), Interest::READABLE | Interest::WRITABLE);
+        registry.register(&mut stream, Token(token), interests).expect("a new socket is registered once");
         match port {
             Some(port) => self.driver.accept(port, token, stream),
             None => self.driver.accept_control(token, stream),
@@ -203,14 +203,14 @@ impl EventLoop {
     }
 
     /// Handles the other threads' instructions. Returns `false` if one of them was to stop.
-    fn take_orders(&mut self) -> bool {
+    fn handle_requests(&mut self) -> bool {
         let mut is_running = true;
-        while let Ok(order) = self.orders.try_recv() {
-            match order {
+        while let Ok(request) = self.requests.try_recv() {
+            match request {
                 // The caller may have gone away.
-                Order::Command(text, sender) => self.driver.command(&text, move |answer| drop(sender.send(answer))),
-                Order::Live(text) => self.driver.live_command(&text),
-                Order::Stop => is_running = false,
+                LoopRequest::Command(text, sender) => self.driver.command(&text, move |response| drop(sender.send(response))),
+                LoopRequest::Live(text) => self.driver.live_command(&text),
+                LoopRequest::Stop => is_running = false,
             }
         }
         is_running
@@ -221,6 +221,6 @@ fn cannot_listen(address: SocketAddr, error: &io::Error) -> GatewayError {
     GatewayError::Address(format!("cannot listen on {address}: {error}"))
 }
 
-fn refused(error: io::Error) -> GatewayError {
+fn os_error(error: io::Error) -> GatewayError {
     GatewayError::Failed(format!("operating system error: {error}"))
 }

@@ -1,13 +1,13 @@
 //! The gateway as WebAssembly, for the npm package. The JavaScript side owns the sockets and the event loop.
 //!
-//! To start, call [`plan`], bind the ports, create a [`Gateway`], bind a port for each of its [services](Gateway::services),
+//! To start, call [`plan_addresses`], bind the ports, create a [`Gateway`], bind a port for each of its [services](Gateway::services),
 //! and call [`Gateway::listen`]. From then on, report socket events, and call [`Gateway::turn`] after them and whenever its
 //! timeout expires. Lists of addresses cross the boundary as JSON.
 
 use std::io::{self, Read, Write};
 use std::rc::Rc;
 use std::time::Duration;
-use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Driver, Narrator, Options, Reel, Service, System, summary_json};
+use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Driver, Narrator, Options, UpdateBuffer, Service, System, summary_json};
 use wasm_bindgen::prelude::*;
 
 #[cfg(target_family = "wasm")]
@@ -43,12 +43,12 @@ extern "C" {
     fn log(line: &str);
 }
 
-struct Node {
+struct NodeSystem {
     host: Rc<Host>,
-    reel: Reel,
+    updates: UpdateBuffer,
 }
 
-impl System for Node {
+impl System for NodeSystem {
     type Stream = Socket;
 
     fn elapsed(&self) -> Duration {
@@ -61,7 +61,7 @@ impl System for Node {
     }
 
     fn publish(&mut self, update: Vec<u8>) {
-        self.reel.push(update.into());
+        self.updates.push(update.into());
     }
 }
 
@@ -95,7 +95,7 @@ impl Drop for Socket {
 /// Fails if the script is invalid. The message then starts with `LINE:COLUMN: `.
 #[wasm_bindgen]
 pub fn plan(script: &str, host: &str, first_port: u16) -> Result<String, JsError> {
-    Ok(serde_json::to_string(&terrarium_gateway::plan(script, host, first_port)?)?)
+    Ok(serde_json::to_string(&terrarium_gateway::plan_addresses(script, host, first_port)?)?)
 }
 
 /// Returns the script for a live view that wasn't given one.
@@ -131,7 +131,7 @@ impl Settings {
 /// A running cluster. The caller numbers the sockets, and never reuses a number.
 #[wasm_bindgen]
 pub struct Gateway {
-    driver: Driver<Node>,
+    driver: Driver<NodeSystem>,
     /// Whether the simulation has been advanced in this iteration of the event loop.
     is_current: bool,
 }
@@ -150,7 +150,7 @@ pub struct Stopped {
 
 #[wasm_bindgen]
 impl Gateway {
-    /// Runs the script. `brokers` is the result of [`plan`], with the ports that were bound.
+    /// Runs the script. `brokers` is the result of [`plan_addresses`], with the ports that were bound.
     ///
     /// # Errors
     /// Fails if the script stops with an error.
@@ -160,7 +160,7 @@ impl Gateway {
         let watcher = name.map(|name| Box::new(Narrator::new(name, !quiet, log)) as _);
         let brokers = serde_json::from_str(brokers)?;
         let options = Options { script, seed, brokers, now_ms: date as i64, record, live, watcher };
-        let driver = Driver::new(Node { host: Rc::new(host), reel: Reel::default() }, options)?;
+        let driver = Driver::new(NodeSystem { host: Rc::new(host), updates: UpdateBuffer::default() }, options)?;
         Ok(Self { driver, is_current: false })
     }
 
@@ -184,7 +184,7 @@ impl Gateway {
     /// Adds a client's connection to a port.
     pub fn accept(&mut self, port: usize, socket: usize) {
         let stream = self.stream(socket);
-        self.current().accept(port, socket, stream);
+        self.advanced_driver().accept(port, socket, stream);
     }
 
     /// Adds a connection that speaks the control port's protocol. It doesn't have to be a real socket.
@@ -196,7 +196,7 @@ impl Gateway {
 
     /// Notes that a socket has data, has ended, or has drained.
     pub fn ready(&mut self, socket: usize) {
-        self.current().ready(socket, true);
+        self.advanced_driver().mark_ready(socket, true);
     }
 
     /// Runs whatever is due. Returns the milliseconds until the next turn, or nothing after `quit`.
@@ -204,7 +204,7 @@ impl Gateway {
     /// # Errors
     /// Fails if the gateway can't continue.
     pub fn turn(&mut self) -> Result<Option<f64>, JsError> {
-        self.current().serve()?;
+        self.advanced_driver().serve()?;
         self.is_current = false;
         let timeout = self.driver.timeout().map_or(1e3, |timeout| timeout.as_secs_f64().min(1.0) * 1e3);
         Ok((!self.driver.is_stopping()).then_some(timeout))
@@ -213,18 +213,18 @@ impl Gateway {
     /// Runs a command from the live view.
     #[wasm_bindgen(js_name = liveCommand)]
     pub fn live_command(&mut self, text: &str) {
-        self.current().live_command(text);
+        self.advanced_driver().live_command(text);
     }
 
     /// Returns the number of the oldest update that is still kept, which is where a viewer starts or catches up.
     #[wasm_bindgen(js_name = firstUpdate)]
     pub fn first_update(&mut self) -> f64 {
-        self.driver.system().reel.first() as f64
+        self.driver.system().updates.first_number() as f64
     }
 
     /// Returns one of the live view's updates, to send as a binary WebSocket message.
     pub fn update(&mut self, number: f64) -> Option<Vec<u8>> {
-        self.driver.system().reel.get(number as u64).map(|entry| entry.bytes.to_vec())
+        self.driver.system().updates.get(number as u64).map(|entry| entry.bytes.to_vec())
     }
 
     /// Closes every socket.
@@ -248,7 +248,7 @@ impl Gateway {
     }
 
     /// Returns the driver, with its simulation at the current time.
-    fn current(&mut self) -> &mut Driver<Node> {
+    fn advanced_driver(&mut self) -> &mut Driver<NodeSystem> {
         if !std::mem::replace(&mut self.is_current, true) {
             self.driver.advance();
         }

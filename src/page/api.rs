@@ -6,7 +6,7 @@
 //! | Call | Description |
 //! |---|---|
 //! | `state()` | Returns a snapshot of the current moment (see below), or `null` until the session is open. |
-//! | `play()`, `pause()` | Same as the buttons. |
+//! | `set_playing()`, `pause()` | Same as the buttons. |
 //! | `step()` | Steps forward one event. Returns a promise that resolves once it's shown. |
 //! | `advance(seconds)` | Fast-forwards by that much simulated time. Returns a promise that resolves once it's shown. |
 //! | `stepBack()` | Steps back one event. Returns a promise that resolves once it's shown. |
@@ -91,7 +91,7 @@ struct SceneState {
     producers: Vec<ProducerState>,
     consumers: Vec<ConsumerState>,
     groups: Vec<GroupInfo>,
-    laws: Vec<LawState>,
+    laws: Vec<GuaranteeState>,
 }
 
 #[derive(Serialize)]
@@ -161,7 +161,7 @@ struct CommittedState {
 }
 
 #[derive(Serialize)]
-struct LawState {
+struct GuaranteeState {
     name: String,
     holds: bool,
 }
@@ -183,7 +183,7 @@ fn state(session: &Session, player: &Player) -> State {
         playing: player.playing(),
         speed: player.speed().factor(),
         auto_tempo: player.auto_tempo(),
-        marks: player.chronicle().marks().len(),
+        marks: player.timeline().marks().len(),
         in_flight: player.flights().len(),
         seed: session.seed().to_string(),
         steps: position.steps,
@@ -210,18 +210,18 @@ fn scene_state(scene: &Scene) -> SceneState {
         assigned: c.assigned.iter().map(TopicPartition::to_string).collect(),
     };
     SceneState {
-        brokers: scene.brokers.keys().map(|id| broker(scene, *id)).collect(),
-        controllers: scene.controllers.keys().map(|id| controller(scene, *id)).collect(),
+        brokers: scene.brokers.keys().map(|id| broker_state(scene, *id)).collect(),
+        controllers: scene.controllers.keys().map(|id| controller_state(scene, *id)).collect(),
         topics: scene.topics.keys().map(|t| t.to_string()).collect(),
-        partitions: scene.partitions.keys().map(|tp| partition(scene, tp)).collect(),
+        partitions: scene.partitions.keys().map(|tp| partition_state(scene, tp)).collect(),
         producers: scene.producers.iter().map(producer).collect(),
         consumers: scene.consumers.iter().map(consumer).collect(),
-        groups: scene.groups.iter().map(|(id, view)| group(scene, id, view)).collect(),
-        laws: scene.laws.iter().map(|l| LawState { name: l.name.clone(), holds: l.holds }).collect(),
+        groups: scene.groups.iter().map(|(id, view)| group_info(scene, id, view)).collect(),
+        laws: scene.laws.iter().map(|l| GuaranteeState { name: l.name.clone(), holds: l.holds }).collect(),
     }
 }
 
-fn group(scene: &Scene, id: &str, view: &GroupView) -> GroupInfo {
+fn group_info(scene: &Scene, id: &str, view: &GroupView) -> GroupInfo {
     let committed =
         |(tp, offset): &(TopicPartition, i64)| CommittedState { partition: tp.to_string(), offset: *offset };
     GroupInfo {
@@ -235,7 +235,7 @@ fn group(scene: &Scene, id: &str, view: &GroupView) -> GroupInfo {
     }
 }
 
-fn broker(scene: &Scene, id: i32) -> BrokerState {
+fn broker_state(scene: &Scene, id: i32) -> BrokerState {
     let view = &scene.brokers[&id];
     BrokerState {
         id,
@@ -246,7 +246,7 @@ fn broker(scene: &Scene, id: i32) -> BrokerState {
     }
 }
 
-fn controller(scene: &Scene, id: i32) -> ControllerState {
+fn controller_state(scene: &Scene, id: i32) -> ControllerState {
     let view = &scene.controllers[&id];
     ControllerState {
         id,
@@ -257,7 +257,7 @@ fn controller(scene: &Scene, id: i32) -> ControllerState {
     }
 }
 
-fn partition(scene: &Scene, tp: &TopicPartition) -> PartitionState {
+fn partition_state(scene: &Scene, tp: &TopicPartition) -> PartitionState {
     let view = &scene.partitions[tp];
     let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
     PartitionState {
@@ -281,7 +281,7 @@ thread_local! {
 }
 
 /// The session that the API controls.
-fn current() -> Rc<Session> {
+fn current_session() -> Rc<Session> {
     SESSIONS
         .with_borrow(|all| all.iter().max_by_key(|(layer, _)| *layer).map(|(_, session)| session.clone()))
         .expect("the sandbox's session is never unregistered")
@@ -295,7 +295,7 @@ pub(crate) fn register(session: &Rc<Session>, layer: u8) {
     SESSIONS.with_borrow_mut(|all| all.push((layer, session.clone())));
     let source = Rc::downgrade(session);
     session.listen(move |event| {
-        if source.as_ptr() == Rc::as_ptr(&current()) {
+        if source.as_ptr() == Rc::as_ptr(&current_session()) {
             notify(event);
         }
     });
@@ -307,119 +307,119 @@ pub(crate) fn unregister(session: &Rc<Session>) {
 
 fn install() {
     let api = Object::new();
-    looking(&api);
-    acting(&api);
-    travelling(&api);
-    listening(&api);
-    set(&gloo::utils::window(), "terrarium", &api);
+    add_state_function(&api);
+    add_control_functions(&api);
+    add_seek_functions(&api);
+    add_listener_function(&api);
+    set_property(&gloo::utils::window(), "terrarium", &api);
 }
 
-fn set(object: &JsValue, name: &str, value: &JsValue) {
+fn set_property(object: &JsValue, name: &str, value: &JsValue) {
     // This fails only for frozen objects, and ours aren't.
     let _ = Reflect::set(object, &name.into(), value);
 }
 
 /// Adds a function that takes no arguments.
-fn function(api: &Object, name: &str, f: impl Fn() -> JsValue + 'static) {
-    set(api, name, &Closure::<dyn Fn() -> JsValue>::new(f).into_js_value());
+fn add_function(api: &Object, name: &str, f: impl Fn() -> JsValue + 'static) {
+    set_property(api, name, &Closure::<dyn Fn() -> JsValue>::new(f).into_js_value());
 }
 
-fn looking(api: &Object) {
-    function(api, "state", move || {
+fn add_state_function(api: &Object) {
+    add_function(api, "state", move || {
         // An API caller counts as a viewer, so the session runs even while the page is showing the course.
-        current().watch(true);
-        let state = current().with(|player| state(&current(), player));
+        current_session().set_visible(true);
+        let state = current_session().with_player(|player| state(&current_session(), player));
         let serializer = serde_wasm_bindgen::Serializer::json_compatible();
         state.and_then(|s| s.serialize(&serializer).ok()).unwrap_or(JsValue::NULL)
     });
 }
 
-fn acting(api: &Object) {
+fn add_control_functions(api: &Object) {
     for (name, play) in [("play", true), ("pause", false)] {
-        function(api, name, move || {
-            current().play(play);
+        add_function(api, name, move || {
+            current_session().set_playing(play);
             JsValue::UNDEFINED
         });
     }
     let restart =
-        move |script: Option<String>, seed: Option<f64>| current().begin(script, seed.map(|seed| seed as u64));
-    set(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
-    function(api, "step", move || {
-        current().step();
-        until_done(&current())
+        move |script: Option<String>, seed: Option<f64>| current_session().start_new_session(script, seed.map(|seed| seed as u64));
+    set_property(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
+    add_function(api, "step", move || {
+        current_session().step();
+        promise_until_done(&current_session())
     });
-    function(api, "save", move || {
-        let id = current().save();
-        promise(&current(), id)
+    add_function(api, "save", move || {
+        let id = current_session().save();
+        promise(&current_session(), id)
     });
     let advance = move |seconds: f64| {
-        current().advance(seconds);
-        until_done(&current())
+        current_session().advance(seconds);
+        promise_until_done(&current_session())
     };
-    set(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
+    set_property(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
     let command =
-        move |line: String, anew: JsValue| promise(&current(), current().run_awaited(&line, anew.is_truthy()));
-    set(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
+        move |line: String, starts_branch: JsValue| promise(&current_session(), current_session().run_awaited(&line, starts_branch.is_truthy()));
+    set_property(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
     let speed = move |factor: f64| match Speed::of(factor) {
-        Some(speed) => current().set_speed(speed),
+        Some(speed) => current_session().set_speed(speed),
         None => {
             wasm_bindgen::throw_val(Error::new("invalid speed: expected 0.0625, 0.25, 0.5, 1, 4, 16, or 64").into())
         }
     };
-    set(api, "speed", &Closure::<dyn Fn(f64)>::new(speed).into_js_value());
+    set_property(api, "speed", &Closure::<dyn Fn(f64)>::new(speed).into_js_value());
 }
 
 /// Adds the functions that move through time.
-fn travelling(api: &Object) {
-    function(api, "stepBack", move || {
-        current().step_back();
-        until_done(&current())
+fn add_seek_functions(api: &Object) {
+    add_function(api, "stepBack", move || {
+        current_session().step_back();
+        promise_until_done(&current_session())
     });
     for (name, goal) in [("undo", Goal::Undo), ("redo", Goal::Redo)] {
-        function(api, name, move || {
-            current().seek(goal);
-            until_done(&current())
+        add_function(api, name, move || {
+            current_session().seek(goal);
+            promise_until_done(&current_session())
         });
     }
     let seek = move |seconds: f64| {
-        current().seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
-        until_done(&current())
+        current_session().seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
+        promise_until_done(&current_session())
     };
-    set(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
+    set_property(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
     let open = move |name: String| {
-        let found = current().branches().all.into_iter().find(|view| view.branch.name == name);
+        let found = current_session().branches().all.into_iter().find(|view| view.branch.name == name);
         let found = found.ok_or_else(|| Error::new(&format!("unknown branch `{name}`")))?;
-        current().seek(Goal::Branch(found.branch.id));
-        Ok(until_done(&current()))
+        current_session().seek(Goal::Branch(found.branch.id));
+        Ok(promise_until_done(&current_session()))
     };
-    set(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
+    set_property(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
     let mark = move |next: JsValue| {
-        current().seek_mark(next != JsValue::FALSE);
-        until_done(&current())
+        current_session().seek_mark(next != JsValue::FALSE);
+        promise_until_done(&current_session())
     };
-    set(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
-    let tempo = move |on: bool| current().set_auto_tempo(on);
-    set(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
+    set_property(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
+    let tempo = move |on: bool| current_session().set_auto_tempo(on);
+    set_property(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
 }
 
-fn until_done(session: &Rc<Session>) -> JsValue {
-    Promise::new(&mut |done, refused| session.promise_done(done, refused)).into()
+fn promise_until_done(session: &Rc<Session>) -> JsValue {
+    Promise::new(&mut |resolve, reject| session.register_done_promise(resolve, reject)).into()
 }
 
 fn promise(session: &Rc<Session>, id: u32) -> JsValue {
-    Promise::new(&mut |done, refused| session.promise(id, done, refused)).into()
+    Promise::new(&mut |resolve, reject| session.register_promise(id, resolve, reject)).into()
 }
 
-fn listening(api: &Object) {
+fn add_listener_function(api: &Object) {
     let on = |name: String, listener: Function| LISTENERS.with_borrow_mut(|all| all.push((name, listener)));
-    set(api, "on", &Closure::<dyn Fn(String, Function)>::new(on).into_js_value());
+    set_property(api, "on", &Closure::<dyn Fn(String, Function)>::new(on).into_js_value());
 }
 
 fn notify(event: &Event) {
     let (name, value) = match event {
         Event::Opened => ("opened", JsValue::UNDEFINED),
         Event::Advanced => ("advanced", JsValue::UNDEFINED),
-        Event::Notice(notice) => ("notice", crate::widgets::notices::sentence(notice).into()),
+        Event::Notice(notice) => ("notice", crate::widgets::notices::notice_text(notice).into()),
         Event::Changed | Event::Branched(_) | Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
     };
     for (_, listener) in LISTENERS.with_borrow(Vec::clone).iter().filter(|(wanted, _)| wanted == name) {

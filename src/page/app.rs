@@ -1,7 +1,7 @@
 //! The root component. It routes, and it holds the preferences and the notices. Everything else belongs to a view.
 
 mod embedding;
-mod files;
+mod drop_and_paste;
 mod help;
 mod navigation;
 mod routing;
@@ -11,7 +11,7 @@ mod topbar;
 use crate::browser::dom::{self, KeyOrder};
 use crate::browser::icons::icon;
 use crate::browser::url;
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::store::preferences::Preferences;
 use crate::views::experiments::Experiments;
 use crate::views::incident::IncidentView;
@@ -24,7 +24,7 @@ use crate::views::presenter::Presenter;
 use crate::views::sandbox::downloaded::DownloadedCluster;
 use crate::views::sandbox::{SandboxView, Source};
 use crate::views::teach::Teach;
-use crate::widgets::cluster::Opening;
+use crate::widgets::cluster::OpenRequest;
 use crate::widgets::dialog;
 use crate::widgets::shell::{Shell, ShellAction, Toast, ViewProps};
 use crate::widgets::terms::{self, TermCards};
@@ -44,9 +44,8 @@ pub(super) enum Msg {
     Shell(ShellAction),
     Resized,
     /// The browser moved to another history entry.
-    Moved,
-    /// The URL's fragment changed.
-    Linked,
+    HistoryMoved,
+    FragmentChanged,
     /// Open one of the dialogs that every view has, or close it.
     Dialog(Option<Dialog>),
     /// Start (`true`) or exit presenter mode.
@@ -71,7 +70,7 @@ impl Component for App {
     fn create(ctx: &Context<Self>) -> Self {
         let (shell, router) = (Shell::new(ctx.link().callback(Msg::Shell)), Router::start());
         let mut listeners = listeners(ctx);
-        listeners.extend(files::listeners(&shell));
+        listeners.extend(drop_and_paste::listeners(&shell));
         listeners.extend(embedding::listener(router.route().embed, &shell, ctx.link().callback(Msg::Present)));
         let (preferences, focus) = (Preferences::new(), dialog::Focus::default());
         let mut app = Self { router, preferences, toast: None, toast_timer: None, shell, focus, _listeners: listeners };
@@ -99,10 +98,10 @@ impl Component for App {
                 self.toast = Some(toast);
             }
             Msg::Resized => {}
-            Msg::Moved => self.router.moved(),
-            Msg::Linked => {
+            Msg::HistoryMoved => self.router.on_history_move(),
+            Msg::FragmentChanged => {
                 self.follow_fragment();
-                self.shell.open(Opening::Link);
+                self.shell.open(OpenRequest::Link);
             }
             Msg::Dialog(dialog) => self.router.update(Route { dialog, ..before.clone() }),
             Msg::Present(present) => self.router.update(Route { present, ..before.clone() }),
@@ -133,12 +132,12 @@ impl Component for App {
                 }
                 <Presenter page={self.props(route.clone(), true)}>{ self.views() }</Presenter>
                 { match route.dialog {
-                    Some(Dialog::Keys) => help::help(close),
+                    Some(Dialog::Keys) => help::shortcuts_dialog(close),
                     Some(Dialog::Terms) => terms::list(close),
                     _ => Html::default(),
                 } }
                 // A cluster has its own cards, with live values.
-                if !screen.has_cluster() && !route.detour { <TermCards letters={self.preferences.letters} /> }
+                if !screen.has_cluster() && !route.detour { <TermCards has_letter_shortcuts={self.preferences.letter_shortcuts} /> }
                 // The number of children must not change, or Yew would mount the views again.
                 if let Some(notice) = &self.toast { { toast(notice, ctx.link().callback(|()| Msg::Shell(ShellAction::Dismiss))) } }
             </div>
@@ -146,7 +145,7 @@ impl Component for App {
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        self.focus.settle(self.router.route().dialog.clone().filter(Dialog::is_global), &NodeRef::default());
+        self.focus.update(self.router.route().dialog.clone().filter(Dialog::is_global), &NodeRef::default());
     }
 }
 
@@ -175,17 +174,17 @@ impl App {
             Screen::Teach => html! { <Teach {key} ..page /> },
             Screen::Sandbox | Screen::Experiments | Screen::Explain | Screen::Cover => Html::default(),
         };
-        let kept = |of: Screen, route: &Route| self.props(route.clone(), screen == of && detour.is_none());
+        let mounted_props = |target: Screen, route: &Route| self.props(route.clone(), screen == target && detour.is_none());
         // A lesson has its own worker, so the sandbox's can start later.
         let source = Source::Sandbox {
-            waits: matches!(screen, Screen::Lesson | Screen::Task | Screen::Cause | Screen::Maker | Screen::Incident),
+            is_deferred: matches!(screen, Screen::Lesson | Screen::Task | Screen::Cause | Screen::Maker | Screen::Incident),
         };
-        let experiments = kept(Screen::Experiments, &self.router.experiments);
+        let experiments = mounted_props(Screen::Experiments, &self.router.experiments);
         html! {
             <>
-                <SandboxView page={kept(Screen::Sandbox, &self.router.sandbox)} {source} />
+                <SandboxView page={mounted_props(Screen::Sandbox, &self.router.sandbox)} {source} />
                 <Experiments ..experiments />
-                <PasteView ..kept(Screen::Explain, &View::Explain.into()) />
+                <PasteView ..mounted_props(Screen::Explain, &View::Explain.into()) />
                 <>{ current }</>
                 <>{ for detour.map(|detour| html! {
                     <SandboxView key={Rc::as_ptr(&detour) as usize} page={self.props(self.router.route().clone(), true)}
@@ -198,22 +197,22 @@ impl App {
     /// Opens the session or the lessons in the URL's fragment.
     fn follow_fragment(&mut self) {
         let mut route = self.router.route().clone();
-        if url::link().is_some() {
+        if url::session_link().is_some() {
             route = Route::of_session(&route);
         }
-        if let Err(message) = own::follow_link(&mut route) {
-            self.shell.error(message);
+        if let Err(message) = custom_lessons::import_from_url(&mut route) {
+            self.shell.show_error(message);
         }
         self.router.visit(route);
     }
 }
 
 fn toast(toast: &Toast, dismiss: Callback<()>) -> Html {
-    let button = toast.button.clone().map(|(label, effect)| {
+    let button = toast.button.clone().map(|(label, callback)| {
         let dismiss = dismiss.clone();
         let onclick = move |_| {
             dismiss.emit(());
-            effect.emit(());
+            callback.emit(());
         };
         html! { <button class="btn line" {onclick}>{ label }</button> }
     });
@@ -244,7 +243,7 @@ fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
     vec![
         keys,
         listen("resize", || Msg::Resized),
-        listen("popstate", || Msg::Moved),
-        listen("hashchange", || Msg::Linked),
+        listen("popstate", || Msg::HistoryMoved),
+        listen("hashchange", || Msg::FragmentChanged),
     ]
 }

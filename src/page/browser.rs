@@ -5,7 +5,7 @@ pub(crate) mod dom;
 pub(crate) mod download;
 pub(crate) mod files;
 pub(crate) mod icons;
-pub(crate) mod keep;
+pub(crate) mod local_storage;
 pub(crate) mod qr;
 pub(crate) mod tab_storage;
 pub(crate) mod url;

@@ -23,8 +23,8 @@ pub fn start() {
         sheet.remove_attribute("disabled").expect("the attribute name is valid");
     }
     browser::dom::render_after_input();
-    views::learn::keep_first_frame();
-    if browser::url::asks_for_notes() {
+    views::learn::save_first_frame();
+    if browser::url::is_notes_window() {
         yew::Renderer::<views::notes::Notes>::new().render();
     } else {
         yew::Renderer::<app::App>::new().render();

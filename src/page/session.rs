@@ -8,13 +8,13 @@ pub(crate) mod branches;
 pub(crate) mod breakpoints;
 pub(crate) mod commands;
 mod copies;
-pub(crate) mod exploring;
-pub(crate) mod exporting;
+pub(crate) mod explorer;
+pub(crate) mod export;
 mod grading;
 pub(crate) mod host;
 pub(crate) mod lessons;
 pub(crate) mod lifecycle;
-pub(crate) mod making;
+pub(crate) mod maker_reports;
 pub(crate) mod metadata;
 pub(crate) mod parsing;
 pub(crate) mod playback;
@@ -27,17 +27,17 @@ pub(crate) mod switching;
 
 use crate::browser::url;
 use host::Host;
-use making::{LessonCheckProgress, LessonSearchProgress};
+use maker_reports::{LessonCheckProgress, LessonSearchProgress};
 pub(crate) use parsing::use_parsed;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
-pub(crate) use steps::is_inside;
+pub(crate) use steps::is_within_tour;
 use terrarium_model::link::{Notice, Opened, Parsed, ToPage, ToWorker};
 use terrarium_model::playback::Player;
 use terrarium_model::scenarios::Scenario;
 
 /// The scenario of a visitor's first session.
-const FIRST: &str = include_str!("../../www/scenarios/first.terra");
+const FIRST_SCRIPT: &str = include_str!("../../www/scenarios/first.terra");
 
 /// The session's loading state.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,11 +60,11 @@ pub(crate) struct Session {
     player: RefCell<Option<Player>>,
     phase: RefCell<Phase>,
     /// The options for a new session.
-    wanted: SessionOptions,
+    options: SessionOptions,
     /// The lesson's state, if this session runs lessons.
-    teaches: Option<lessons::LessonState>,
+    lesson_state: Option<lessons::LessonState>,
     metadata: metadata::SessionMetadata,
-    queries: queries::Answers,
+    queries: queries::QueryResults,
     reports: reports::Reports,
     grading: grading::Grading,
     branching: branches::Branching,
@@ -72,12 +72,12 @@ pub(crate) struct Session {
     copies: copies::Copies,
     /// Set if the session is stored in the browser tab.
     tab: Option<copies::TabSession>,
-    explorer: exploring::Explorer,
-    exported: exporting::Exported,
+    explorer: explorer::Explorer,
+    exported: export::ExportedFiles,
     lifecycle: lifecycle::WorkerHealth,
     /// Whether the session is on screen. Time doesn't advance while it isn't.
-    watched: Cell<bool>,
-    commands: commands::Lines,
+    is_visible: Cell<bool>,
+    commands: commands::CommandHistory,
     parsing: parsing::Parsing,
     programs: programs::Programs,
     prompt: prompt::Prompt,
@@ -85,7 +85,7 @@ pub(crate) struct Session {
     switch: Cell<Option<switching::Switch>>,
     playback: playback::PlaybackState,
     listeners: RefCell<Vec<Listener>>,
-    me: Weak<Self>,
+    weak_self: Weak<Self>,
 }
 
 /// The session options from the page's URL.
@@ -96,9 +96,9 @@ pub(crate) struct SessionOptions {
     /// The scenario for a new session.
     pub(crate) scenario: Option<&'static Scenario>,
     /// Whether the session neither reads from nor writes to the browser's storage.
-    pub(crate) alone: bool,
+    pub(crate) is_ephemeral: bool,
     /// Whether it's only an illustration, so that playing it doesn't change the user's playback settings.
-    pub(crate) is_aside: bool,
+    pub(crate) is_illustration: bool,
 }
 
 /// An event for the session's listeners.
@@ -123,31 +123,31 @@ pub(crate) enum Event {
 
 impl Session {
     /// Creates a session without starting its worker. `wants_play` is whether a new visitor's session plays automatically.
-    pub(crate) fn new(wants_play: bool, wanted: SessionOptions) -> Rc<Self> {
-        Rc::new_cyclic(|me| Self::bare(me.clone(), wants_play, wanted))
+    pub(crate) fn new(wants_play: bool, options: SessionOptions) -> Rc<Self> {
+        Rc::new_cyclic(|weak_self| Self::with_defaults(weak_self.clone(), wants_play, options))
     }
 
-    fn bare(me: Weak<Self>, wants_play: bool, wanted: SessionOptions) -> Self {
+    fn with_defaults(weak_self: Weak<Self>, wants_play: bool, options: SessionOptions) -> Self {
         Self {
-            me,
+            weak_self,
             host: RefCell::new(None),
             player: RefCell::new(None),
             phase: RefCell::new(Phase::Starting),
-            wanted,
-            teaches: None,
+            options,
+            lesson_state: None,
             copies: copies::Copies::default(),
             tab: None,
             metadata: metadata::SessionMetadata::default(),
-            queries: queries::Answers::default(),
+            queries: queries::QueryResults::default(),
             reports: reports::Reports::default(),
             grading: grading::Grading::default(),
             branching: branches::Branching::default(),
             breakpoints: breakpoints::Breakpoints::default(),
-            explorer: exploring::Explorer::default(),
-            exported: exporting::Exported::default(),
+            explorer: explorer::Explorer::default(),
+            exported: export::ExportedFiles::default(),
             lifecycle: lifecycle::WorkerHealth::default(),
-            watched: Cell::new(true),
-            commands: commands::Lines::default(),
+            is_visible: Cell::new(true),
+            commands: commands::CommandHistory::default(),
             parsing: parsing::Parsing::default(),
             programs: programs::Programs::default(),
             prompt: prompt::Prompt::default(),
@@ -160,7 +160,7 @@ impl Session {
 
     /// Shows the handmade scene that the URL names, if any, such as `?scene=two-faults`.
     #[cfg(feature = "gallery")]
-    fn exhibit(&self) -> bool {
+    fn show_gallery_scene(&self) -> bool {
         use crate::base::{SimDuration, SimTime};
         use terrarium_model::playback::{Frame, Position};
         use terrarium_model::scene::fixture;
@@ -179,12 +179,12 @@ impl Session {
             stands: true,
             tour: None,
         });
-        self.with_player(Player::pause);
+        self.with_player_mut(Player::pause);
         true
     }
 
     #[cfg(feature = "gallery")]
-    fn with_player(&self, change: impl FnOnce(&mut Player)) {
+    fn with_player_mut(&self, change: impl FnOnce(&mut Player)) {
         if let Some(player) = self.player.borrow_mut().as_mut() {
             change(player);
         }
@@ -203,144 +203,144 @@ impl Session {
         }
     }
 
-    fn ask(&self, message: &ToWorker) {
+    fn send(&self, message: &ToWorker) {
         // The worker may not have started yet if the page has been showing something else.
         self.start_once();
         if self.phase() == Phase::Open {
-            self.lifecycle.asked(message);
+            self.lifecycle.on_request(message);
             self.expect_switch(message);
         }
-        self.playback.asked(message);
+        self.playback.on_request(message);
         if let Some(host) = self.host.borrow().as_ref() {
-            host.ask(message);
+            host.send(message);
         }
     }
 
-    fn enter(&self, phase: Phase) {
+    fn set_phase(&self, phase: Phase) {
         self.phase.replace(phase);
         self.emit(&Event::Changed);
     }
 
     fn on_message(&self, message: ToPage) {
-        self.lifecycle.heard();
+        self.lifecycle.on_response();
         match message {
             ToPage::Alive | ToPage::Measured(_) => {}
-            ToPage::Downloading { permille } => self.downloaded(permille),
+            ToPage::Downloading { permille } => self.on_download_progress(permille),
             ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
             ToPage::Parsed(Parsed::Activity(activity)) => self.on_activity(activity),
             ToPage::Parsed(Parsed::Grade(grade)) => self.on_grade(grade),
             ToPage::Parsed(Parsed::Logs(page)) => self.on_logs(page),
             ToPage::Parsed(Parsed::Lag(history)) => self.on_lag_history(history),
             ToPage::Parsed(Parsed::OperatorMetrics(metrics)) => self.on_operator_metrics(metrics),
-            ToPage::Parsed(parsed) => self.parsed(parsed),
+            ToPage::Parsed(parsed) => self.on_parsed(parsed),
             ToPage::LessonDetails(details) => self.set_lesson_details(details),
-            ToPage::Ready => self.ready(),
-            ToPage::Lesson(lesson) => self.taught(*lesson),
+            ToPage::Ready => self.on_ready(),
+            ToPage::Lesson(lesson) => self.on_lesson(*lesson),
             ToPage::ScriptOutput(lines) => self.show_script_output(lines),
             ToPage::Recorded(lesson) => self.emit(&Event::Recorded(lesson)),
-            ToPage::ExportedAs(format, files) => self.has_exported(format, files),
-            ToPage::Made(made) => self.is_made(*made),
-            ToPage::Checked { done, of, over, wrong } => self.is_checked(LessonCheckProgress { done, of, over, wrong }),
+            ToPage::ExportedAs(format, files) => self.on_exported(format, files),
+            ToPage::Made(report) => self.on_draft_report(*report),
+            ToPage::Checked { done, of, over, wrong } => self.on_lesson_check_progress(LessonCheckProgress { done, total: of, is_finished: over, problems: wrong }),
             ToPage::Searched { permille, over, found } => {
-                self.is_searched(LessonSearchProgress { permille, over, found })
+                self.on_lesson_search_progress(LessonSearchProgress { permille, is_finished: over, found })
             }
             ToPage::Loading { permille } => {
                 self.expect_replay();
-                self.enter(Phase::Loading(permille));
+                self.set_phase(Phase::Loading(permille));
             }
             ToPage::Opened(opened) => self.open(*opened),
             ToPage::Batch { frames, computed, tip, done } => {
                 if let Some(player) = self.player.borrow_mut().as_mut() {
                     player.receive(frames, computed, tip, done);
                 }
-                self.print();
+                self.show_tool_output();
                 self.pause_at_breakpoint();
                 if done {
-                    self.done();
+                    self.on_task_done();
                 }
                 self.emit(&Event::Changed);
             }
-            ToPage::Sought { goal, sought } => self.sought(goal, sought.map(|sought| *sought)),
+            ToPage::Sought { goal, sought: seek_result } => self.on_seek_result(goal, seek_result.map(|seek_result| *seek_result)),
             ToPage::Forgot { events } => {
-                self.queries.renumber();
+                self.queries.invalidate_event_ids();
                 if let Some(player) = self.player.borrow_mut().as_mut() {
                     player.forget_after(events);
                 }
             }
-            ToPage::Branches(list) => self.has_branches(list),
-            ToPage::Pair(news) => self.tell_pair(Some(*news)),
-            ToPage::Undoable(undoable) => self.can_undo(undoable),
-            ToPage::Commanded { id, result } => self.commanded(id, result),
-            ToPage::Saved { id, status, .. } => self.saved(id, status),
-            ToPage::Notice(notice) => self.notice(notice),
-            ToPage::Dissected(dissection) => self.dissected(dissection.map(|it| *it)),
-            ToPage::Records(records) => self.browsed(*records),
-            ToPage::Told(answer) => self.on_answer(*answer),
-            ToPage::Judged(judgement) => self.judged(*judgement),
-            ToPage::Compared(trial, how, course) => self.trial_ran(trial, how, *course),
-            ToPage::Breakpoints(all) => self.breakpoints.set(all),
-            ToPage::SetUp(set_up) => self.has_set_up(set_up),
-            ToPage::Explored(progress) => self.explored(progress),
-            ToPage::Saves { kept, trouble } => self.has_kept(kept, trouble),
-            ToPage::Renamed { title } => self.renamed(title),
+            ToPage::Branches(list) => self.on_branches(list),
+            ToPage::Pair(response) => self.notify_comparison_listener(Some(*response)),
+            ToPage::Undoable(undoable) => self.on_undoable(undoable),
+            ToPage::Commanded { id, result } => self.on_command_result(id, result),
+            ToPage::Saved { id, status, .. } => self.on_saved(id, status),
+            ToPage::Notice(notice) => self.show_notice(notice),
+            ToPage::Dissected(dissection) => self.on_dissection(dissection.map(|dissection| *dissection)),
+            ToPage::Records(records) => self.on_records(*records),
+            ToPage::Told(response) => self.on_query_response(*response),
+            ToPage::Judged(analysis) => self.on_analysis(*analysis),
+            ToPage::Compared(trial, protocol, result) => self.on_trial_result(trial, protocol, *result),
+            ToPage::Breakpoints(breakpoints) => self.breakpoints.set(breakpoints),
+            ToPage::SetUp(setup) => self.on_setup(setup),
+            ToPage::Explored(progress) => self.on_search_progress(progress),
+            ToPage::Saves { kept, trouble } => self.on_saved_sessions(kept, trouble),
+            ToPage::Renamed { title } => self.on_renamed(title),
             ToPage::Shared(shared) => self.on_link(shared),
             ToPage::Followed { over } => {
-                self.lifecycle.follows_link.set(false);
+                self.lifecycle.is_opening_link.set(false);
                 if over {
-                    url::leave_link();
+                    url::clear_fragment();
                 }
             }
             ToPage::Export { key, bytes } => self.on_file(key, bytes),
-            ToPage::Failed { message } => self.fail(message),
+            ToPage::Failed { message } => self.on_worker_failure(message),
         }
     }
 
     /// The first request to a worker. `None` while the lesson is still downloading.
-    fn opening(&self) -> Option<ToWorker> {
-        if let Some(teaching) = &self.teaches {
-            return teaching.wanted();
+    fn open_request(&self) -> Option<ToWorker> {
+        if let Some(state) = &self.lesson_state {
+            return state.open_request();
         }
-        let SessionOptions { seed, scenario, alone, .. } = self.wanted;
+        let SessionOptions { seed, scenario, is_ephemeral: alone, .. } = self.options;
         let script = match &self.tab {
             Some(tab) => tab.script.clone(),
-            None => scenario.map_or(FIRST, |scenario| scenario.script).into(),
+            None => scenario.map_or(FIRST_SCRIPT, |scenario| scenario.script).into(),
         };
         Some(ToWorker::Open { script, seed: seed.or_else(|| scenario?.seed()), alone })
     }
 
     fn open(&self, opened: Opened) {
         self.lifecycle.stage.set(lifecycle::WorkerStage::Opened);
-        self.metadata.begin(&opened);
+        self.metadata.reset(&opened);
         // A recording would run on without its clients.
         let starts_paused =
-            opened.stands && !self.wanted.is_aside || terrarium_model::scene::is_recording(&opened.scene);
-        self.branching.begin();
-        self.prompt.begin();
-        self.breakpoints.begin();
-        self.queries.begin();
-        self.reports.begin();
-        self.grading.forget();
-        self.programs.begin();
+            opened.stands && !self.options.is_illustration || terrarium_model::scene::is_recording(&opened.scene);
+        self.branching.reset();
+        self.prompt.reset();
+        self.breakpoints.reset();
+        self.queries.reset();
+        self.reports.reset();
+        self.grading.reset();
+        self.programs.reset();
         self.switch.take().into_iter().for_each(|switch| self.commands.leave_session(switch.last_line));
         self.stepping.clear();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
-        player.recall(opened.recent, opened.history);
+        player.load_history(opened.recent, opened.history);
         player.set_tour(opened.tour.filter(|_| !self.is_fork()));
-        match &self.teaches {
-            Some(teaching) => teaching.begin(&mut player),
-            None if starts_paused => self.playback.begin_still(&mut player),
-            None => self.playback.begin(&mut player),
+        match &self.lesson_state {
+            Some(state) => state.start(&mut player),
+            None if starts_paused => self.playback.apply_paused_to(&mut player),
+            None => self.playback.apply_to(&mut player),
         }
         self.player.replace(Some(player));
-        self.enter(Phase::Open);
+        self.set_phase(Phase::Open);
         self.emit(&Event::Opened);
-        self.rewind_found();
-        self.tell_pair(None);
+        self.rewind_to_first_fault();
+        self.notify_comparison_listener(None);
     }
 
-    /// Calls `look` with the player, if a session is open.
-    pub(crate) fn with<T>(&self, look: impl FnOnce(&Player) -> T) -> Option<T> {
-        self.player.borrow().as_ref().map(look)
+    /// Calls `read` with the player, if a session is open.
+    pub(crate) fn with_player<T>(&self, read: impl FnOnce(&Player) -> T) -> Option<T> {
+        self.player.borrow().as_ref().map(read)
     }
 
     pub(crate) fn phase(&self) -> Phase {

@@ -2,7 +2,7 @@
 
 pub(crate) mod classes;
 pub(crate) mod incidents;
-pub(crate) mod own;
+pub(crate) mod custom_lessons;
 pub(crate) mod playlist;
 pub(crate) mod preferences;
 pub(crate) mod progress;

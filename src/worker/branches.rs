@@ -1,7 +1,7 @@
 //! Handles branches in the worker: what-ifs and side-by-side comparisons.
 
 use super::Worker;
-use crate::computing::SLICE_MS;
+use crate::tasks::SLICE_MS;
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -11,27 +11,25 @@ use terrarium_model::playback::Goal;
 use terrarium_watch::compare::Pair;
 use terrarium_watch::lesson::Lesson;
 
-/// The state of the current comparison.
 #[derive(Default)]
-pub(super) struct Pairing {
+pub(super) struct ComparisonState {
     /// The open lesson and its seed.
     pub(super) lesson: RefCell<Option<(Lesson, u64)>>,
     pair: RefCell<Option<Pair>>,
-    prepares: Cell<bool>,
+    is_preparing: Cell<bool>,
 }
 
 impl Worker {
     /// Sends the list of branches to the page.
-    pub(super) fn tell_branches(&self) {
+    pub(super) fn send_branches(&self) {
         if let Some(run) = self.run.borrow().as_ref() {
-            self.tell(&ToPage::Branches(run.branches.list()));
+            self.send(&ToPage::Branches(run.branches.list()));
         }
     }
 
-    /// Starts computing a what-if.
-    pub(super) fn what_if(self: Rc<Self>, what: &WhatIf) {
+    pub(super) fn start_what_if(self: Rc<Self>, what_if: &WhatIf) {
         self.finish_seeking();
-        self.run.borrow_mut().iter_mut().for_each(|run| run.branches.what_if(what));
+        self.run.borrow_mut().iter_mut().for_each(|run| run.branches.what_if(what_if));
         self.seek(Goal::WhatIf);
     }
 
@@ -40,35 +38,35 @@ impl Worker {
         self.finish_seeking();
         if let Some(run) = self.run.borrow_mut().as_mut() {
             run.branches.edit(edit);
-            self.tell(&ToPage::Undoable(run.undoable()));
+            self.send(&ToPage::Undoable(run.undoable()));
         }
-        self.tell_branches();
+        self.send_branches();
     }
 
     /// Handles a comparison request from the page.
-    pub(super) fn pair(self: Rc<Self>, wish: PairRequest) {
-        match wish {
+    pub(super) fn handle_pair_request(self: Rc<Self>, request: PairRequest) {
+        match request {
             PairRequest::Open(sides) => {
-                let pair = self.pair_of(sides).map_err(|why| self.tell_pair(PairResponse::Refused(why)));
-                self.pairing.pair.replace(pair.ok());
-                self.pairing.prepares.set(true);
+                let pair = self.create_pair(sides).map_err(|reason| self.send_pair_response(PairResponse::Refused(reason)));
+                self.comparison.pair.replace(pair.ok());
+                self.comparison.is_preparing.set(true);
                 self.prepare_pair();
             }
             // This request was meant for the previous comparison.
-            PairRequest::Advance(_) | PairRequest::Seek(_) if self.pairing.prepares.get() => {}
+            PairRequest::Advance(_) | PairRequest::Seek(_) if self.comparison.is_preparing.get() => {}
             PairRequest::Advance(to) | PairRequest::Seek(to) => {
-                if let Some(pair) = self.pairing.pair.borrow_mut().as_mut() {
-                    self.tell_pair(pair.go(to, wish == PairRequest::Seek(to)));
+                if let Some(pair) = self.comparison.pair.borrow_mut().as_mut() {
+                    self.send_pair_response(pair.move_to(to, request == PairRequest::Seek(to)));
                 }
             }
-            PairRequest::Close => drop(self.pairing.pair.take()),
+            PairRequest::Close => drop(self.comparison.pair.take()),
         }
     }
 
-    fn pair_of(&self, sides: Sides) -> Result<Pair, String> {
+    fn create_pair(&self, sides: Sides) -> Result<Pair, String> {
         self.finish_seeking();
-        match (sides, &*self.pairing.lesson.borrow()) {
-            (Sides::Bet(option), Some((lesson, seed))) => lesson.beside(option, *seed),
+        match (sides, &*self.comparison.lesson.borrow()) {
+            (Sides::Bet(option), Some((lesson, seed))) => lesson.compare_with_option(option, *seed),
             (Sides::Bet(_), None) => Err("No lesson is open.".into()),
             (Sides::Modes, _) => {
                 Pair::of_modes(self.run.borrow().as_ref().ok_or("No session is open.")?.branches.open())
@@ -81,19 +79,19 @@ impl Worker {
     }
 
     fn prepare_pair(self: Rc<Self>) {
-        let begun = self.clock_ms();
-        while self.clock_ms() - begun < SLICE_MS {
-            let mut pair = self.pairing.pair.borrow_mut();
-            let Some(pair) = pair.as_mut().filter(|_| self.pairing.prepares.get()) else { return };
+        let started_ms = self.clock_ms();
+        while self.clock_ms() - started_ms < SLICE_MS {
+            let mut pair = self.comparison.pair.borrow_mut();
+            let Some(pair) = pair.as_mut().filter(|_| self.comparison.is_preparing.get()) else { return };
             if let Some(opened) = pair.prepare() {
-                self.pairing.prepares.set(false);
-                return self.tell_pair(opened);
+                self.comparison.is_preparing.set(false);
+                return self.send_pair_response(opened);
             }
         }
         Timeout::new(0, move || self.prepare_pair()).forget();
     }
 
-    fn tell_pair(&self, news: PairResponse) {
-        self.tell(&ToPage::Pair(Box::new(news)));
+    fn send_pair_response(&self, response: PairResponse) {
+        self.send(&ToPage::Pair(Box::new(response)));
     }
 }

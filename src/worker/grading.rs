@@ -1,7 +1,7 @@
 //! Runs an open task's test in slices, so that the worker keeps responding.
 
 use super::Worker;
-use crate::programs::allow;
+use crate::programs::allow_source;
 use std::rc::Rc;
 use terrarium_model::link::{Parsed, ToPage};
 use terrarium_model::open_task::{Grade, OpenTask};
@@ -11,23 +11,23 @@ impl Worker {
     /// Tests the session as it is at the playhead, and sends the page its grade.
     pub(super) async fn grade(self: Rc<Self>, file: String, seed: u64) {
         match self.start_grading(&file, seed).await {
-            Ok(mut grading) => self.slices(move |worker| grading.advance().map(|it| worker.send_grade(it)).is_none()),
+            Ok(mut grading) => self.run_in_slices(move |worker| grading.advance().map(|it| worker.send_grade(it)).is_none()),
             Err(reason) => self.send_grade(Grade { seed, failures: vec![reason], link: None }),
         }
     }
 
     async fn start_grading(&self, file: &str, seed: u64) -> Result<Grading, String> {
-        let task = OpenTask::read(file).ok_or("This task’s file is damaged.")?;
+        let task = OpenTask::parse(file).ok_or("This task’s file is damaged.")?;
         self.finish_seeking();
-        let own = self.run.borrow().as_ref().map(|run| run.branches.open().watch.session().clone());
-        let own = own.ok_or("The cluster is still starting.")?;
-        if let Some(source) = submitted_source(&task, &own) {
-            allow(&source).await.map_err(|_| "Your program can’t start. Click Run in the editor to see why.")?;
+        let session = self.run.borrow().as_ref().map(|run| run.branches.open().watch.session().clone());
+        let session = session.ok_or("The cluster is still starting.")?;
+        if let Some(source) = submitted_source(&task, &session) {
+            allow_source(&source).await.map_err(|_| "Your program can’t start. Click Run in the editor to see why.")?;
         }
-        Grading::new(&task, &own, seed)
+        Grading::new(&task, &session, seed)
     }
 
     fn send_grade(&self, grade: Grade) {
-        self.tell(&ToPage::Parsed(Parsed::Grade(grade)));
+        self.send(&ToPage::Parsed(Parsed::Grade(grade)));
     }
 }

@@ -9,7 +9,7 @@ use terrarium_watch::incident::OnCall;
 
 impl Worker {
     pub(super) fn serve_incident(&self, request: IncidentRequest) {
-        let respond = |response| self.tell(&ToPage::Parsed(Parsed::Incident(Box::new(response))));
+        let respond = |response| self.send(&ToPage::Parsed(Parsed::Incident(Box::new(response))));
         let failed = |error: Error| IncidentResponse::Failed(format!("Line {}: {}", error.line, error.message));
         let mut open = self.incident.borrow_mut();
         if let IncidentRequest::Open(file, attempt) = &request {
@@ -23,8 +23,8 @@ impl Worker {
             IncidentRequest::GiveUp => incident.give_up(),
             IncidentRequest::Logs(at, filter) => return respond(IncidentResponse::Logs(incident.logs(at, &filter))),
             IncidentRequest::Complete(line) => {
-                let (line, words) = incident.complete(&line);
-                return respond(IncidentResponse::Completed(line, words));
+                let (line, completions) = incident.complete(&line);
+                return respond(IncidentResponse::Completed(line, completions));
             }
             IncidentRequest::Postmortem => {
                 return respond(incident.postmortem().map_or_else(failed, IncidentResponse::Postmortem));

@@ -3,7 +3,7 @@
 
 use super::Worker;
 use crate::base::SimTime;
-use crate::computing::Task;
+use crate::tasks::Task;
 use crate::run::Run;
 use crate::script::{Line, Statement};
 use std::cell::{Cell, RefCell};
@@ -17,69 +17,69 @@ pub(super) struct Journal {
     /// The session's ID.
     pub(super) session: Cell<u64>,
     /// The number of the page's latest entry.
-    pub(super) last: Cell<u64>,
+    pub(super) last_entry: Cell<u64>,
     /// An entry that is still being applied, and the task that is applying it.
-    under_way: Cell<Option<(u64, Task)>>,
+    in_progress: Cell<Option<(u64, Task)>>,
     /// Entries from earlier page loads that may never have been saved.
-    pub(super) left: RefCell<Vec<Entry>>,
+    pub(super) unsaved: RefCell<Vec<Entry>>,
 }
 
 impl Worker {
     /// Returns how much of the journal the session includes now.
-    pub(super) fn mark(&self) -> Mark {
-        let Journal { session, last, .. } = &self.journal;
-        Mark { session: session.get(), up_to: self.unfinished().map_or(last.get(), |(number, _)| number - 1) }
+    pub(super) fn journal_mark(&self) -> Mark {
+        let Journal { session, last_entry: last, .. } = &self.journal;
+        Mark { session: session.get(), up_to: self.unfinished_entry().map_or(last.get(), |(number, _)| number - 1) }
     }
 
     /// Returns the first entry that is still being applied.
-    fn unfinished(&self) -> Option<(u64, Task)> {
-        self.journal.under_way.get().filter(|(_, task)| *self.task.borrow() == Some(*task))
+    fn unfinished_entry(&self) -> Option<(u64, Task)> {
+        self.journal.in_progress.get().filter(|(_, task)| *self.task.borrow() == Some(*task))
     }
 
     /// Counts a new entry from the page, whose action has finished or is in progress.
-    pub(super) fn count_entry(&self, act: &JournalAction) {
-        let number = self.journal.last.get() + 1;
-        self.journal.last.set(number);
-        let takes_time = match act {
-            JournalAction::Line(line) => span(line).is_some(),
+    pub(super) fn count_entry(&self, action: &JournalAction) {
+        let number = self.journal.last_entry.get() + 1;
+        self.journal.last_entry.set(number);
+        let takes_time = match action {
+            JournalAction::Line(line) => run_duration(line).is_some(),
             JournalAction::Undo | JournalAction::Redo | JournalAction::Branch(_) | JournalAction::WhatIf(_) => true,
             JournalAction::EditBranch(_) => false,
         };
         let task = self.task.borrow().filter(|_| takes_time);
-        self.journal.under_way.set(self.unfinished().or(task.map(|task| (number, task))));
+        self.journal.in_progress.set(self.unfinished_entry().or(task.map(|task| (number, task))));
     }
 
     /// Replays the entries that were made after the session was saved. Returns `true` if there were any.
-    pub(super) fn catch_up(&self, run: &mut Run, saved: Mark) -> bool {
-        let mut left = self.journal.left.take();
-        left.retain(|entry| entry.session == saved.session && entry.number > saved.up_to);
-        left.iter().for_each(|entry| repeat(entry, run));
-        !left.is_empty()
+    pub(super) fn replay_journal(&self, run: &mut Run, saved: Mark) -> bool {
+        let mut unsaved = self.journal.unsaved.take();
+        unsaved.retain(|entry| entry.session == saved.session && entry.number > saved.up_to);
+        unsaved.iter().for_each(|entry| replay_entry(entry, run));
+        !unsaved.is_empty()
     }
 }
 
-fn repeat(entry: &Entry, run: &mut Run) {
+fn replay_entry(entry: &Entry, run: &mut Run) {
     match &entry.act {
         JournalAction::Undo => {
             // What undo reverts depends on the session's position.
-            go_there(entry, run);
-            run.go(Goal::Undo);
+            seek_to_entry(entry, run);
+            run.seek_blocking(Goal::Undo);
         }
-        JournalAction::Redo => run.go(Goal::Redo),
+        JournalAction::Redo => run.seek_blocking(Goal::Redo),
         JournalAction::Branch(id) => {
-            go_there(entry, run);
-            run.go(Goal::Branch(*id));
+            seek_to_entry(entry, run);
+            run.seek_blocking(Goal::Branch(*id));
         }
         JournalAction::WhatIf(what) => {
-            go_there(entry, run);
+            seek_to_entry(entry, run);
             run.branches.what_if(what);
-            run.go(Goal::WhatIf);
+            run.seek_blocking(Goal::WhatIf);
         }
         JournalAction::EditBranch(edit) => run.branches.edit(edit),
         JournalAction::Line(line) => {
-            go_there(entry, run);
-            match span(line) {
-                Some(span) => advance(run, entry.at + span),
+            seek_to_entry(entry, run);
+            match run_duration(line) {
+                Some(duration) => advance(run, entry.at + duration),
                 // A command that was rejected then is rejected again.
                 None => drop(run.command(0, line, true, &mut Vec::new())),
             }
@@ -88,12 +88,12 @@ fn repeat(entry: &Entry, run: &mut Run) {
 }
 
 /// Moves the session to where it was when the entry was made.
-fn go_there(entry: &Entry, run: &mut Run) {
-    let here = run.position();
+fn seek_to_entry(entry: &Entry, run: &mut Run) {
+    let position = run.position();
     // Step counts don't apply if the history has changed.
     let steps = entry.steps.filter(|_| run.difference().is_none());
-    if here.at > entry.at || steps.is_some_and(|steps| here.steps > steps) {
-        run.go(steps.map_or(Goal::Time(entry.at), Goal::Steps));
+    if position.at > entry.at || steps.is_some_and(|steps| position.steps > steps) {
+        run.seek_blocking(steps.map_or(Goal::Time(entry.at), Goal::Steps));
     }
     while steps.is_some_and(|steps| run.position().steps < steps) {
         let before = run.position().steps;
@@ -106,9 +106,9 @@ fn go_there(entry: &Entry, run: &mut Run) {
 }
 
 /// Returns the duration of a `run` command, or `None` for any other line.
-fn span(line: &str) -> Option<crate::base::SimDuration> {
+fn run_duration(line: &str) -> Option<crate::base::SimDuration> {
     match Line::parse(line).ok()?.kind {
-        Statement::Run(span) => Some(span),
+        Statement::Run(duration) => Some(duration),
         _ => None,
     }
 }

@@ -9,7 +9,7 @@ use wasm_bindgen::prelude::*;
 static ALLOCATOR: talc::wasm::WasmDynamicTalc = talc::wasm::new_wasm_dynamic_allocator();
 
 /// The number of turns after which the trace is discarded, as in `terrarium run`.
-const SLICE: u64 = 128;
+const TRACE_DISCARD_TURNS: u64 = 128;
 
 /// Runs a script with a seed, and returns the trace hash as 16 hex digits.
 ///
@@ -20,7 +20,7 @@ pub fn run_script(text: &str, seed: u64) -> Result<String, JsError> {
     let mut runner = Runner::new(Script::parse(text)?, seed);
     let mut turns: u64 = 0;
     while !runner.is_done() {
-        if turns.is_multiple_of(SLICE) {
+        if turns.is_multiple_of(TRACE_DISCARD_TURNS) {
             runner.world_mut().take_trace();
         }
         runner.turn(SimTime(u64::MAX));

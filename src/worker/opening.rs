@@ -3,8 +3,8 @@
 use super::{Worker, folder};
 use crate::explore::IncidentCase;
 use crate::lock;
-use crate::run::{Loaded, Loading, Run, said_text};
-use crate::saving::{Saver, SetAsideReason};
+use crate::run::{LoadProgress, RunLoader, Run, format_result};
+use crate::saver::{Saver, SetAsideReason};
 use crate::script::{CommandResult, Output};
 use crate::session::describe;
 use crate::storage::Storage;
@@ -15,7 +15,7 @@ use terrarium_model::lesson::{Draft, ResolvedLesson};
 use terrarium_model::link::LessonDetails;
 use terrarium_model::link::{Notice, SaveStatus, ToPage, ToWorker};
 use terrarium_model::playback::Goal;
-use terrarium_model::save::{CURRENT, Mark, Memory, Shelf, StoreError, StoredSession, when_begun};
+use terrarium_model::save::{CURRENT, Mark, Memory, SessionStore, StoreError, StoredSession, when_started};
 use terrarium_watch::lesson::{Lesson, StartedLesson};
 
 /// The number of turns of a saved session to replay before checking for messages again.
@@ -26,14 +26,14 @@ impl Worker {
     /// of a session that crashes the worker whenever it's replayed.
     pub(super) fn take_early_removal(&self) -> bool {
         let is_removal = |message: &mut ToWorker| matches!(message, ToWorker::Remove { key } if key == CURRENT);
-        self.early.borrow_mut().as_mut().is_some_and(|early| early.pop_if(is_removal).is_some())
+        self.early_messages.borrow_mut().as_mut().is_some_and(|early| early.pop_if(is_removal).is_some())
     }
 
-    /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `alone`, it
+    /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `is_temporary`, it
     /// leaves the browser's storage untouched. With `skips_save`, it sets the saved session aside.
-    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, alone: bool, skips_save: bool) {
-        let saver = Rc::new(if alone { in_memory() } else { self.storage().await });
-        let saved = if alone { self.resume_link().await } else { self.resume(&saver, skips_save).await };
+    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, is_temporary: bool, skips_save: bool) {
+        let saver = Rc::new(if is_temporary { in_memory_saver() } else { self.open_saver().await });
+        let saved = if is_temporary { self.resume_link().await } else { self.resume(&saver, skips_save).await };
         self.saver.replace(Some(saver.clone()));
         match saved {
             Some((run, mark)) => {
@@ -41,16 +41,16 @@ impl Worker {
                 self.show(run, false);
                 // From now on, the page's requests belong to this session.
                 let status = saver.status();
-                self.tell(&ToPage::Saved { id: None, status, mark: (status == SaveStatus::Saved).then_some(mark) });
-                if !saver.writes() {
-                    self.tell_difference(&saver);
+                self.send(&ToPage::Saved { id: None, status, mark: (status == SaveStatus::Saved).then_some(mark) });
+                if !saver.can_write() {
+                    self.report_difference(&saver);
                 }
             }
             None => self.restart(&script, seed),
         }
         self.save_soon();
-        self.clone().keep_saving();
-        for message in self.early.take().into_iter().flatten() {
+        self.clone().start_autosave();
+        for message in self.early_messages.take().into_iter().flatten() {
             self.clone().handle(message);
         }
     }
@@ -58,96 +58,96 @@ impl Worker {
     /// Starts a new session. A scenario opens just before its first event. The previous session is kept if it's worth
     /// keeping.
     pub(super) fn restart(self: &Rc<Self>, script: &str, seed: Option<u64>) {
-        self.hold();
-        match Run::start(script, seed.unwrap_or_else(fresh_seed)) {
+        self.stop_task();
+        match Run::start(script, seed.unwrap_or_else(random_seed)) {
             Ok(mut run) => {
-                if let (Some(save), Some(saver)) = (self.own(), self.saver.borrow().as_ref()) {
-                    if saver.writes() {
-                        saver.change_too(when_begun(save));
+                if let (Some(save), Some(saver)) = (self.save_if_worth_keeping(), self.saver.borrow().as_ref()) {
+                    if saver.can_write() {
+                        saver.queue_changes(when_started(save));
                     } else {
                         // Another tab owns the current session, but any tab can add to the list.
                         wasm_bindgen_futures::spawn_local(self.clone().import(save));
                     }
                 }
-                run.beginning().into_iter().for_each(|at| run.go(Goal::Time(at)));
+                run.action_start().into_iter().for_each(|at| run.seek_blocking(Goal::Time(at)));
                 self.journal.session.set(self.new_mark().session);
                 let problem = run.tour_problem();
                 self.show(run, false);
-                problem.into_iter().for_each(|reason| self.tell(&ToPage::Notice(Notice::TourProblem { reason })));
+                problem.into_iter().for_each(|reason| self.send(&ToPage::Notice(Notice::TourProblem { reason })));
                 self.save_soon();
             }
             Err(error) if self.run.borrow().is_some() => {
-                self.tell(&ToPage::Notice(Notice::ScriptStopped { reason: error.to_string() }));
+                self.send(&ToPage::Notice(Notice::ScriptStopped { reason: error.to_string() }));
             }
-            Err(error) => self.tell(&ToPage::Failed { message: format!("The scenario has an error at {error}") }),
+            Err(error) => self.send(&ToPage::Failed { message: format!("The scenario has an error at {error}") }),
         }
     }
 
     /// Reports what the script printed and how it ended.
-    pub(super) fn tell_script_output(&self) {
+    pub(super) fn send_script_output(&self) {
         let run = self.run.borrow();
-        let Some(session) = run.as_ref().map(Run::whole) else { return };
+        let Some(session) = run.as_ref().map(Run::full_session) else { return };
         let outputs = || session.outputs().iter();
-        let line = |output: &Output| (output.time, output.text.to_string(), said_text(&output.said));
-        self.tell(&ToPage::ScriptOutput(outputs().map(line).collect()));
+        let line = |output: &Output| (output.time, output.text.to_string(), format_result(&output.said));
+        self.send(&ToPage::ScriptOutput(outputs().map(line).collect()));
         if session.stopped().is_some() {
             // This reports the line where it stopped.
-            return self.answer(Vec::new(), false);
+            return self.send_frames(Vec::new(), false);
         }
         let failed =
             outputs().filter(|output| matches!(output.said, CommandResult::Failed(_))).map(|output| output.at.line);
-        self.tell(&ToPage::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
+        self.send(&ToPage::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
     }
 
     /// Starts a lesson by running it to the end once, and then showing it from the start of its setup. Nothing is
     /// saved.
-    pub(super) fn teach(self: Rc<Self>, id: &str, seed: u64, still: bool, text: Option<String>) {
-        self.hold();
+    pub(super) fn start_lesson(self: Rc<Self>, id: &str, seed: u64, reduced_motion: bool, text: Option<String>) {
+        self.stop_task();
         let case = case_seed(id).map(IncidentCase::new);
         let par = case.as_ref().map(|case| case.par.len());
         let generated = case.as_ref().map(|case| Lesson::parse(&case.lesson()));
-        self.case.replace(case);
+        self.incident_case.replace(case);
         // Filling in a draft lets an author preview a lesson that isn't finished.
-        let written = || Some(Lesson::named(&Draft::read(&text?).filled().text(), seed));
-        let lesson = match generated.or_else(written) {
+        let from_text = || Some(Lesson::named(&Draft::read(&text?).filled().text(), seed));
+        let lesson = match generated.or_else(from_text) {
             Some(Ok(lesson)) => lesson,
             Some(Err(error)) => {
-                return self.tell(&broken_lesson(error.line, &error.message));
+                return self.send(&broken_lesson(error.line, &error.message));
             }
-            None => return self.tell(&ToPage::Failed { message: format!("Lesson {id} doesn’t exist.") }),
+            None => return self.send(&ToPage::Failed { message: format!("Lesson {id} doesn’t exist.") }),
         };
-        match lesson.begin(seed) {
-            Ok(StartedLesson { told, watched, at_bet }) => {
-                let mut run = Run::of(watched);
-                self.aside.replace(Some(at_bet));
+        match lesson.start(seed) {
+            Ok(StartedLesson { told: resolved, watched, at_bet: at_prediction }) => {
+                let mut run = Run::from_watch(watched);
+                self.preview_session.replace(Some(at_prediction));
                 // Suggesting a quiz's commands would give its cause away.
-                let commands = lesson.deeds().filter(|_| par.is_none()).map(str::to_owned).collect();
-                self.tell(&ToPage::LessonDetails(LessonDetails { commands, par }));
-                self.pairing.lesson.replace(Some((lesson, seed)));
-                let goal = Goal::Time(if still { told.moments.bet } else { told.moments.begin });
-                run.go(goal);
-                self.tell(&ToPage::Lesson(Box::new(ResolvedLesson { id: id.to_owned(), ..told })));
+                let commands = lesson.act_commands().filter(|_| par.is_none()).map(str::to_owned).collect();
+                self.send(&ToPage::LessonDetails(LessonDetails { commands, par }));
+                self.comparison.lesson.replace(Some((lesson, seed)));
+                let goal = Goal::Time(if reduced_motion { resolved.moments.bet } else { resolved.moments.begin });
+                run.seek_blocking(goal);
+                self.send(&ToPage::Lesson(Box::new(ResolvedLesson { id: id.to_owned(), ..resolved })));
                 self.show(run, false);
             }
-            Err(error) => self.tell(&broken_lesson(error.line, &error.message)),
+            Err(error) => self.send(&broken_lesson(error.line, &error.message)),
         }
-        for message in self.early.take().into_iter().flatten() {
+        for message in self.early_messages.take().into_iter().flatten() {
             self.clone().handle(message);
         }
     }
 
-    /// Shows a session. With `stands`, it starts paused.
-    pub(super) fn show(&self, run: Run, stands: bool) {
-        let opened = run.opened(stands);
-        self.stopped.set(false);
+    /// Shows a session. With `is_paused`, it starts paused.
+    pub(super) fn show(&self, run: Run, is_paused: bool) {
+        let opened = run.opened(is_paused);
+        self.has_reported_stop.set(false);
         let undoable = run.undoable();
         self.run.replace(Some(run));
-        self.tell_branches();
-        self.tell(&ToPage::Opened(Box::new(opened)));
-        self.tell(&ToPage::Undoable(undoable));
-        if self.run.borrow().as_ref().is_some_and(|run| run.tip().is_some()) {
+        self.send_branches();
+        self.send(&ToPage::Opened(Box::new(opened)));
+        self.send(&ToPage::Undoable(undoable));
+        if self.run.borrow().as_ref().is_some_and(|run| run.history_end().is_some()) {
             // The history after this point is already known.
-            self.answer(Vec::new(), false);
+            self.send_frames(Vec::new(), false);
         }
     }
 
@@ -155,28 +155,28 @@ impl Worker {
     pub(super) fn reopen(&self) {
         let opened = self.run.borrow().as_ref().map(|run| run.opened(false));
         if let Some(opened) = opened {
-            self.tell(&ToPage::Opened(Box::new(opened)));
+            self.send(&ToPage::Opened(Box::new(opened)));
         }
     }
 
     /// Returns the mark for a session that has just started.
     pub(super) fn new_mark(&self) -> Mark {
-        Mark { session: fresh_number(), up_to: self.journal.last.get() }
+        Mark { session: random_number(), up_to: self.journal.last_entry.get() }
     }
 
-    async fn storage(&self) -> Saver {
+    async fn open_saver(&self) -> Saver {
         let folder = folder();
         match Storage::open(&folder).await {
             Err(error) => {
-                self.tell(&ToPage::Notice(Notice::NoStorage { reason: error.to_string() }));
-                in_memory()
+                self.send(&ToPage::Notice(Notice::NoStorage { reason: error.to_string() }));
+                in_memory_saver()
             }
             Ok(storage) => {
-                let writes = lock::take(&folder).await;
+                let writes = lock::acquire(&folder).await;
                 if !writes {
-                    self.tell(&ToPage::Notice(Notice::OtherTab));
+                    self.send(&ToPage::Notice(Notice::OtherTab));
                 }
-                Saver::new(Shelf::new(storage, fresh_number()), writes)
+                Saver::new(SessionStore::new(storage, random_number()), writes)
             }
         }
     }
@@ -184,12 +184,12 @@ impl Worker {
     /// Replays the saved session and any journal entries after it. An unreadable save is set aside by the next save.
     async fn resume(&self, saver: &Saver, skips_save: bool) -> Option<(Run, Mark)> {
         // On a full disk the migration fails, but the old session can still be read.
-        let old = if saver.writes() && adopt(saver).await.is_err() { shared_session().await } else { None };
+        let old = if saver.can_write() && migrate_shared_saves(saver).await.is_err() { shared_session().await } else { None };
         let stored = match saver.shelf.load().await {
             Ok(stored) => stored,
             Err(error) => {
                 // There may still be a saved session once the store works again.
-                saver.put_aside(SetAsideReason::Unreadable(error.to_string()));
+                saver.set_aside(SetAsideReason::Unreadable(error.to_string()));
                 return None;
             }
         };
@@ -197,28 +197,28 @@ impl Worker {
         let replayed = if skips_save { Err("it didn’t finish loading".into()) } else { self.replay(&save).await };
         match replayed {
             Ok(mut run) => {
-                if let Some(how) = run.difference() {
-                    saver.put_aside(SetAsideReason::Differs(how));
+                if let Some(difference) = run.difference() {
+                    saver.set_aside(SetAsideReason::Differs(difference));
                 }
                 let mark = mark.unwrap_or_else(|| self.new_mark());
-                if !self.catch_up(&mut run, mark) {
-                    look_again(&mut run, &save);
+                if !self.replay_journal(&mut run, mark) {
+                    seek_to_saved_time(&mut run, &save);
                 }
                 Some((run, mark))
             }
             Err(reason) => {
-                saver.put_aside(SetAsideReason::Unreadable(reason));
+                saver.set_aside(SetAsideReason::Unreadable(reason));
                 None
             }
         }
     }
 
     pub(super) async fn replay(&self, stored: &[u8]) -> Result<Run, String> {
-        let mut loading = Loading::new(stored)?;
+        let mut loading = RunLoader::new(stored)?;
         loop {
-            match loading.go_on(REPLAY_TURNS)? {
-                Loaded::Whole(run) => return Ok(*run),
-                Loaded::Part(permille) => self.tell(&ToPage::Loading { permille }),
+            match loading.advance(REPLAY_TURNS)? {
+                LoadProgress::Done(run) => return Ok(*run),
+                LoadProgress::Partial(permille) => self.send(&ToPage::Loading { permille }),
             }
             TimeoutFuture::new(0).await;
         }
@@ -226,33 +226,33 @@ impl Worker {
 }
 
 /// Returns a saver whose sessions last only as long as the page.
-fn in_memory() -> Saver {
-    Saver::new(Shelf::new(Storage::Memory(Memory::default()), fresh_number()), true)
+fn in_memory_saver() -> Saver {
+    Saver::new(SessionStore::new(Storage::Memory(Memory::default()), random_number()), true)
 }
 
 /// Seeks to the time that was being shown when the session was saved.
-pub(super) fn look_again(run: &mut Run, save: &[u8]) {
-    let shown = describe(save).ok().and_then(|described| described.shown);
-    shown.into_iter().for_each(|at| run.go(Goal::Time(at)));
+pub(super) fn seek_to_saved_time(run: &mut Run, save: &[u8]) {
+    let shown = describe(save).ok().and_then(|summary| summary.shown);
+    shown.into_iter().for_each(|at| run.seek_blocking(Goal::Time(at)));
 }
 
 /// Migrates, once, the saves that earlier versions shared among all pages on this host.
-async fn adopt(saver: &Saver) -> Result<(), StoreError> {
+async fn migrate_shared_saves(saver: &Saver) -> Result<(), StoreError> {
     if matches!(saver.shelf.store(), Storage::Browser(_)) && saver.shelf.may_adopt().await? {
-        saver.shelf.adopt(Storage::shared().await?).await?;
+        saver.shelf.adopt(Storage::read_shared_saves().await?).await?;
     }
     Ok(())
 }
 
 /// Returns the current session from the store that earlier versions used.
 async fn shared_session() -> Option<Vec<u8>> {
-    let shared = Storage::shared().await.ok()?;
+    let shared = Storage::read_shared_saves().await.ok()?;
     shared.into_iter().find(|(key, _)| key == CURRENT).map(|(_, save)| save)
 }
 
 /// Returns a seed for a new session. 32 bits is plenty, and short enough to write on a whiteboard.
-pub(super) fn fresh_seed() -> u64 {
-    fresh_number() >> 32
+pub(super) fn random_seed() -> u64 {
+    random_number() >> 32
 }
 
 /// Returns a random number for a seed, a session ID, or a tab ID. Nothing else uses the machine's entropy.
@@ -260,7 +260,7 @@ pub(super) fn fresh_seed() -> u64 {
     clippy::disallowed_methods,
     reason = "new sessions need unique seeds and IDs, and nothing else uses the machine's entropy"
 )]
-fn fresh_number() -> u64 {
+fn random_number() -> u64 {
     getrandom::u64().unwrap_or(1 << 32)
 }
 

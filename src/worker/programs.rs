@@ -49,17 +49,17 @@ pub(super) fn run_turn(transcript: &Transcript) -> Option<Reply> {
 
 impl Worker {
     /// Allows programs with this source to run, and responds as if it were a command.
-    pub(super) async fn allow(self: Rc<Self>, id: u32, source: String) {
-        let refusal = |error: JsValue| {
+    pub(super) async fn allow_program(self: Rc<Self>, id: u32, source: String) {
+        let rejection = |error: JsValue| {
             let reason = error.dyn_into::<js_sys::Error>().map(|error| String::from(error.message()));
             CommandRejection { message: reason.unwrap_or_else(|_| "cannot load the code lab".into()), column: None }
         };
-        let result = allow(&source).await.map(|()| Some(String::new())).map_err(refusal);
-        self.tell(&ToPage::Commanded { id, result });
+        let result = allow_source(&source).await.map(|()| Some(String::new())).map_err(rejection);
+        self.send(&ToPage::Commanded { id, result });
     }
 }
 
-pub(super) async fn allow(source: &str) -> Result<(), JsValue> {
+pub(super) async fn allow_source(source: &str) -> Result<(), JsValue> {
     let host: Host = JsFuture::from(load_lab()?).await?.unchecked_into();
     HOST.set(Some(host.clone()));
     JsFuture::from(host.allow(source)).await.map(drop)

@@ -13,53 +13,52 @@ use terrarium_model::link;
 use terrarium_model::link::{CommandRejection, Opened, Question};
 use terrarium_model::playback::{Frame, Goal, Position, SeekResult, ToolOutputUpdate, Undoable};
 use terrarium_model::scenarios::BuiltIn;
-use terrarium_model::timeline::Chapter;
+use terrarium_model::timeline::TimelineDelta;
 use terrarium_watch::branches::{Branches, BranchesLoader};
-use terrarium_watch::history::{Judging, Watch, watch_within};
-use terrarium_watch::narrate::done;
+use terrarium_watch::history::{HistoryAnalyzer, Watch, watch_within};
+use terrarium_watch::narrate::confirmation;
 
 /// A session and its observers.
 pub(super) struct Run {
     pub(super) branches: Branches,
     /// Breakpoints apply to every branch until the page is closed. They are never saved.
     pub(super) breakpoints: Breakpoints,
-    heard: usize,
-    waiting: SortedMap<Origin, u32>,
+    seen_outputs: usize,
+    pending_commands: SortedMap<Origin, u32>,
     /// Like `waiting`, but for the other branches, where the same origin is a different command.
-    waiting_elsewhere: SortedMap<u32, SortedMap<Origin, u32>>,
+    other_branch_commands: SortedMap<u32, SortedMap<Origin, u32>>,
     /// How many bytes of each running tool's stdout and stderr have been sent to the page.
-    told: SortedMap<Origin, [usize; 2]>,
+    sent_bytes: SortedMap<Origin, [usize; 2]>,
 }
 
-/// The result of a command.
-pub(super) enum Answer {
+pub(super) enum CommandOutcome {
     /// It finished with this output.
-    Said(String),
+    Output(String),
     /// A tool is still waiting for a response.
-    Later,
+    Pending,
 }
 
 impl Run {
     /// Starts a session and runs its script to the end, so that the user arrives after it has finished.
     pub(super) fn start(script: &str, seed: u64) -> Result<Self, script::Error> {
-        Ok(Self::of(watch_within(Session::start(script, seed)?, MAX_OPENING_EVENTS)?))
+        Ok(Self::from_watch(watch_within(Session::start(script, seed)?, MAX_OPENING_EVENTS)?))
     }
 
     /// Wraps an existing session and its history.
-    pub(super) fn of(watched: (Watch, Chapter)) -> Self {
-        Self::with(Branches::new(watched))
+    pub(super) fn from_watch(watched: (Watch, TimelineDelta)) -> Self {
+        Self::from_branches(Branches::new(watched))
     }
 
-    fn with(mut branches: Branches) -> Self {
+    fn from_branches(mut branches: Branches) -> Self {
         branches.open_mut().watch.set_runtime(run_turn);
-        let heard = branches.open().watch.session().outputs().len();
+        let seen_outputs = branches.open().watch.session().outputs().len();
         Self {
             branches,
             breakpoints: Breakpoints::default(),
-            heard,
-            waiting: SortedMap::new(),
-            waiting_elsewhere: SortedMap::new(),
-            told: SortedMap::new(),
+            seen_outputs,
+            pending_commands: SortedMap::new(),
+            other_branch_commands: SortedMap::new(),
+            sent_bytes: SortedMap::new(),
         }
     }
 
@@ -73,7 +72,7 @@ impl Run {
     }
 
     /// Returns what the page needs to show the session.
-    pub(super) fn opened(&self, stands: bool) -> Opened {
+    pub(super) fn opened(&self, is_paused: bool) -> Opened {
         let session = self.watch().session();
         Opened {
             title: session.title().map(str::to_owned),
@@ -83,7 +82,7 @@ impl Run {
             position: self.position(),
             hop: self.typical_hop(),
             seed: session.seed(),
-            stands,
+            stands: is_paused,
             tour: self.watch().tour().cloned(),
         }
     }
@@ -94,13 +93,13 @@ impl Run {
     }
 
     /// Returns the end of the history, if that's later than the current position.
-    pub(super) fn tip(&self) -> Option<Position> {
+    pub(super) fn history_end(&self) -> Option<Position> {
         self.watch().tip()
     }
 
     /// Starts analyzing the history up to the current position.
-    pub(super) fn judging(&self) -> Judging {
-        self.watch().judging()
+    pub(super) fn start_analysis(&self) -> HistoryAnalyzer {
+        self.watch().history_analyzer()
     }
 
     /// Returns what can be undone and redone.
@@ -113,26 +112,26 @@ impl Run {
     }
 
     /// Returns the session at the end of its history.
-    pub(super) fn whole(&self) -> &Session {
-        self.watch().whole()
+    pub(super) fn full_session(&self) -> &Session {
+        self.watch().full_session()
     }
 
     /// Returns the trace hash at the end of the history, the current time, and the whole session as a save.
     pub(super) fn to_save(&self) -> (u64, u64, Vec<u8>) {
-        let (whole, at) = (self.watch().whole(), self.position().at);
-        (whole.world().trace_hash(), at.0, self.branches.to_save())
+        let (session, at) = (self.watch().full_session(), self.position().at);
+        (session.world().trace_hash(), at.0, self.branches.to_save())
     }
 
     /// Returns `true` if the session is worth keeping, because it's more than an unmodified built-in scenario.
-    pub(super) fn is_own(&self) -> bool {
-        let whole = self.watch().whole();
-        let offered = BuiltIn::of(whole.source()).filter(|scenario| whole.title() == Some(scenario.title));
-        offered.is_none() || !whole.log().is_empty() || self.branches.all().len() > 1
+    pub(super) fn is_worth_keeping(&self) -> bool {
+        let session = self.watch().full_session();
+        let built_in = BuiltIn::of(session.source()).filter(|scenario| session.title() == Some(scenario.title));
+        built_in.is_none() || !session.log().is_empty() || self.branches.all().len() > 1
     }
 
     /// Returns when the action starts, if the session is an imported outage, or a built-in scenario that has any.
-    pub(super) fn beginning(&self) -> Option<SimTime> {
-        let source = self.watch().whole().source();
+    pub(super) fn action_start(&self) -> Option<SimTime> {
+        let source = self.watch().full_session().source();
         let is_story = BuiltIn::of(source).is_some_and(|scenario| scenario.is_story)
             || is_outage_script(source)
             || terrarium_errors::is_scenario(source);
@@ -147,17 +146,17 @@ impl Run {
     }
 
     /// Seeks, and doesn't return until the goal is reached.
-    pub(super) fn go(&mut self, goal: Goal) {
+    pub(super) fn seek_blocking(&mut self, goal: Goal) {
         if self.seek(goal) {
-            self.seek_on(goal, u64::MAX);
+            self.continue_seek(goal, u64::MAX);
         }
     }
 
     /// Describes how the history differs from the saved one, if an earlier version or a larger machine saved it.
     pub(super) fn difference(&self) -> Option<String> {
         let session =
-            self.branches.all().iter().map(|track| track.watch.whole()).find(|it| it.difference().is_some())?;
-        match crate::session::limits::exhausted(session) {
+            self.branches.all().iter().map(|track| track.watch.full_session()).find(|it| it.difference().is_some())?;
+        match crate::session::limits::memory_limit_error(session) {
             Some(error) => {
                 Some(format!("Only part of this session fits in the browser: {}.", error.message.trim_end_matches('.')))
             }
@@ -189,41 +188,41 @@ impl Run {
         }
     }
 
-    pub(super) fn answer(&self, question: &Question) -> link::Answer {
+    pub(super) fn query(&self, question: &Question) -> link::Answer {
         self.watch().answer(question)
     }
 
     /// Marks the point from which the simulation runs ahead of the playhead.
-    pub(super) fn begin_stretch(&mut self) {
-        self.watch_mut().begin_stretch();
+    pub(super) fn start_lookahead(&mut self) {
+        self.watch_mut().start_batch();
     }
 
     /// Advances toward `to`. Returns `false` once it has arrived.
     pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<Frame>) -> bool {
-        let (frame, arrived) = self.branches.open_mut().watch.go_on_until(to, &mut self.breakpoints);
-        self.told(frame, frames);
-        !arrived
+        let (frame, has_arrived) = self.branches.open_mut().watch.play_until_breakpoint(to, &mut self.breakpoints);
+        self.record_frame(frame, frames);
+        !has_arrived
     }
 
     /// Sets, lists, or removes breakpoints, and returns the command's output.
     pub(super) fn change_breakpoints(&mut self, command: &BreakCommand) -> Result<String, CommandRejection> {
-        let said = self.breakpoints.command(command, self.branches.open().watch.session().world());
-        said.map_err(|message| CommandRejection { message, column: None })
+        let result = self.breakpoints.command(command, self.branches.open().watch.session().world());
+        result.map_err(|message| CommandRejection { message, column: None })
     }
 
     /// Advances the simulation by one step.
     pub(super) fn step(&mut self, frames: &mut Vec<Frame>) {
         let frame = self.watch_mut().step();
         self.breakpoints.reset(self.branches.open().watch.session().world());
-        self.told(frame, frames);
+        self.record_frame(frame, frames);
     }
 
     /// Adds a frame to the chronicle, and attaches any tool output to it, so that the output doesn't appear before the
     /// playhead gets there.
-    fn told(&mut self, frame: Option<Frame>, frames: &mut Vec<Frame>) {
+    fn record_frame(&mut self, frame: Option<Frame>, frames: &mut Vec<Frame>) {
         if let Some(mut frame) = frame {
-            frame.said = self.printed();
-            self.branches.open_mut().chronicle.hear(frame.chapter.clone());
+            frame.said = self.take_new_output();
+            self.branches.open_mut().chronicle.apply(frame.chapter.clone());
             frames.push(frame);
         }
     }
@@ -234,85 +233,84 @@ impl Run {
     }
 
     /// Continues a seek for at most `turns` turns. Returns the result once the goal is reached.
-    pub(super) fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
-        let before = self.branches.open().branch.id;
-        let sought = self.branches.seek_on(goal, turns)?;
+    pub(super) fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
+        let previous_branch = self.branches.open().branch.id;
+        let result = self.branches.continue_seek(goal, turns)?;
         self.watch_mut().set_runtime(run_turn);
         self.breakpoints.reset(self.branches.open().watch.session().world());
-        self.waiting_elsewhere.insert(before, std::mem::take(&mut self.waiting));
-        self.waiting = self.waiting_elsewhere.remove(&self.branches.open().branch.id).unwrap_or_default();
+        self.other_branch_commands.insert(previous_branch, std::mem::take(&mut self.pending_commands));
+        self.pending_commands = self.other_branch_commands.remove(&self.branches.open().branch.id).unwrap_or_default();
         // Anything that tools printed during the seek has been sent before.
-        self.heard = self.watch().session().outputs().len();
+        self.seen_outputs = self.watch().session().outputs().len();
         let printing = self.watch().session().printing();
-        self.told = printing.map(|(origin, output)| (origin, [output.stdout.len(), output.stderr.len()])).collect();
-        Some(sought)
+        self.sent_bytes = printing.map(|(origin, output)| (origin, [output.stdout.len(), output.stderr.len()])).collect();
+        Some(result)
     }
 
-    /// Runs a typed command, which the page identifies by `id`. In the past, that's only allowed with `anew`, and then
+    /// Runs a typed command, which the page identifies by `id`. In the past, that's only allowed with `starts_branch`, and then
     /// the result includes how many events the new branch shares with its parent.
     pub(super) fn command(
         &mut self,
         id: u32,
         line: &str,
-        anew: bool,
+        starts_branch: bool,
         frames: &mut Vec<Frame>,
-    ) -> Result<(Answer, Option<u64>), CommandRejection> {
-        let before = self.branches.open().branch.id;
-        let (reply, frame, forgot) = self
+    ) -> Result<(CommandOutcome, Option<u64>), CommandRejection> {
+        let previous_branch = self.branches.open().branch.id;
+        let (reply, frame, shared_events) = self
             .branches
-            .command(line, anew)
+            .command(line, starts_branch)
             .map_err(|error| CommandRejection { message: error.message, column: Some(error.column) })?;
-        if forgot.is_some() {
-            self.waiting_elsewhere.insert(before, self.waiting.clone());
+        if shared_events.is_some() {
+            self.other_branch_commands.insert(previous_branch, self.pending_commands.clone());
         }
-        self.told(frame, frames);
-        let answer = match reply {
-            Reply::Done => Answer::Said(done(line, self.watch().session()).unwrap_or_default()),
-            Reply::Said(said) => Answer::Said(said_text(&said)?),
+        self.record_frame(frame, frames);
+        let outcome = match reply {
+            Reply::Done => CommandOutcome::Output(confirmation(line, self.watch().session()).unwrap_or_default()),
+            Reply::Said(result) => CommandOutcome::Output(format_result(&result)?),
             Reply::Waits(origin) => {
-                self.waiting.insert(origin, id);
-                Answer::Later
+                self.pending_commands.insert(origin, id);
+                CommandOutcome::Pending
             }
         };
-        Ok((answer, forgot))
+        Ok((outcome, shared_events))
     }
 
     /// Returns what typed tool commands have printed since the last call, with their IDs. Output from a recomputed
     /// period is sent again, because the worker can't know whether the user saw it the first time.
-    fn printed(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
+    fn take_new_output(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
         let session = self.branches.open().watch.session();
         let outputs = session.outputs();
-        let answer = |output: &Output| {
-            let said = said_text(&output.said).map_err(|refusal| refusal.message);
-            Some((*self.waiting.get(&output.origin)?, ToolOutputUpdate::All(said)))
+        let to_update = |output: &Output| {
+            let result = format_result(&output.said).map_err(|rejection| rejection.message);
+            Some((*self.pending_commands.get(&output.origin)?, ToolOutputUpdate::All(result)))
         };
-        let mut fresh: Vec<(u32, ToolOutputUpdate)> = outputs.iter().skip(self.heard).filter_map(answer).collect();
-        self.heard = outputs.len();
+        let mut updates: Vec<(u32, ToolOutputUpdate)> = outputs.iter().skip(self.seen_outputs).filter_map(to_update).collect();
+        self.seen_outputs = outputs.len();
         for (origin, output) in session.printing() {
-            let Some(id) = self.waiting.get(&origin) else { continue };
-            let told = self.told.entry(origin).or_default();
+            let Some(id) = self.pending_commands.get(&origin) else { continue };
+            let sent = self.sent_bytes.entry(origin).or_default();
             let text =
-                [output.stdout.get(told[0]..), output.stderr.get(told[1]..)].map(Option::unwrap_or_default).concat();
+                [output.stdout.get(sent[0]..), output.stderr.get(sent[1]..)].map(Option::unwrap_or_default).concat();
             if !text.is_empty() {
-                fresh.push((*id, ToolOutputUpdate::More((told[0] + told[1]) as u64, text)));
-                *told = [output.stdout.len(), output.stderr.len()];
+                updates.push((*id, ToolOutputUpdate::More((sent[0] + sent[1]) as u64, text)));
+                *sent = [output.stdout.len(), output.stderr.len()];
             }
         }
-        fresh
+        updates
     }
 
-    /// Returns the error that stopped the script, if any.
-    pub(super) fn stopped(&self) -> Option<String> {
+    pub(super) fn script_error(&self) -> Option<String> {
         self.watch().session().stopped().map(|error| format!("{}: {}", error.line, error.message))
     }
 }
 
 /// Formats a command's result for the terminal.
-pub(super) fn said_text(said: &CommandResult) -> Result<String, CommandRejection> {
-    match said {
+pub(super) fn format_result(result: &CommandResult) -> Result<String, CommandRejection> {
+    match result {
         // Exit code 130 means that the user pressed Ctrl+C.
-        CommandResult::Tool(tool) if matches!(tool.exit, 0 | 130) => Ok(tool.said()),
-        CommandResult::Tool(tool) => Err(CommandRejection { message: tool.said().trim_end().to_owned(), column: None }),
+        CommandResult::Tool(tool) if matches!(tool.exit, 0 | 130) => Ok(tool.combined_output()),
+        CommandResult::Tool(tool) => Err(CommandRejection { message: tool.combined_output().trim_end().to_owned(), column: None }),
         CommandResult::Value(value) => Ok(value.rounded()),
         CommandResult::Status(text) => Ok(text.clone()),
         CommandResult::Met => Ok("as expected".into()),
@@ -323,26 +321,25 @@ pub(super) fn said_text(said: &CommandResult) -> Result<String, CommandRejection
 }
 
 /// A saved session that is being replayed.
-pub(super) struct Loading(BranchesLoader);
+pub(super) struct RunLoader(BranchesLoader);
 
-/// The progress of loading.
-pub(super) enum Loaded {
+pub(super) enum LoadProgress {
     /// The fraction that is done, in thousandths.
-    Part(u16),
-    Whole(Box<Run>),
+    Partial(u16),
+    Done(Box<Run>),
 }
 
-impl Loading {
+impl RunLoader {
     /// Starts replaying a save.
     pub(super) fn new(save: &[u8]) -> Result<Self, String> {
         BranchesLoader::new(save).map(Self).map_err(|error| error.to_string())
     }
 
     /// Replays for at most `turns` turns.
-    pub(super) fn go_on(&mut self, turns: u64) -> Result<Loaded, String> {
-        Ok(match self.0.go_on(turns).map_err(|error| error.to_string())? {
-            None => Loaded::Part(self.0.permille()),
-            Some(branches) => Loaded::Whole(Box::new(Run::with(branches))),
+    pub(super) fn advance(&mut self, turns: u64) -> Result<LoadProgress, String> {
+        Ok(match self.0.advance(turns).map_err(|error| error.to_string())? {
+            None => LoadProgress::Partial(self.0.permille()),
+            Some(branches) => LoadProgress::Done(Box::new(Run::from_branches(branches))),
         })
     }
 }

@@ -1,7 +1,7 @@
 //! Creates links to sessions, and opens sessions from links.
 
 use super::Worker;
-use crate::opening::look_again;
+use crate::opening::seek_to_saved_time;
 use crate::run::Run;
 use crate::session::{link_of, save_of_link};
 use std::rc::Rc;
@@ -24,61 +24,61 @@ impl Worker {
         self.finish_seeking();
         if let Some(run) = self.run.borrow().as_ref() {
             let link = link_of(&save(run)).expect("the engine can read its own save");
-            self.tell(&ToPage::Shared(Shared { link, at: run.position().at }));
+            self.send(&ToPage::Shared(Shared { link, at: run.position().at }));
         }
     }
 
     /// Replays the session that the page asked this worker to continue, if there is one.
     pub(super) async fn resume_link(&self) -> Option<(Run, Mark)> {
-        let replayed = match save_of_link(&self.resumed.take()?) {
+        let replayed = match save_of_link(&self.resume_link.take()?) {
             Ok(save) => self.replay(&save).await.map(|run| (run, save)),
             Err(error) => Err(error.to_string()),
         };
-        let (mut run, save) = replayed.map_err(|reason| self.not_followed(reason)).ok()?;
-        look_again(&mut run, &save);
+        let (mut run, save) = replayed.map_err(|reason| self.report_not_opened(reason)).ok()?;
+        seek_to_saved_time(&mut run, &save);
         Some((run, self.new_mark()))
     }
 
     /// Opens the session in a link at the link's time. If that fails, nothing changes.
-    pub(super) async fn follow(self: Rc<Self>, link: String) {
-        let followed = match save_of_link(&link) {
-            Ok(save) => self.open_followed(save).await,
+    pub(super) async fn open_link(self: Rc<Self>, link: String) {
+        let result = match save_of_link(&link) {
+            Ok(save) => self.open_linked_save(save).await,
             // Retrying this link would never help.
             Err(error) => {
-                self.not_followed(error.to_string());
+                self.report_not_opened(error.to_string());
                 Ok(true)
             }
         };
-        let over = followed.unwrap_or_else(|trouble| {
-            self.not_followed(trouble);
+        let is_final = result.unwrap_or_else(|reason| {
+            self.report_not_opened(reason);
             self.reopen();
             false
         });
-        self.tell(&ToPage::Followed { over });
+        self.send(&ToPage::Followed { over: is_final });
     }
 
-    fn not_followed(&self, reason: String) {
-        self.tell(&ToPage::Notice(Notice::NotOpened { reason }));
+    fn report_not_opened(&self, reason: String) {
+        self.send(&ToPage::Notice(Notice::NotOpened { reason }));
     }
 
     /// Opens a link's session. Returns `true` if it's now stored.
-    async fn open_followed(&self, save: Vec<u8>) -> Result<bool, String> {
+    async fn open_linked_save(&self, save: Vec<u8>) -> Result<bool, String> {
         let Some(saver) = self.saver.borrow().clone() else { return Ok(false) };
         let mut run = self.replay(&save).await?;
-        look_again(&mut run, &save);
-        if !saver.writes() {
+        seek_to_saved_time(&mut run, &save);
+        if !saver.can_write() {
             self.show_unsaved(run);
             return Ok(false);
         }
         let original = run.difference().map(|_| save);
-        self.exchange(FOLLOWED, run, true, |worker| when_followed(worker.own(), original)).await?;
+        self.switch_session(FOLLOWED, run, true, |worker| when_followed(worker.save_if_worth_keeping(), original)).await?;
         Ok(saver.status() == SaveStatus::Saved)
     }
 
     /// Shows a session in a tab that can't save. Nothing is lost, because the session that was open there is only a
     /// copy.
     fn show_unsaved(&self, run: Run) {
-        self.hold();
+        self.stop_task();
         self.journal.session.set(self.new_mark().session);
         self.show(run, true);
     }

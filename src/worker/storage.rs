@@ -13,9 +13,9 @@ use terrarium_model::save::{Change, Condition, Memory, Store, StoreError, free_n
 use wasm_bindgen::{JsCast, JsValue};
 
 /// The database that all pages on a host shared in earlier versions.
-const SHARED: &str = "terrarium";
+const SHARED_DATABASE: &str = "terrarium";
 
-const SAVES: &str = "saves";
+const SAVES_STORE: &str = "saves";
 
 /// Where the worker keeps saves.
 pub(super) enum Storage {
@@ -26,8 +26,8 @@ pub(super) enum Storage {
 /// A connection to IndexedDB. If the browser closes it, as Safari does for background tabs, it's reopened.
 pub(super) struct Connection {
     name: String,
-    open: RefCell<Option<Database>>,
-    closed: Rc<Cell<bool>>,
+    database: RefCell<Option<Database>>,
+    is_closed: Rc<Cell<bool>>,
 }
 
 impl Storage {
@@ -36,26 +36,26 @@ impl Storage {
     /// An error means that IndexedDB is permanently unavailable. A temporary failure, such as a full disk, isn't an
     /// error, because the database may open later.
     pub(super) async fn open(folder: &str) -> Result<Self, StoreError> {
-        Factory::new().map_err(refused)?;
+        Factory::new().map_err(to_store_error)?;
         let connection =
-            Connection { name: format!("{SHARED} {folder}"), open: RefCell::default(), closed: Rc::default() };
-        match connection.begin(TransactionMode::ReadOnly).await {
-            Err(error) if is_final(&error) => Err(refused(error)),
+            Connection { name: format!("{SHARED_DATABASE} {folder}"), database: RefCell::default(), is_closed: Rc::default() };
+        match connection.begin_transaction(TransactionMode::ReadOnly).await {
+            Err(error) if is_permanent(&error) => Err(to_store_error(error)),
             Ok(_) | Err(_) => Ok(Self::Browser(connection)),
         }
     }
 
     /// Reads the database that all pages on a host shared in earlier versions, without changing it.
-    pub(super) async fn shared() -> Result<Vec<(String, Vec<u8>)>, StoreError> {
-        read_shared().await.map_err(refused)
+    pub(super) async fn read_shared_saves() -> Result<Vec<(String, Vec<u8>)>, StoreError> {
+        read_shared().await.map_err(to_store_error)
     }
 }
 
 impl Connection {
     /// Begins a transaction, opening the connection if necessary.
-    async fn begin(&self, mode: TransactionMode) -> Result<Transaction, Error> {
-        if !self.closed.get()
-            && let Some(Ok(transaction)) = self.open.borrow().as_ref().map(|open| open.transaction(&[SAVES], mode))
+    async fn begin_transaction(&self, mode: TransactionMode) -> Result<Transaction, Error> {
+        if !self.is_closed.get()
+            && let Some(Ok(transaction)) = self.database.borrow().as_ref().map(|database| database.transaction(&[SAVES_STORE], mode))
         {
             return Ok(transaction);
         }
@@ -63,27 +63,27 @@ impl Connection {
         request.on_upgrade_needed(|event| {
             if let Ok(database) = event.database() {
                 // If this fails, the first transaction fails too and reports the error.
-                let _ = database.create_object_store(SAVES, ObjectStoreParams::new());
+                let _ = database.create_object_store(SAVES_STORE, ObjectStoreParams::new());
             }
         });
-        let database = self.watched(request.await?)?;
-        let transaction = database.transaction(&[SAVES], mode)?;
-        self.closed.set(false);
-        self.open.replace(Some(database));
+        let database = self.watch_for_close(request.await?)?;
+        let transaction = database.transaction(&[SAVES_STORE], mode)?;
+        self.is_closed.set(false);
+        self.database.replace(Some(database));
         Ok(transaction)
     }
 
     /// Detects when the browser closes the connection, and closes it when another tab wants to change the database's
     /// version.
-    fn watched(&self, database: Database) -> Result<Database, Error> {
+    fn watch_for_close(&self, database: Database) -> Result<Database, Error> {
         let database = JsValue::from(database);
-        let (mut watched, same) = (Database::try_from(database.clone())?, Database::try_from(database)?);
-        let closed = self.closed.clone();
+        let (mut watched, handle) = (Database::try_from(database.clone())?, Database::try_from(database)?);
+        let closed = self.is_closed.clone();
         watched.on_close(move |_| closed.set(true));
-        let closed = self.closed.clone();
+        let closed = self.is_closed.clone();
         watched.on_version_change(move |_| {
             closed.set(true);
-            same.close();
+            handle.close();
         });
         // The callbacks may run after this connection has been replaced.
         watched.forget_callbacks();
@@ -91,19 +91,19 @@ impl Connection {
     }
 
     /// Runs `work`, and retries once if the connection was closed in the meantime.
-    async fn with<T>(&self, work: impl AsyncFn() -> Result<T, Error>) -> Result<T, StoreError> {
+    async fn with_retry<T>(&self, work: impl AsyncFn() -> Result<T, Error>) -> Result<T, StoreError> {
         let mut result = work().await;
-        if result.is_err() && self.closed.get() {
+        if result.is_err() && self.is_closed.get() {
             result = work().await;
         }
-        result.map_err(refused)
+        result.map_err(to_store_error)
     }
 
     async fn change(&self, condition: Option<Condition<'_>>, changes: &[Change]) -> Result<Option<Vec<String>>, Error> {
-        let transaction = self.begin(TransactionMode::ReadWrite).await?;
-        let store = transaction.object_store(SAVES)?;
-        match make(&store, condition, changes).await {
-            Ok(chosen) => stored(transaction).await.map(|()| chosen),
+        let transaction = self.begin_transaction(TransactionMode::ReadWrite).await?;
+        let store = transaction.object_store(SAVES_STORE)?;
+        match apply_changes(&store, condition, changes).await {
+            Ok(new_keys) => commit(transaction).await.map(|()| new_keys),
             Err(error) => {
                 // This fails if the browser has already aborted the transaction.
                 let _ = transaction.abort();
@@ -114,7 +114,7 @@ impl Connection {
 }
 
 /// Requests each change in order.
-async fn make(
+async fn apply_changes(
     store: &ObjectStore,
     condition: Option<Condition<'_>>,
     changes: &[Change],
@@ -124,7 +124,7 @@ async fn make(
     {
         return Ok(None);
     }
-    let (mut taken, mut chosen) = (keys(store).await?, Vec::new());
+    let (mut used_keys, mut new_keys) = (keys(store).await?, Vec::new());
     for change in changes {
         let (stem, bytes) = match change {
             Change::Put(key, bytes) => {
@@ -144,21 +144,21 @@ async fn make(
                 }
             },
         };
-        let name = free_name(stem, |name| taken.iter().any(|key| key == name));
+        let name = free_name(stem, |name| used_keys.iter().any(|key| key == name));
         put(store, &name, &bytes).await?;
-        taken.push(name.clone());
-        chosen.push(name);
+        used_keys.push(name.clone());
+        new_keys.push(name);
     }
-    Ok(Some(chosen))
+    Ok(Some(new_keys))
 }
 
 /// Waits for a transaction to commit. On a full disk, all its requests succeed and then it's aborted.
-async fn stored(transaction: Transaction) -> Result<(), Error> {
+async fn commit(transaction: Transaction) -> Result<(), Error> {
     let transaction = JsValue::from(transaction);
-    let same = Transaction::try_from(transaction.clone())?;
+    let handle = Transaction::try_from(transaction.clone())?;
     match Transaction::try_from(transaction)?.commit()?.await?.is_committed() {
         true => Ok(()),
-        false => Err(same.error().map_or(Error::DomExceptionNotFound, Error::DomException)),
+        false => Err(handle.error().map_or(Error::DomExceptionNotFound, Error::DomException)),
     }
 }
 
@@ -182,10 +182,10 @@ impl Store for Storage {
             Self::Memory(memory) => memory.get(key).await,
             Self::Browser(browser) => {
                 let work = async || {
-                    let transaction = browser.begin(TransactionMode::ReadOnly).await?;
-                    get(&transaction.object_store(SAVES)?, key).await
+                    let transaction = browser.begin_transaction(TransactionMode::ReadOnly).await?;
+                    get(&transaction.object_store(SAVES_STORE)?, key).await
                 };
-                browser.with(work).await
+                browser.with_retry(work).await
             }
         }
     }
@@ -195,10 +195,10 @@ impl Store for Storage {
             Self::Memory(memory) => memory.keys().await,
             Self::Browser(browser) => {
                 let work = async || {
-                    let transaction = browser.begin(TransactionMode::ReadOnly).await?;
-                    keys(&transaction.object_store(SAVES)?).await
+                    let transaction = browser.begin_transaction(TransactionMode::ReadOnly).await?;
+                    keys(&transaction.object_store(SAVES_STORE)?).await
                 };
-                browser.with(work).await
+                browser.with_retry(work).await
             }
         }
     }
@@ -210,38 +210,38 @@ impl Store for Storage {
     ) -> Result<Option<Vec<String>>, StoreError> {
         match self {
             Self::Memory(memory) => memory.change(condition, changes).await,
-            Self::Browser(browser) => browser.with(async || browser.change(condition, &changes).await).await,
+            Self::Browser(browser) => browser.with_retry(async || browser.change(condition, &changes).await).await,
         }
     }
 }
 
 async fn read_shared() -> Result<Vec<(String, Vec<u8>)>, Error> {
-    let mut request = Factory::new()?.open(SHARED, None)?;
-    let is_there = Rc::new(Cell::new(true));
-    let asked = is_there.clone();
+    let mut request = Factory::new()?.open(SHARED_DATABASE, None)?;
+    let exists = Rc::new(Cell::new(true));
+    let exists_flag = exists.clone();
     request.on_upgrade_needed(move |event| {
         // Checking for the database must not create it.
-        asked.set(false);
+        exists_flag.set(false);
         if let Some(transaction) = event.target().ok().and_then(|request| request.transaction()) {
             let _ = transaction.abort();
         }
     });
     let database = match request.await {
-        Err(_) if !is_there.get() => return Ok(Vec::new()),
+        Err(_) if !exists.get() => return Ok(Vec::new()),
         database => database?,
     };
-    let mut all = Vec::new();
-    if database.store_names().iter().any(|name| name == SAVES) {
-        let transaction = database.transaction(&[SAVES], TransactionMode::ReadOnly)?;
-        let store = transaction.object_store(SAVES)?;
+    let mut saves = Vec::new();
+    if database.store_names().iter().any(|name| name == SAVES_STORE) {
+        let transaction = database.transaction(&[SAVES_STORE], TransactionMode::ReadOnly)?;
+        let store = transaction.object_store(SAVES_STORE)?;
         for key in keys(&store).await? {
             if let Some(bytes) = get(&store, &key).await? {
-                all.push((key, bytes));
+                saves.push((key, bytes));
             }
         }
     }
     database.close();
-    Ok(all)
+    Ok(saves)
 }
 
 /// Returns a stored value's bytes. Anything other than a byte array is corrupt, and is preserved as its debug text.
@@ -253,15 +253,15 @@ fn bytes(value: &JsValue) -> Vec<u8> {
 }
 
 /// Returns `true` if the browser permanently denies this page its database, as some do in private windows.
-fn is_final(error: &Error) -> bool {
-    let words = error.to_string();
-    ["SecurityError", "NotAllowedError", "InvalidStateError"].iter().any(|name| words.contains(name))
+fn is_permanent(error: &Error) -> bool {
+    let message = error.to_string();
+    ["SecurityError", "NotAllowedError", "InvalidStateError"].iter().any(|name| message.contains(name))
 }
 
-fn refused(error: Error) -> StoreError {
-    let words = error.to_string();
-    StoreError(if words.contains("QuotaExceeded") { NO_ROOM.into() } else { words })
+fn to_store_error(error: Error) -> StoreError {
+    let message = error.to_string();
+    StoreError(if message.contains("QuotaExceeded") { STORAGE_FULL.into() } else { message })
 }
 
 /// The message for a `QuotaExceededError`.
-const NO_ROOM: &str = "this browser’s storage is full";
+const STORAGE_FULL: &str = "this browser’s storage is full";

@@ -8,8 +8,7 @@ use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-/// Creates a directory for one test.
-fn folder(name: &str) -> PathBuf {
+fn test_dir(name: &str) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
     fs::create_dir_all(&path).expect("a folder for the test");
     path
@@ -43,36 +42,36 @@ fn run(script: &str) -> CliOutput {
 
 #[test]
 fn a_successful_run_prints_its_summary_and_exits_with_0() {
-    let ran = terrarium(
+    let result = terrarium(
         &["run", "-", "--seed", "7"],
         "cluster --brokers 1\nkafka-topics.sh --create --topic t\nshow leader(t-0)\nexpect laws hold\n",
     );
-    let lines: Vec<&str> = ran.out.lines().collect();
+    let lines: Vec<&str> = result.out.lines().collect();
     assert_eq!(&lines[..4], ["kafka-topics.sh --create --topic t", "Created topic t.", "show leader(t-0)", "1"]);
-    let [.., summary, trace] = lines[..] else { panic!("{}", ran.out) };
+    let [.., summary, trace] = lines[..] else { panic!("{}", result.out) };
     assert!(summary.starts_with("seed 7 · 3."), "{summary}");
     assert!(summary.ends_with(" messages · 1 of 1 expectations · laws hold"), "{summary}");
     let hash = trace.strip_prefix("trace ").expect("the last line is the hash");
     assert!(hash.len() == 16 && hash.chars().all(|c| c.is_ascii_hexdigit()), "{hash}");
-    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+    assert_eq!((result.status, result.err.as_str()), (0, ""));
 }
 
 #[test]
 fn a_saved_session_replays_to_its_saved_position() {
     let file = format!("{}/tests/released/clients-outside.save", env!("CARGO_MANIFEST_DIR"));
-    let ran = terrarium(&["run", &file, "--show", "time()", "--show", "leader(orders-0) != none"], "");
-    assert!(ran.out.contains("\nshow time()\n28104696us\nshow leader(orders-0) != none\ntrue\n"), "{}", ran.out);
-    let [.., summary, trace] = ran.out.lines().collect::<Vec<_>>()[..] else { panic!("{}", ran.out) };
-    assert!(summary.starts_with("seed 11 · 28.104 s · ") && trace.starts_with("trace "), "{}", ran.out);
-    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+    let result = terrarium(&["run", &file, "--show", "time()", "--show", "leader(orders-0) != none"], "");
+    assert!(result.out.contains("\nshow time()\n28104696us\nshow leader(orders-0) != none\ntrue\n"), "{}", result.out);
+    let [.., summary, trace] = result.out.lines().collect::<Vec<_>>()[..] else { panic!("{}", result.out) };
+    assert!(summary.starts_with("seed 11 · 28.104 s · ") && trace.starts_with("trace "), "{}", result.out);
+    assert_eq!((result.status, result.err.as_str()), (0, ""));
     // Tracing doesn't change the result, and `--until` can stop earlier or continue past the saved position.
-    let path = folder("saves").join("trace.jsonl");
+    let path = test_dir("saves").join("trace.jsonl");
     let traced = terrarium(&["run", &file, "--trace", path.to_str().expect("a path")], "");
     assert_eq!(traced.out.lines().next_back(), Some(trace));
     assert!(fs::read_to_string(path).expect("the trace").lines().count() > 10_000);
     for (until, time) in [("9s", "9.0"), ("40s", "40.0")] {
-        let ran = terrarium(&["run", &file, "--until", until, "--json", "--show", "time()"], "");
-        assert!(ran.out.contains(&format!("\"show\":{{\"time()\":{time}}}")), "{}", ran.out);
+        let result = terrarium(&["run", &file, "--until", until, "--json", "--show", "time()"], "");
+        assert!(result.out.contains(&format!("\"show\":{{\"time()\":{time}}}")), "{}", result.out);
     }
     let checked = terrarium(&["check", &file], "");
     assert!(checked.out.contains(" values sent, "), "{}", checked.out);
@@ -82,38 +81,38 @@ fn a_saved_session_replays_to_its_saved_position() {
 fn a_save_that_replays_differently_reports_when_it_diverged() {
     // This save comes from a pre-release engine.
     let file = format!("{}/tests/released/format-1.save", env!("CARGO_MANIFEST_DIR"));
-    let ran = terrarium(&["run", &file], "");
+    let result = terrarium(&["run", &file], "");
     let line =
         "The simulation has become more accurate since this session was saved, so its history differs from the start.";
-    assert_eq!(ran.out.lines().rev().nth(2), Some(line), "{}", ran.out);
+    assert_eq!(result.out.lines().rev().nth(2), Some(line), "{}", result.out);
     let json = terrarium(&["run", &file, "--json"], "");
     assert!(json.out.contains(&format!("\"difference\":\"{line}\"")), "{}", json.out);
     let bytes = fs::read(&file).expect("the save");
-    let cut = folder("saves").join("cut.save");
-    fs::write(&cut, &bytes[..1_000]).expect("a file");
-    let name = cut.to_str().expect("a path");
-    let ran = terrarium(&["run", name], "");
+    let truncated = test_dir("saves").join("cut.save");
+    fs::write(&truncated, &bytes[..1_000]).expect("a file");
+    let name = truncated.to_str().expect("a path");
+    let result = terrarium(&["run", name], "");
     let error = format!("terrarium: {name}: this saved session is incomplete: the end is missing\n");
-    assert_eq!((ran.err, ran.status), (error, 2));
+    assert_eq!((result.err, result.status), (error, 2));
 }
 
 #[test]
 fn a_link_replays_the_session_it_contains() {
     let file = format!("{}/tests/released/first-leader-crash.save", env!("CARGO_MANIFEST_DIR"));
     let link = link_of(&fs::read(&file).expect("the save")).expect("a save");
-    let address = format!("https://example.org/terrarium/?sandbox#session={link}");
-    let (of_file, of_link) = (terrarium(&["run", &file], ""), terrarium(&["run", &address], ""));
-    assert_eq!((of_link.out, of_link.err, of_link.status), (of_file.out, of_file.err, of_file.status));
-    let ran = terrarium(&["run", &address[..address.len() - 9]], "");
+    let url = format!("https://example.org/terrarium/?sandbox#session={link}");
+    let (from_file, from_link) = (terrarium(&["run", &file], ""), terrarium(&["run", &url], ""));
+    assert_eq!((from_link.out, from_link.err, from_link.status), (from_file.out, from_file.err, from_file.status));
+    let result = terrarium(&["run", &url[..url.len() - 9]], "");
     let error = "terrarium: this link is incomplete or damaged. Make sure you copied all of it\n";
-    assert_eq!((ran.err.as_str(), ran.status), (error, 2));
+    assert_eq!((result.err.as_str(), result.status), (error, 2));
 }
 
 #[test]
 fn show_prints_a_value_at_the_end_of_the_run() {
     let script = "kafka-topics.sh --create --topic t --partitions 2\n";
-    let ran = terrarium(&["run", "-", "--show", "leader(t-1) = none", "--until", "5s"], script);
-    assert!(ran.out.contains("Created topic t.\nshow leader(t-1) = none\nfalse\nseed 1 · 5.000 s"), "{}", ran.out);
+    let result = terrarium(&["run", "-", "--show", "leader(t-1) = none", "--until", "5s"], script);
+    assert!(result.out.contains("Created topic t.\nshow leader(t-1) = none\nfalse\nseed 1 · 5.000 s"), "{}", result.out);
     for (expression, error) in [
         (
             "leader(t-0",
@@ -124,8 +123,8 @@ fn show_prints_a_value_at_the_end_of_the_run() {
             "terrarium: --show `leader(u-0)`: there is no partition u-0 among these topics: t (2 partitions)\n",
         ),
     ] {
-        let ran = terrarium(&["run", "-", "--show", expression], script);
-        assert_eq!((ran.err.as_str(), ran.status), (error, 2));
+        let result = terrarium(&["run", "-", "--show", expression], script);
+        assert_eq!((result.err.as_str(), result.status), (error, 2));
     }
 }
 
@@ -158,19 +157,19 @@ fn check_finds_anomalies_in_the_history() {
 #[test]
 fn the_seed_determines_the_run() {
     let script = "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 20/s --keys uniform:5\nrun 5s\n";
-    let with = |seed| terrarium(&["run", "-", "--seed", seed], script).out;
-    assert_eq!(with("3"), with("3"));
-    assert_ne!(with("3"), with("4"));
-    assert_eq!(run(script).out, with("1"), "the default seed");
+    let output_with_seed = |seed| terrarium(&["run", "-", "--seed", seed], script).out;
+    assert_eq!(output_with_seed("3"), output_with_seed("3"));
+    assert_ne!(output_with_seed("3"), output_with_seed("4"));
+    assert_eq!(run(script).out, output_with_seed("1"), "the default seed");
 }
 
 #[test]
 fn a_failed_expectation_exits_with_1_and_reports_the_actual_value() {
-    let ran = run("kafka-topics.sh --create --topic t\nexpect isr(t-0) = {}\nexpect leo(t-0) = 0\n");
-    let found = ran.err.strip_prefix("stdin:2:1: expected isr(t-0) = {}, but isr(t-0) is ").expect("what was found");
+    let result = run("kafka-topics.sh --create --topic t\nexpect isr(t-0) = {}\nexpect leo(t-0) = 0\n");
+    let found = result.err.strip_prefix("stdin:2:1: expected isr(t-0) = {}, but isr(t-0) is ").expect("what was found");
     assert!(["{1}\n", "{2}\n", "{3}\n"].contains(&found), "{found}");
-    assert!(ran.out.contains(" · 1 of 2 expectations · "), "{}", ran.out);
-    assert_eq!(ran.status, 1);
+    assert!(result.out.contains(" · 1 of 2 expectations · "), "{}", result.out);
+    assert_eq!(result.status, 1);
 }
 
 #[test]
@@ -211,8 +210,8 @@ fn failures_of_every_kind_say_what_was_expected_and_what_was_found() {
         ("run until time() < 0s", "1:1: waited for time() < 0s until 303.000 s, but time() is 303.000 s"),
         ("at 4s expect time() = 2s", "1:7: expected time() = 2s, but time() is 4.000 s"),
     ] {
-        let ran = run(script);
-        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 1), "{script}");
+        let result = run(script);
+        assert_eq!((result.err.as_str(), result.status), (format!("stdin:{error}\n").as_str(), 1), "{script}");
     }
 }
 
@@ -328,8 +327,8 @@ fn an_invalid_script_exits_with_2_and_reports_line_and_column() {
         ("send p value=x", "1:1: producer p is not running"),
         ("show acked(p)", "1:6: there is no producer p (no producers exist)"),
     ] {
-        let ran = run(script);
-        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
+        let result = run(script);
+        assert_eq!((result.err.as_str(), result.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
     }
 }
 
@@ -350,15 +349,15 @@ fn share_consumers_reject_what_only_other_consumers_can_do() {
             "auto.offset.reset cannot be set when using a share group.",
         ),
     ] {
-        let ran = run(&format!("consumer c {flags}"));
-        assert!(ran.status == 2 && ran.err.contains(error), "{flags}: {}", ran.err);
+        let result = run(&format!("consumer c {flags}"));
+        assert!(result.status == 2 && result.err.contains(error), "{flags}: {}", result.err);
     }
 }
 
 #[test]
 fn a_share_consumer_reports_that_zookeeper_mode_has_no_share_groups() {
-    let ran = run("cluster --zookeeper 1\nconsumer c --topic t --group g --share\nrun 10s\nshow last-error(c)");
-    assert!(ran.out.contains("The cluster does not support the share group protocol."), "{}", ran.out);
+    let result = run("cluster --zookeeper 1\nconsumer c --topic t --group g --share\nrun 10s\nshow last-error(c)");
+    assert!(result.out.contains("The cluster does not support the share group protocol."), "{}", result.out);
 }
 
 #[test]
@@ -374,9 +373,9 @@ fn unsupported_features_are_rejected_by_name() {
             "1:57: key.serializer=org.apache.kafka.common.serialization.LongSerializer isn't simulated",
         ),
     ] {
-        let ran = run(script);
-        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
-        assert_eq!(ran.out, "", "{script}");
+        let result = run(script);
+        assert_eq!((result.err.as_str(), result.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
+        assert_eq!(result.out, "", "{script}");
     }
 }
 
@@ -413,9 +412,9 @@ fn invalid_arguments_exit_with_2() {
             "cannot write no/such/folder: No such file or directory (os error 2)",
         ),
     ] {
-        let ran = terrarium(arguments, "");
-        assert_eq!((ran.err.as_str(), ran.status), (format!("terrarium: {error}\n").as_str(), 2), "{arguments:?}");
-        assert_eq!(ran.out, "", "{arguments:?}");
+        let result = terrarium(arguments, "");
+        assert_eq!((result.err.as_str(), result.status), (format!("terrarium: {error}\n").as_str(), 2), "{arguments:?}");
+        assert_eq!(result.out, "", "{arguments:?}");
     }
 }
 
@@ -431,23 +430,23 @@ fn help_and_version_exit_with_0() {
         &["--version"],
         &["-V"],
     ] {
-        let ran = terrarium(arguments, "");
-        assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{arguments:?}");
-        assert!(ran.out.contains("terrarium"), "{arguments:?}");
+        let result = terrarium(arguments, "");
+        assert_eq!((result.status, result.err.as_str()), (0, ""), "{arguments:?}");
+        assert!(result.out.contains("terrarium"), "{arguments:?}");
     }
 }
 
 #[test]
 fn errors_name_the_file() {
-    let file = folder("named").join("story.terra");
+    let file = test_dir("named").join("story.terra");
     fs::write(&file, "> A story\n\nstatsu\n").expect("a script");
     let name = file.to_str().expect("a path");
-    let ran = terrarium(&["run", name], "");
-    assert_eq!(ran.err, format!("{name}:3:1: unknown command `statsu`; did you mean `status`?\n"));
+    let result = terrarium(&["run", name], "");
+    assert_eq!(result.err, format!("{name}:3:1: unknown command `statsu`; did you mean `status`?\n"));
     fs::write(&file, [0xff, 0xff]).expect("no script");
-    let ran = terrarium(&["run", name], "");
-    assert_eq!(ran.err, format!("terrarium: {name} is not a script: it is not UTF-8 text\n"));
-    assert_eq!(ran.status, 2);
+    let result = terrarium(&["run", name], "");
+    assert_eq!(result.err, format!("terrarium: {name} is not a script: it is not UTF-8 text\n"));
+    assert_eq!(result.status, 2);
 }
 
 #[test]
@@ -456,17 +455,17 @@ fn the_shell_runs_commands_in_order() {
                  one\nEND\necho two | kafka-console-producer.sh --topic orders\nshow leo(orders-0)\nstatsu\nrun 1s\n\
                  kafka-console-consumer.sh --topic orders --from-beginning --max-messages 2\n\
                  kafka-console-producer.sh --topic orders\nthree # \"it\"\n";
-    let ran = terrarium(&["sh"], lines);
-    assert_eq!((ran.out.as_str(), ran.status), ("Created topic orders.\n2\none\ntwo\n", 0), "{}", ran.err);
+    let result = terrarium(&["sh"], lines);
+    assert_eq!((result.out.as_str(), result.status), ("Created topic orders.\n2\none\ntwo\n", 0), "{}", result.err);
     let errors = "unknown command `statsu`; did you mean `status`?\nProcessed a total of 2 messages\n";
-    assert_eq!(ran.err, errors);
-    let ran = terrarium(&["sh"], "kafka-topics.sh --create --topic a\nexit\nkafka-topics.sh --list\n");
-    assert_eq!(ran.out, "Created topic a.\n");
-    let ran = terrarium(&["sh"], "crash controller()\ncrash broker 2\nstart all\nstart broker 2\nshow 6 / 2\n");
-    assert_eq!(ran.out, "3\n");
-    let said: Vec<&str> = ran.err.lines().collect();
-    assert!(said[0].starts_with("Crashed controller 10"), "{said:?}");
-    assert_eq!(said[1..], ["Crashed broker 2.", "Started every node that was down.", "broker 2 is already running"]);
+    assert_eq!(result.err, errors);
+    let result = terrarium(&["sh"], "kafka-topics.sh --create --topic a\nexit\nkafka-topics.sh --list\n");
+    assert_eq!(result.out, "Created topic a.\n");
+    let result = terrarium(&["sh"], "crash controller()\ncrash broker 2\nstart all\nstart broker 2\nshow 6 / 2\n");
+    assert_eq!(result.out, "3\n");
+    let messages: Vec<&str> = result.err.lines().collect();
+    assert!(messages[0].starts_with("Crashed controller 10"), "{messages:?}");
+    assert_eq!(messages[1..], ["Crashed broker 2.", "Started every node that was down.", "broker 2 is already running"]);
 }
 
 #[test]
@@ -478,7 +477,7 @@ fn a_roll_takes_as_long_at_the_prompt_as_in_a_script() {
 
 #[test]
 fn status_merges_the_ranges_that_a_share_group_reprocessed() {
-    let ran = run("cluster --brokers 1 --controllers 1 --network datacenter\n\
+    let result = run("cluster --brokers 1 --controllers 1 --network datacenter\n\
          kafka-topics.sh --create --topic t\n\
          kafka-configs.sh --alter --group g --add-config share.auto.offset.reset=earliest\n\
          seq 12 | kafka-console-producer.sh --topic t\n\
@@ -486,12 +485,12 @@ fn status_merges_the_ranges_that_a_share_group_reprocessed() {
          consumer b --count 2 --topic t --group g --share --work 1s \
          --command-property share.acquire.mode=record_limit --command-property max.poll.records=5\n\
          pause consumer a\nrun 60s\nstatus\n");
-    let causes: Vec<&str> = ran.out.lines().filter(|line| line.contains("reprocessed:")).collect();
+    let causes: Vec<&str> = result.out.lines().filter(|line| line.contains("reprocessed:")).collect();
     assert_eq!(
         causes,
         ["group g · t-0: offsets 0 to 9 reprocessed: the share group delivered them again"],
         "{}",
-        ran.err
+        result.err
     );
 }
 
@@ -509,8 +508,8 @@ fn the_command_line_says_that_losses_with_acks_0_are_not_counted() {
 #[test]
 fn a_run_reports_the_count_and_the_cause_of_a_loss() {
     let script = include_str!("../../www/scenarios/unclean-election.terra");
-    let ran = terrarium(&["run", "-", "--json", "--show", "lost()"], script);
-    let object: serde_json::Value = serde_json::from_str(&ran.out).expect("one object");
+    let result = terrarium(&["run", "-", "--json", "--show", "lost()"], script);
+    let object: serde_json::Value = serde_json::from_str(&result.out).expect("one object");
     let (lost, loss) = (&object["show"]["lost()"], &object["losses"][0]);
     assert!(lost.as_u64() > Some(100) && [&object["lost"], &loss["records"]] == [lost, lost], "{object}");
     assert_eq!((&loss["partition"], &loss["causes"]), (&"orders-0".into(), &serde_json::json!(["ForcedElection"])));
@@ -523,12 +522,12 @@ fn a_run_reports_the_count_and_the_cause_of_a_loss() {
 #[test]
 fn an_allowed_loss_is_not_a_failure() {
     let script = include_str!("../golden/losses-on-purpose.terra");
-    let unsaid: Vec<&str> = script.lines().filter(|line| !line.starts_with("allow ")).collect();
+    let without_allow: Vec<&str> = script.lines().filter(|line| !line.starts_with("allow ")).collect();
     for command in ["run", "check"] {
-        let ran = terrarium(&[command, "-", "--json"], script);
-        assert!(ran.status == 0 && ran.out.contains("\"laws_broken\":[]"), "{}{}", ran.out, ran.err);
-        let ran = terrarium(&[command, "-", "--json"], &unsaid.join("\n"));
-        assert!(ran.status == 1 && ran.out.contains("\"laws_broken\":[\"acked-lost\"]"), "{}{}", ran.out, ran.err);
+        let result = terrarium(&[command, "-", "--json"], script);
+        assert!(result.status == 0 && result.out.contains("\"laws_broken\":[]"), "{}{}", result.out, result.err);
+        let result = terrarium(&[command, "-", "--json"], &without_allow.join("\n"));
+        assert!(result.status == 1 && result.out.contains("\"laws_broken\":[\"acked-lost\"]"), "{}{}", result.out, result.err);
     }
 }
 
@@ -539,7 +538,7 @@ fn a_script_is_read_however_an_editor_saves_it() {
                   key.deserializer=org.apache.kafka.common.serialization.StringDeserializer\n";
     let utf_16 =
         |order: fn(u16) -> [u8; 2]| -> Vec<u8> { format!("\u{feff}{script}").encode_utf16().flat_map(order).collect() };
-    let file = folder("saved").join("story.terra");
+    let file = test_dir("saved").join("story.terra");
     let expected = run(script);
     assert_eq!((expected.err.as_str(), expected.status), ("", 0), "{}", expected.out);
     for (form, bytes) in [
@@ -551,34 +550,34 @@ fn a_script_is_read_however_an_editor_saves_it() {
         ("blanks behind END", script.replace("\nEND\n", "\nEND \t\n").into()),
     ] {
         fs::write(&file, bytes).expect("a script");
-        let ran = terrarium(&["run", file.to_str().expect("a path")], "");
-        assert_eq!((ran.out, ran.status), (expected.out.clone(), 0), "{form}: {}", ran.err);
+        let result = terrarium(&["run", file.to_str().expect("a path")], "");
+        assert_eq!((result.out, result.status), (expected.out.clone(), 0), "{form}: {}", result.err);
     }
-    let ran = terrarium(&["run", "-"], " \n");
-    assert_eq!((ran.err.as_str(), ran.status), ("stdin is empty: there is nothing to run\n", 0));
+    let result = terrarium(&["run", "-"], " \n");
+    assert_eq!((result.err.as_str(), result.status), ("stdin is empty: there is nothing to run\n", 0));
 }
 
 #[test]
 fn json_output_is_a_single_object() {
     let script = "kafka-topics.sh --list\nexpect time() = 0s\nexpect laws hold\n";
-    let ran = terrarium(&["run", "-", "--json", "--seed", "9"], script);
-    assert_eq!(ran.out.lines().count(), 1);
-    let object: serde_json::Value = serde_json::from_str(&ran.out).expect("JSON");
+    let result = terrarium(&["run", "-", "--json", "--seed", "9"], script);
+    assert_eq!(result.out.lines().count(), 1);
+    let object: serde_json::Value = serde_json::from_str(&result.out).expect("JSON");
     assert_eq!(object["seed"], 9);
     assert_eq!(object["expectations"], serde_json::json!({ "met": 1, "failed": 1 }));
     assert_eq!(object["laws_broken"], serde_json::json!([]));
     assert!(object["time_us"].as_u64() > Some(0) && object["messages"].as_u64() > Some(0));
     assert_eq!(object["trace_hash"].as_str().map(str::len), Some(16));
     assert_eq!(object.as_object().map(serde_json::Map::len), Some(6));
-    assert_eq!(ran.status, 1);
+    assert_eq!(result.status, 1);
 }
 
 #[test]
 fn the_trace_has_one_json_object_per_line() {
-    let file = folder("trace").join("trace.jsonl");
+    let file = test_dir("trace").join("trace.jsonl");
     let script = "kafka-topics.sh --create --topic t\nproducer p --topic t\nsend p value=x\nrun until acked(p) = 1\n";
-    let ran = terrarium(&["run", "-", "--trace", file.to_str().expect("a path")], script);
-    assert_eq!(ran.status, 0);
+    let result = terrarium(&["run", "-", "--trace", file.to_str().expect("a path")], script);
+    assert_eq!(result.status, 0);
     let text = fs::read_to_string(&file).expect("the trace");
     let events: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
     for (index, event) in events.iter().enumerate() {
@@ -595,13 +594,13 @@ fn the_trace_has_one_json_object_per_line() {
 
 #[test]
 fn until_shortens_or_extends_a_run() {
-    let ran = terrarium(&["run", "-", "--until", "5s"], "run 1s\nrun 5s\nexpect time() = 9s\n");
-    assert!(ran.out.starts_with("seed 1 · 5.000 s · "), "{}", ran.out);
-    assert_eq!(ran.err, "stdin:3:1: not reached: --until ended the run at 5.000 s\n");
-    assert_eq!(ran.status, 0);
-    let ran = terrarium(&["run", "-", "--until", "4.5s"], "kafka-topics.sh --list\n");
-    assert!(ran.out.contains("seed 1 · 4.500 s · "), "{}", ran.out);
-    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+    let result = terrarium(&["run", "-", "--until", "5s"], "run 1s\nrun 5s\nexpect time() = 9s\n");
+    assert!(result.out.starts_with("seed 1 · 5.000 s · "), "{}", result.out);
+    assert_eq!(result.err, "stdin:3:1: not reached: --until ended the run at 5.000 s\n");
+    assert_eq!(result.status, 0);
+    let result = terrarium(&["run", "-", "--until", "4.5s"], "kafka-topics.sh --list\n");
+    assert!(result.out.contains("seed 1 · 4.500 s · "), "{}", result.out);
+    assert_eq!((result.status, result.err.as_str()), (0, ""));
 }
 
 #[test]
@@ -627,28 +626,28 @@ fn a_closed_output_pipe_does_not_affect_the_run() {
 
 #[test]
 fn the_wire_log_has_one_json_object_per_message() {
-    let file = folder("wire").join("wire.jsonl");
+    let file = test_dir("wire").join("wire.jsonl");
     let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\nproducer p --topic t\nsend p key=k value=v\n\
                   close p\nrun 2s\n";
-    let ran = terrarium(&["run", "-", "--wire", file.to_str().expect("a path")], script);
-    assert_eq!(ran.status, 0, "{}", ran.err);
+    let result = terrarium(&["run", "-", "--wire", file.to_str().expect("a path")], script);
+    assert_eq!(result.status, 0, "{}", result.err);
     let text = fs::read_to_string(&file).expect("the wire log");
     let lines: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
-    let asked: Vec<&str> = lines
+    let requests: Vec<&str> = lines
         .iter()
         .filter(|line| line["kind"] == "request" && line["client"] == "p")
         .map(|line| line["api"].as_str().expect("a name"))
         .collect();
     // Like the Java producer, it bootstraps, gets a producer ID, and then connects to the leader.
-    assert_eq!(asked, ["ApiVersions", "Metadata", "InitProducerId", "ApiVersions", "InitProducerId", "Produce"]);
+    assert_eq!(requests, ["ApiVersions", "Metadata", "InitProducerId", "ApiVersions", "InitProducerId", "Produce"]);
     let produce = lines.iter().find(|line| line["api"] == "Produce" && line["kind"] == "request").expect("a Produce");
     let data = &produce["body"]["TopicData"][0]["PartitionData"][0];
     assert_eq!((&data["Index"], &data["Records"][0]["count"]), (&0.into(), &1.into()));
     assert_eq!((&produce["from"], &produce["to"], &produce["v"]), (&"client".into(), &"1".into(), &13.into()));
     // The client closes each connection first, and the broker follows when it notices.
-    let of_client = |line: &&serde_json::Value| line["from"] == "client" || line["to"] == "client";
+    let involves_client = |line: &&serde_json::Value| line["from"] == "client" || line["to"] == "client";
     let closes: Vec<&serde_json::Value> =
-        lines.iter().filter(|line| line["kind"] == "close").filter(of_client).collect();
+        lines.iter().filter(|line| line["kind"] == "close").filter(involves_client).collect();
     assert_eq!((&closes[0]["from"], &closes[closes.len() - 1]["from"]), (&"client".into(), &"1".into()));
 }
 
@@ -663,35 +662,35 @@ fn search_prints_a_script_that_reproduces_the_failure() {
     for line in ["run 7s", load] {
         session.command(line).expect("it is done");
     }
-    let save = folder("search").join("night.save");
+    let save = test_dir("search").join("night.save");
     fs::write(&save, session.to_save()).expect("a file");
     let found = search(save.to_str().expect("text"), "power-loss", "");
     assert!(found.status == 1 && found.out.contains("terrarium run FILE --seed 1\n"), "{}{}", found.out, found.err);
     assert!(run(&found.out).out.contains("1 of 1 expectations · laws broken: acked-lost"));
     assert_eq!(search("-", "crash", &format!("{script}{load}")).status, 0);
-    for (wrong, why) in [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "unknown kind of fault")]
+    for (result, message) in [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "unknown kind of fault")]
     {
-        assert!(wrong.status == 2 && wrong.err.contains(why), "{}", wrong.err);
+        assert!(result.status == 2 && result.err.contains(message), "{}", result.err);
     }
 }
 
 #[test]
 fn a_breakpoint_stops_run_at_the_prompt() {
-    let typed = "kafka-topics.sh --create --topic t --replica-assignment 1:2\nbreak when leader changes\ncrash broker 1\n\
+    let input = "kafka-topics.sh --create --topic t --replica-assignment 1:2\nbreak when leader changes\ncrash broker 1\n\
                  run 10m\nshow time() < 20s\nbreak remove 2\nbreak remove 1\nbreak list\n";
-    let ran = terrarium(&["sh"], typed);
+    let result = terrarium(&["sh"], input);
     let end =
         "changed from broker 1 to broker 2.\ntrue\nRemoved breakpoint 1: leader changes.\nNo breakpoints are set.";
-    assert!(ran.out.contains(end) && ran.err.contains("unknown breakpoint 2"), "{}{}", ran.out, ran.err);
+    assert!(result.out.contains(end) && result.err.contains("unknown breakpoint 2"), "{}{}", result.out, result.err);
 }
 
 #[test]
 fn an_incident_hides_its_cause_until_you_answer() {
     let case = kafka_terrarium::explore::IncidentCase::new(1);
     let (clue, repair) = (&case.par[0].line, case.repair.join("\n"));
-    let typed = format!("status\nscript\nrepair\n{clue}\nanswer {}\ncheck\n{repair}\ncheck\n", case.cause + 1);
-    let ran = terrarium(&["sick", "--seed", "1"], &typed);
-    let (before, after) = ran.out.split_once("Correct! You used 1 command,").expect("the answer is right");
+    let input = format!("status\nscript\nrepair\n{clue}\nanswer {}\ncheck\n{repair}\ncheck\n", case.cause + 1);
+    let result = terrarium(&["sick", "--seed", "1"], &input);
+    let (before, after) = result.out.split_once("Correct! You used 1 command,").expect("the answer is right");
     for secret in ["--create", "law ", &case.explanation, &repair] {
         assert!(!before.contains(secret), "{before}");
     }
@@ -700,20 +699,20 @@ fn an_incident_hides_its_cause_until_you_answer() {
 
 #[test]
 fn a_problem_in_a_tour_line_is_a_warning() {
-    let ran = run("cluster --brokers 1\nrun 1s\n#: step \"A\" --if lost() > 0\n#: > A caption.\n#: stop\n");
-    let warnings: Vec<&str> = ran.err.lines().filter_map(|line| Some(line.split_once(':')?.1)).collect();
+    let result = run("cluster --brokers 1\nrun 1s\n#: step \"A\" --if lost() > 0\n#: > A caption.\n#: stop\n");
+    let warnings: Vec<&str> = result.err.lines().filter_map(|line| Some(line.split_once(':')?.1)).collect();
     let expected = [
         "5:4: warning: unknown tour line `stop`: expected `cast`, `step`, or `>`",
         "3:4: warning: step \"A\" never happens: `lost() > 0` is never true",
     ];
-    assert_eq!((ran.status, warnings), (0, expected.to_vec()));
+    assert_eq!((result.status, warnings), (0, expected.to_vec()));
 }
 
 #[test]
 fn a_lesson_without_steps_passes_its_check_with_warnings() {
-    let ran = terrarium(&["lesson", "check", "tests/released/lessons/8.3.lesson", "--seeds", "1"], "");
-    assert_eq!((ran.status, ran.out.as_str()), (0, "tests/released/lessons/8.3.lesson: passed on 1 seed\n"));
-    assert!(ran.err.contains(": warning: the right answer depends on `leo(orders-1)`"), "{}", ran.err);
+    let result = terrarium(&["lesson", "check", "tests/released/lessons/8.3.lesson", "--seeds", "1"], "");
+    assert_eq!((result.status, result.out.as_str()), (0, "tests/released/lessons/8.3.lesson: passed on 1 seed\n"));
+    assert!(result.err.contains(": warning: the right answer depends on `leo(orders-1)`"), "{}", result.err);
 }
 
 #[test]

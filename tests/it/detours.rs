@@ -21,7 +21,7 @@ run 20s
 /// Copies a session the way the page does: at a moment in its past, and through a link.
 fn copy_at(watch: &mut Watch, at: SimTime) -> Session {
     watch.seek(Goal::Time(at));
-    watch.seek_on(u64::MAX);
+    watch.continue_seek(u64::MAX);
     let link = link_of(&fork(watch.session(), "Detour").to_save()).unwrap();
     let copy = Session::from_save(&save_of_link(&link).unwrap()).unwrap();
     assert_eq!((copy.world().now(), copy.world().trace_hash()), (at, watch.session().world().trace_hash()));
@@ -66,7 +66,7 @@ fn a_lesson_from_a_copy_has_only_the_commands_that_ran() {
 fn every_step_of_a_sample_of_lessons_can_be_copied() {
     for outline in terrarium_course::lessons().iter().step_by(10) {
         let started =
-            Lesson::named(kafka_terrarium::lesson::text_of(&outline.id).unwrap(), 1).unwrap().begin(1).unwrap();
+            Lesson::named(kafka_terrarium::lesson::text_of(&outline.id).unwrap(), 1).unwrap().start(1).unwrap();
         let mut watch = started.watched.0;
         let steps: Vec<SimTime> = watch.tour().unwrap().steps.iter().map(|step| step.key).collect();
         for at in [started.told.moments.bet].into_iter().chain(steps) {

@@ -11,12 +11,12 @@ use terrarium_errors::html::CLIENTS;
 use terrarium_errors::{MAX_BYTES, MESSAGES, Message, Role, SCENARIO_PARTS, annotate, identify, message, messages_in};
 use terrarium_sim::sim::logs;
 
-pub(crate) const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/www/errors");
+pub(crate) const ERRORS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/www/errors");
 
 /// Each scenario's name and script.
 pub(crate) fn scenarios() -> Vec<(&'static str, String)> {
     let names = BTreeSet::from_iter(MESSAGES.iter().flat_map(|it| it.article().causes).map(|cause| cause.scenario));
-    names.into_iter().map(|name| (name, fs::read_to_string(format!("{FOLDER}/{name}.terra")).expect(name))).collect()
+    names.into_iter().map(|name| (name, fs::read_to_string(format!("{ERRORS_DIR}/{name}.terra")).expect(name))).collect()
 }
 
 #[test]
@@ -30,13 +30,13 @@ fn every_message_is_complete() {
         assert!((1..=3).contains(&article.causes.len()) && has_no_cycle(entry, 0), "{id}");
         assert!(meaning.role == Role::Cause || meaning.look_in.is_some(), "{id}");
         assert!(entry.hides.iter().all(|other| !message(other).expect(other).hides.contains(&id)), "{id}");
-        assert!(article.lessons.iter().all(|lesson| terrarium_course::text_of(lesson).is_some()), "{id}");
+        assert!(article.lessons.iter().all(|lesson| terrarium_course::lesson_source(lesson).is_some()), "{id}");
         for (client, text) in article.wording {
             assert!(CLIENTS.iter().any(|(known, _)| known == client), "{id}: {client}");
             assert!(identify(text).contains(&entry), "{id}: {text}");
         }
     }
-    assert_eq!(fs::read_dir(FOLDER).unwrap().count(), scenarios().len() + 1, "only `pages` and the causes' scenarios");
+    assert_eq!(fs::read_dir(ERRORS_DIR).unwrap().count(), scenarios().len() + 1, "only `pages` and the causes' scenarios");
 }
 
 /// What a scenario's processes logged and its tools printed.
@@ -46,7 +46,7 @@ struct Outcome {
     during_proof: BTreeSet<&'static str>,
     /// The lines that the Logs tab can't explain.
     unexplained: BTreeSet<String>,
-    passes: bool,
+    has_passed: bool,
 }
 
 fn run(script: &str, seed: u64) -> Outcome {
@@ -58,13 +58,13 @@ fn run(script: &str, seed: u64) -> Outcome {
         session
     });
     let mut outcome =
-        Outcome { passes: session.stopped().is_none() && session.summary().failed == 0, ..Outcome::default() };
+        Outcome { has_passed: session.stopped().is_none() && session.summary().failed == 0, ..Outcome::default() };
     for line in logs::lines(fix.world()) {
         outcome.before_fix.extend(messages_in(&line).iter().map(|it| it.id));
     }
     for (index, output) in session.outputs().iter().enumerate() {
         let CommandResult::Tool(tool) = &output.said else { continue };
-        let ids = Vec::from_iter(tool.said().lines().flat_map(identify).map(|it| it.id));
+        let ids = Vec::from_iter(tool.combined_output().lines().flat_map(identify).map(|it| it.id));
         if index < fix.outputs().len() {
             outcome.before_fix.extend(ids);
         } else if index >= proof.outputs().len() {
@@ -90,14 +90,14 @@ fn check_scenarios(seed: u64) {
         let unfixed = has_fix.then(|| run(&[&script[..start], SCENARIO_PARTS[0], &script[end..]].concat(), seed));
         let fixed = run(&script, seed);
         let mut require =
-            |holds: bool, problem: String| problems.extend((!holds).then(|| format!("{name}: {problem}")));
-        require(fixed.passes, "an expectation failed".into());
+            |is_met: bool, problem: String| problems.extend((!is_met).then(|| format!("{name}: {problem}")));
+        require(fixed.has_passed, "an expectation failed".into());
         for entry in MESSAGES {
             let id = entry.id;
             if entry.article().causes.iter().any(|cause| cause.scenario == name && cause.nearest.is_none()) {
                 require(fixed.before_fix.contains(id), format!("nothing logs {id}"));
                 require(!fixed.during_proof.contains(id), format!("the fix doesn't end {id}"));
-                let needs_fix = unfixed.as_ref().is_none_or(|it| !it.passes || it.during_proof.contains(id));
+                let needs_fix = unfixed.as_ref().is_none_or(|it| !it.has_passed || it.during_proof.contains(id));
                 require(needs_fix, format!("{id} ends without the fix"));
             }
         }
@@ -120,9 +120,9 @@ mod full_tier {
 
 #[test]
 fn the_command_explains_a_file_or_its_input() {
-    let file = format!("{FOLDER}/pages/example.txt");
-    let ran = terrarium(&["explain", &file], "");
-    assert!(ran.out.starts_with("Start with the poll timeout.\n\nLikely cause\n") && ran.status == 0, "{}", ran.out);
+    let file = format!("{ERRORS_DIR}/pages/example.txt");
+    let result = terrarium(&["explain", &file], "");
+    assert!(result.out.starts_with("Start with the poll timeout.\n\nLikely cause\n") && result.status == 0, "{}", result.out);
     let log = fs::read_to_string(file).unwrap();
     let json: serde_json::Value = serde_json::from_str(&terrarium(&["explain", "-", "--json"], &log).out).unwrap();
     let first = &json["findings"][0];
@@ -130,12 +130,12 @@ fn the_command_explains_a_file_or_its_input() {
     assert_eq!(json["lines"], log.lines().count());
     let excerpt = first["excerpt"].as_str().unwrap();
     assert!(excerpt.contains("poll timeout has expired") && log.contains(excerpt.trim_matches('…')), "{excerpt}");
-    assert!(ran.out.contains(&format!("\n    > {excerpt}\n")), "{}", ran.out);
+    assert!(result.out.contains(&format!("\n    > {excerpt}\n")), "{}", result.out);
 }
 
 #[test]
 fn a_consumer_logs_its_deserializers_and_then_the_record_that_it_cannot_read() {
-    let mut session = Session::start(&fs::read_to_string(format!("{FOLDER}/wrong-format.terra")).unwrap(), 1).unwrap();
+    let mut session = Session::start(&fs::read_to_string(format!("{ERRORS_DIR}/wrong-format.terra")).unwrap(), 1).unwrap();
     session.run_lines(u64::MAX);
     let lines = Vec::from_iter(logs::lines(session.world()).filter(|line| line.message.contains("Deserializ")));
     let [client, application] = &lines[..] else { panic!("{lines:?}") };
@@ -153,14 +153,14 @@ fn the_command_says_why_it_cannot_read_a_log() {
         (&["explain", "-"], "", "the log is empty"),
         (&["explain", "-"], &huge, "larger than 100 MB"),
     ] {
-        let ran = terrarium(arguments, input);
-        assert!(ran.err.contains(problem) && ran.out.is_empty() && ran.status == 2, "{problem}: {}", ran.err);
+        let result = terrarium(arguments, input);
+        assert!(result.err.contains(problem) && result.out.is_empty() && result.status == 2, "{problem}: {}", result.err);
     }
 }
 
 #[test]
 fn a_producer_without_an_id_keeps_trying_a_wrong_address_until_its_record_expires() {
-    let script = fs::read_to_string(format!("{FOLDER}/wrong-advertised-address.terra")).unwrap();
+    let script = fs::read_to_string(format!("{ERRORS_DIR}/wrong-advertised-address.terra")).unwrap();
     for seed in 1..=5 {
         assert!(run(&script.replace("teaching", "datacenter"), seed).before_fix.contains("records-expired"), "{seed}");
     }

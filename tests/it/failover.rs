@@ -1,6 +1,6 @@
 //! Tests when leadership moves away from a broker that crashed or stopped.
 
-use crate::experiments::ran;
+use crate::experiments::run_script;
 use kafka_terrarium::base::reports::Measure;
 
 const TOPIC: &str = "kafka-topics.sh --create --topic t --replica-assignment 1:2:3";
@@ -8,7 +8,7 @@ const TOPIC: &str = "kafka-topics.sh --create --topic t --replica-assignment 1:2
 #[test]
 fn the_controller_checks_sessions_every_eighth_of_the_timeout() {
     let failover_ms = |crash_ms: u64| {
-        let runner = ran(&format!(
+        let runner = run_script(&format!(
             "cluster --brokers 3 --controllers 1 --network datacenter --set broker.heartbeat.interval.ms=100
 {TOPIC}
 run {crash_ms}ms
@@ -27,7 +27,7 @@ run until leader(t-0) = 2 within 11s"
 #[test]
 fn without_controlled_shutdown_a_stopped_broker_leads_until_it_is_fenced() {
     for (is_enabled, leader) in [(true, 2), (false, 1)] {
-        ran(&format!(
+        run_script(&format!(
             "cluster --brokers 3 --controllers 1 --set controlled.shutdown.enable={is_enabled}
 {TOPIC}
 run 5s
@@ -43,7 +43,7 @@ run until leader(t-0) = 2 within 5s"
 fn without_controlled_shutdown_a_broker_still_closes_its_zookeeper_session() {
     // With the only replica that's in sync, a controlled shutdown retries for 10 seconds.
     for (is_enabled, leader) in [(true, "1"), (false, "none")] {
-        ran(&format!(
+        run_script(&format!(
             "cluster --brokers 3 --zookeeper 1 --network datacenter --set controlled.shutdown.enable={is_enabled}
 kafka-topics.sh --create --topic t --replica-assignment 1:2
 stop broker 2
@@ -59,7 +59,7 @@ expect leader(t-0) = {leader}"
 #[test]
 fn a_producer_retries_its_backlog_if_the_new_leader_is_slow_to_learn_that_it_leads() {
     let metrics = |fault: &str| {
-        let runner = ran(&format!(
+        let runner = run_script(&format!(
             "cluster --brokers 3 --controllers 1 --network datacenter
 kafka-topics.sh --create --topic t --replica-assignment 1:2:3,3:2:1
 producer p --topic t --rate 40/s --keys uniform:100

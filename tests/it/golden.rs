@@ -11,7 +11,7 @@
 
 use kafka_terrarium::script::{CommandResult, Output, Runner, Script, Summary};
 use kafka_terrarium::session::Session;
-use kafka_terrarium::view::{Chapter, STORY_SEED, Watch};
+use kafka_terrarium::view::{TimelineDelta, STORY_SEED, Watch};
 use regex_lite::Regex;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -43,7 +43,7 @@ fn run(path: &Path, seed: u64) -> Runner {
 }
 
 /// Returns everything that a run prints, including errors.
-fn printed<'a>(outputs: impl IntoIterator<Item = &'a Output>) -> String {
+fn printed_text<'a>(outputs: impl IntoIterator<Item = &'a Output>) -> String {
     let mut text = String::new();
     for output in outputs {
         if let CommandResult::Failed(message) = &output.said {
@@ -56,31 +56,30 @@ fn printed<'a>(outputs: impl IntoIterator<Item = &'a Output>) -> String {
 
 /// Lists the notable events that occurred in the cluster after the script started, one per line. Omits random IDs,
 /// because they change whenever the engine draws another random number.
-fn happened(chapter: &Chapter) -> String {
+fn format_notable_events(delta: &TimelineDelta) -> String {
     let id = Regex::new("-[0-9a-f]{4}([0-9a-f]{4}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?\\b").expect("a pattern");
-    let begun = chapter.marks.iter().position(|mark| mark.kind.is_command()).unwrap_or_default();
+    let start = delta.marks.iter().position(|mark| mark.kind.is_command()).unwrap_or_default();
     let mut text = String::new();
-    for mark in chapter.marks[begun..].iter().filter(|mark| !mark.kind.is_command()) {
+    for mark in delta.marks[start..].iter().filter(|mark| !mark.kind.is_command()) {
         writeln!(text, "{:>5} s  {}", mark.at.0 / 1_000_000, id.replace_all(&mark.text, ""))
             .expect("a string takes all");
     }
     text
 }
 
-/// Formats the last line of an `.out` file.
-fn ending(summary: &Summary) -> String {
-    let laws = if summary.laws_broken.is_empty() { "none".to_owned() } else { summary.laws_broken.join(", ") };
-    let all = summary.met + summary.failed;
-    format!("{} of {all} expectations met · laws broken: {laws}\n", summary.met)
+fn summary_line(summary: &Summary) -> String {
+    let violated = if summary.laws_broken.is_empty() { "none".to_owned() } else { summary.laws_broken.join(", ") };
+    let total = summary.met + summary.failed;
+    format!("{} of {total} expectations met · laws broken: {violated}\n", summary.met)
 }
 
 /// Runs a script. Returns its output and cluster events, and its trace hash.
 fn record(path: &Path) -> (String, String) {
     let text = fs::read_to_string(path).expect("a golden script");
-    let (watch, chapter) = Watch::start(Session::start(&text, SEED).expect("a script that can be read"));
+    let (watch, delta) = Watch::start(Session::start(&text, SEED).expect("a script that can be read"));
     let (session, summary) = (watch.session(), watch.session().summary());
     let stopped = session.stopped().map(|error| format!("{error}\n")).unwrap_or_default();
-    let recording = printed(session.outputs()) + &stopped + "--\n" + &happened(&chapter) + "--\n" + &ending(&summary);
+    let recording = printed_text(session.outputs()) + &stopped + "--\n" + &format_notable_events(&delta) + "--\n" + &summary_line(&summary);
     (recording, format!("{} messages, trace {:016x}", summary.messages, summary.trace_hash))
 }
 
@@ -88,8 +87,8 @@ fn record(path: &Path) -> (String, String) {
 /// setting allows it, because some scenarios demonstrate exactly that.
 fn is_good(runner: &Runner) -> bool {
     let summary = runner.summary();
-    let allowed = |law: &String| law == "acked-lost" && runner.world().unexplained_loss().is_none();
-    runner.stopped().is_none() && summary.failed == 0 && summary.laws_broken.iter().all(allowed)
+    let is_allowed = |guarantee: &String| guarantee == "acked-lost" && runner.world().unexplained_loss().is_none();
+    runner.stopped().is_none() && summary.failed == 0 && summary.laws_broken.iter().all(is_allowed)
 }
 
 /// Reads the recorded hashes, keyed by script.
@@ -106,7 +105,7 @@ fn golden_scripts_match_their_recorded_output() {
     let update = std::env::var_os("UPDATE_GOLDEN").is_some();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/hashes");
     let mut hashes = read_hashes(&file);
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for path in scripts() {
         let name = path.file_stem().expect("a file name").to_string_lossy().into_owned();
         let ((found, hash), out) = (record(&path), path.with_extension("out"));
@@ -116,9 +115,9 @@ fn golden_scripts_match_their_recorded_output() {
             continue;
         }
         if fs::read_to_string(&out).ok().as_ref() != Some(&found) {
-            wrong.push(format!("{} is not what it was; now it is:\n{found}", out.display()));
+            mismatches.push(format!("{} is not what it was; now it is:\n{found}", out.display()));
         } else if hashes.get(&name) != Some(&hash) {
-            wrong.push(format!("{name} tells the same, but in detail its history is another: {hash}"));
+            mismatches.push(format!("{name} tells the same, but in detail its history is another: {hash}"));
         }
     }
     if update {
@@ -126,16 +125,16 @@ fn golden_scripts_match_their_recorded_output() {
         let lines: String = hashes.iter().map(|(name, hash)| format!("{name}: {hash}\n")).collect();
         fs::write(&file, lines).expect("the hashes can be written");
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
-fn check_stories(seeds: &[u64]) {
+fn check_scenarios(seeds: &[u64]) {
     for scenario in &SCENARIOS {
         assert!(!scenario.title().is_empty() && !scenario.text().is_empty(), "{} says what it shows", scenario.name);
         for seed in seeds {
             let mut runner = Runner::new(Script::parse(scenario.script).expect("a script that can be read"), *seed);
             runner.finish();
-            assert!(is_good(&runner), "{} with seed {seed}:\n{}", scenario.name, printed(runner.outputs()));
+            assert!(is_good(&runner), "{} with seed {seed}:\n{}", scenario.name, printed_text(runner.outputs()));
         }
     }
 }
@@ -144,14 +143,14 @@ fn check_scripts(seeds: &[u64]) {
     for path in scripts() {
         for seed in seeds {
             let runner = run(&path, *seed);
-            assert!(is_good(&runner), "{} with seed {seed}:\n{}", path.display(), printed(runner.outputs()));
+            assert!(is_good(&runner), "{} with seed {seed}:\n{}", path.display(), printed_text(runner.outputs()));
         }
     }
 }
 
 #[test]
 fn page_scenarios_pass_with_their_own_seed() {
-    check_stories(&[STORY_SEED]);
+    check_scenarios(&[STORY_SEED]);
 }
 
 #[test]
@@ -164,7 +163,7 @@ mod full_tier {
 
     #[test]
     fn page_scenarios_pass_with_more_seeds() {
-        check_stories(&[2, 3, 4]);
+        check_scenarios(&[2, 3, 4]);
     }
 
     #[test]

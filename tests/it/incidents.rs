@@ -14,7 +14,7 @@ fn example() -> &'static str {
     manual.split_once("```text\n").unwrap().1.split_once("```").unwrap().0
 }
 
-fn edited(old: &str, new: &str) -> String {
+fn edited_example(old: &str, new: &str) -> String {
     assert!(example().contains(old), "{old}");
     example().replacen(old, new, 1)
 }
@@ -31,7 +31,7 @@ fn run(incident: &mut OnCall, commands: &str) -> String {
     incident.console().terminal.unwrap().pop().unwrap().1
 }
 
-fn review(file: &str, commands: &str) -> Postmortem {
+fn postmortem_after(file: &str, commands: &str) -> Postmortem {
     let mut incident = open(file);
     run(&mut incident, commands);
     incident.advance(120);
@@ -48,7 +48,7 @@ fn first_number(text: &str) -> u64 {
     text.split(' ').find_map(|word| word.parse().ok()).expect(text)
 }
 
-fn passes(id: &str, flags: [&str; 2]) {
+fn assert_check_passes(id: &str, flags: [&str; 2]) {
     let output = terrarium(&["incident", "check", id, flags[0], flags[1]], "");
     assert_eq!((output.status, output.err.as_str()), (0, ""));
 }
@@ -56,14 +56,14 @@ fn passes(id: &str, flags: [&str; 2]) {
 #[test]
 fn every_incident_passes_its_check() {
     for (id, ..) in INCIDENTS {
-        passes(id, ["--seed", id]);
+        assert_check_passes(id, ["--seed", id]);
     }
 }
 
 mod full_tier {
     #[test]
     fn every_incident_passes_on_twenty_seeds() {
-        super::passes("--all", ["--seeds", "20"]);
+        super::assert_check_passes("--all", ["--seeds", "20"]);
     }
 }
 
@@ -103,7 +103,7 @@ fn the_check_rejects_each_false_claim_at_its_line() {
         ("restart broker 1", "restart brokr 1", "restart brokr", "brokr"),
         ("\"A consumer stopped reading a partition\"", "\"Gremlins\"", "cause", "missing `--area`"),
     ] {
-        let file = edited(old, new);
+        let file = edited_example(old, new);
         let error = check(&file, 1).and_then(|()| check_replay(&file, 1)).expect_err(new);
         assert!(error.message.contains(message), "{new}: {error:?}");
         assert!(file.lines().nth(error.line as usize - 1).unwrap().starts_with(line), "{new}: {error:?}");
@@ -130,10 +130,10 @@ fn a_damaged_file_parses_or_gets_an_error_with_its_line() {
 #[test]
 fn a_player_cannot_look_inside_or_rewrite_an_application() {
     let mut incident = open(example());
-    let inside = "status\nshow lag(billing)\nexpect lag(billing) > 0\nrun until lag(billing) > 500\nheal\nat 999s status\n\
+    let forbidden = "status\nshow lag(billing)\nexpect lag(billing) > 0\nrun until lag(billing) > 500\nheal\nat 999s status\n\
         resume consumer bill orders-0\nstop leader(orders-0)\nconsumer c --topic orders --group billing\nreset metrics\n\
         restart group billing --work 1ms\nrestart producer shop --rate 1/h\nheal partition orders-0\nseek bill orders-0 end";
-    for command in inside.lines() {
+    for command in forbidden.lines() {
         assert!(run(&mut incident, command).starts_with("cannot "), "{command}");
     }
     assert!(!run(&mut incident, "config").contains("rate"));
@@ -173,7 +173,7 @@ fn every_menu_item_is_a_command_and_inspecting_changes_nothing() {
 #[test]
 fn the_dashboard_agrees_with_the_traffic_and_with_kafkas_tools() {
     let charts = "chart \"Rate\" \"per-second(written(shop))\" \"per-second(processed(billing))\"\nimpact";
-    let mut incident = open(&edited("impact", charts).replace("--partitions 2", "--partitions 1"));
+    let mut incident = open(&edited_example("impact", charts).replace("--partitions 2", "--partitions 1"));
     let console = incident.console();
     assert_eq!([0, 1].map(|n| console.charts[1].lines[n].latest.as_str()), ["4", "0"]);
     // The tool runs between two readings.
@@ -186,7 +186,7 @@ fn the_dashboard_agrees_with_the_traffic_and_with_kafkas_tools() {
 
 #[test]
 fn the_alert_clears_only_if_its_metric_stays_healthy() {
-    let mut incident = open(&edited("--above 100", "--above 100 --for 2m"));
+    let mut incident = open(&edited_example("--above 100", "--above 100 --for 2m"));
     run(&mut incident, "restart group billing\nrun 20s");
     assert!(matches!(incident.state(), AlertState::Recovering(100..120)));
     run(&mut incident, "scale group billing 0\nrun 3m");
@@ -209,12 +209,12 @@ fn a_stored_attempt_opens_where_it_was() {
 
 #[test]
 fn the_review_measures_a_fix_against_the_best_one_and_against_waiting() {
-    let same = review(example(), "restart group billing");
+    let same = postmortem_after(example(), "restart group billing");
     assert_eq!(
         (same.is_costly, &same.table[1][1..], same.table[3][1].as_str()),
         (false, &same.table[2][1..], "Still firing")
     );
-    let slower = review(example(), "stop broker 1\nrun 1m\nrestart group billing");
+    let slower = postmortem_after(example(), "stop broker 1\nrun 1m\nrestart group billing");
     let notes = [2, 3].map(|n| &slower.timeline[n].note);
     assert!(!notes[0].contains("recovered") && notes[1].contains("recovered"), "{notes:?}");
     assert_eq!(slower.damage, ["To follow up: broker 1 is down and 3 partitions are under-replicated."]);
@@ -222,7 +222,7 @@ fn the_review_measures_a_fix_against_the_best_one_and_against_waiting() {
 
 #[test]
 fn a_fix_that_does_damage_is_reported_as_that() {
-    let file = edited("--replication-factor 3", "--replication-factor 3 --config min.insync.replicas=2");
+    let file = edited_example("--replication-factor 3", "--replication-factor 3 --config min.insync.replicas=2");
     let set = |config| format!("kafka-configs.sh --alter --topic orders --add-config {config}");
     for (commands, phrase) in [
         (set("min.insync.replicas=1"), "gave up durability by lowering `min.insync.replicas` to 1 for `orders`"),
@@ -231,7 +231,7 @@ fn a_fix_that_does_damage_is_reported_as_that() {
         ("close shop".into(), "turned off `shop`"),
         ("kafka-topics.sh --delete --topic orders".into(), "deleted `orders`"),
     ] {
-        let postmortem = review(&file, &format!("{commands}\nrun 20s\nrestart group billing"));
+        let postmortem = postmortem_after(&file, &format!("{commands}\nrun 20s\nrestart group billing"));
         assert!(postmortem.is_costly && postmortem.headline.contains(phrase), "{}", postmortem.headline);
         assert!(postmortem.timeline[2].note.contains(phrase), "{:?}", postmortem.timeline);
     }
@@ -252,15 +252,15 @@ fn clearing_a_latency_alert_by_failing_every_write_is_reported() {
 
 #[test]
 fn a_producer_without_acknowledgments_gets_no_credit_for_fewer_delays() {
-    let file = edited("impact \"late invoices\" \"late(billing)\"", "impact \"slow orders\" \"delayed(shop)\"");
-    let postmortem = review(&file, "restart producer shop --command-property acks=0");
+    let file = edited_example("impact \"late invoices\" \"late(billing)\"", "impact \"slow orders\" \"delayed(shop)\"");
+    let postmortem = postmortem_after(&file, "restart producer shop --command-property acks=0");
     assert_eq!([1, 2].map(|row| postmortem.table[row][2].as_str()), ["no data", "0"]);
 }
 
 #[test]
 fn skipping_the_backlog_costs_its_records_even_before_a_consumer_returns() {
     for last in ["scale group billing 1", "run 1s"] {
-        let mut incident = open(&edited("--above 100", "--above 150"));
+        let mut incident = open(&edited_example("--above 100", "--above 150"));
         run(&mut incident, "scale group billing 0\nrun 5s");
         let lag = reported_lag(&mut incident.clone());
         run(
@@ -290,7 +290,7 @@ fn a_new_group_id_does_not_hide_duplicates_from_the_alert() {
 
 #[test]
 fn a_frozen_consumer_looks_alive_and_can_be_replaced_or_stopped() {
-    let frozen = open(&edited("run 90s", "pause consumer bill\nrun 90s"));
+    let frozen = open(&edited_example("run 90s", "pause consumer bill\nrun 90s"));
     for (command, status) in [
         ("ps", "Running  2:3"),
         ("restart group billing", "Running  0:00"),
@@ -304,7 +304,7 @@ fn a_frozen_consumer_looks_alive_and_can_be_replaced_or_stopped() {
 
 #[test]
 fn traffic_fails_while_its_producer_is_down() {
-    let mut incident = open(&edited("late(billing)", "failed(shop)"));
+    let mut incident = open(&edited_example("late(billing)", "failed(shop)"));
     let changes = run(&mut incident, "close shop\nrun 20s\nrestart producer shop --command-property linger.ms=9");
     incident.advance(20);
     assert_eq!((incident.console().impact[0].1.as_str(), changes.lines().last()), ("80", Some("+  linger.ms=9")));
@@ -321,7 +321,7 @@ fn a_throttled_producer_does_not_make_the_brokers_look_slow_or_idle() {
 
 #[test]
 fn a_destroyed_machine_does_not_respond() {
-    let mut incident = open(&edited("run 90s", "crash broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
+    let mut incident = open(&edited_example("run 90s", "crash broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
     for (command, expected) in [("disks", "no response"), ("ping", "timeout")] {
         let output = run(&mut incident, command);
         assert!(output.lines().any(|row| row.starts_with("broker 3") && row.contains(expected)), "{output}");
@@ -330,7 +330,7 @@ fn a_destroyed_machine_does_not_respond() {
 
 #[test]
 fn a_destroyed_broker_stays_down() {
-    let mut incident = open(&edited("run 90s", "power-loss broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
+    let mut incident = open(&edited_example("run 90s", "power-loss broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
     for command in ["start broker 3", "restart broker 3", "start all"] {
         assert_eq!(run(&mut incident, command), "cannot start broker 3: it's gone");
     }

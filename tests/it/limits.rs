@@ -17,13 +17,13 @@ const PRODUCER: &str = "producer p --topic t --rate 100/s --value-size 100000";
 
 const PERF_TEST: &str = "kafka-producer-perf-test.sh --topic t --num-records 1000000000000";
 
-const FULL: &str = "the run needs more than 20 MB of memory, mostly for ";
+const MEMORY_ERROR: &str = "the run needs more than 20 MB of memory, mostly for ";
 
-fn limited(lines: &str) -> String {
+fn with_memory_limit(lines: &str) -> String {
     format!("{TOPIC}limit memory 20MB\n{lines}\n")
 }
 
-fn finished(script: &str) -> Session {
+fn run_to_end(script: &str) -> Session {
     let mut session = Session::start(script, 1).unwrap();
     while !limits::run_some_lines(&mut session) {
         session.take_trace();
@@ -50,10 +50,10 @@ fn a_run_stops_at_the_memory_limit_and_names_the_cause() {
         (format!("seq 100000 > f\n{}", "cat f\n".repeat(100)), "the commands' output"),
         (["a", "b", "c"].map(|name| format!("consumer {name} --topic t --count 1000\n")).concat(), "hosts"),
     ] {
-        let session = finished(&limited(&lines));
+        let session = run_to_end(&with_memory_limit(&lines));
         let error = session.stopped().expect(&lines);
         assert!(session.world().producers().all(|(_, producer)| producer.pending() < 200), "{lines}");
-        assert!(error.message.contains(&format!("{FULL}{cause}")), "{lines}: {error}");
+        assert!(error.message.contains(&format!("{MEMORY_ERROR}{cause}")), "{lines}: {error}");
     }
 }
 
@@ -62,17 +62,17 @@ fn the_metadata_of_empty_partitions_counts() {
     let topics: String = (0..10)
         .map(|n| format!("kafka-topics.sh --create --topic many{n} --partitions 1000 --replication-factor 1\n"))
         .collect();
-    let session = finished(&limited(&topics));
+    let session = run_to_end(&with_memory_limit(&topics));
     let reason = format!("{:?}", session.stopped());
-    assert!(reason.contains(&format!("{FULL}hosts, their connections, and their metadata")), "{reason}");
+    assert!(reason.contains(&format!("{MEMORY_ERROR}hosts, their connections, and their metadata")), "{reason}");
 }
 
 #[test]
 fn the_limit_is_reached_at_the_same_step_however_a_run_is_driven() {
-    let script = limited(&format!("{PRODUCER}\nrun 1h"));
-    let end = |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());
-    let mut session = finished(&script);
-    let expected = end(&session);
+    let script = with_memory_limit(&format!("{PRODUCER}\nrun 1h"));
+    let end_state = |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());
+    let mut session = run_to_end(&script);
+    let expected = end_state(&session);
     assert_eq!(session.stopped().map(|error| error.line), Some(5));
     let written = session.world().producers().map(|(_, producer)| producer.acked()).sum::<u64>();
     assert!((190..=210).contains(&written), "{written} records of 100 kB");
@@ -81,15 +81,15 @@ fn the_limit_is_reached_at_the_same_step_however_a_run_is_driven() {
     for ms in 0..20_000 {
         sliced.advance_to(SimTime(ms * 1_000));
     }
-    assert_eq!(end(&sliced), expected);
+    assert_eq!(end_state(&sliced), expected);
     let (watch, _) = watch_within(Session::start(&script, 1).unwrap(), limits::MAX_OPENING_EVENTS).unwrap();
-    assert_eq!(end(watch.session()), expected);
+    assert_eq!(end_state(watch.session()), expected);
 
     for line in ["run 1s", "show lost()", "limit memory 1GB"] {
-        assert!(session.command(line).unwrap_err().message.contains(FULL), "{line}");
+        assert!(session.command(line).unwrap_err().message.contains(MEMORY_ERROR), "{line}");
     }
     let loaded = limits::load(&session.to_save()).unwrap();
-    assert_eq!((end(&loaded), loaded.difference()), (expected, None));
+    assert_eq!((end_state(&loaded), loaded.difference()), (expected, None));
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn deleted_segments_and_shared_batches_are_not_counted() {
          expect acked(p) > 590",
         PRODUCER.replace("100/s", "10/s")
     );
-    let session = finished(&script);
+    let session = run_to_end(&script);
     assert_eq!((session.stopped(), session.summary().met), (None, 1));
 }
 
@@ -127,16 +127,16 @@ fn the_state_of_streams_and_connect_counts() {
         (0..15_000).map(|n| format!(",\"k{n}\":\"\"")).collect::<Vec<_>>().concat()
     );
     for lines in [streams, connect] {
-        let session = finished(&limited(&lines));
+        let session = run_to_end(&with_memory_limit(&lines));
         let error = session.stopped().unwrap_or_else(|| panic!("{lines:.100}"));
-        assert!(error.message.contains(&format!("{FULL}the state of Streams and Connect")), "{lines:.100}: {error}");
+        assert!(error.message.contains(&format!("{MEMORY_ERROR}the state of Streams and Connect")), "{lines:.100}: {error}");
     }
 }
 
 #[test]
 fn snapshots_are_thinned_only_when_they_could_exceed_the_limit() {
     let kept = |limit: &str| {
-        let session = finished(&format!("{TOPIC}limit memory {limit}\nconsumer c --topic t\n{PRODUCER}\nrun 1500ms"));
+        let session = run_to_end(&format!("{TOPIC}limit memory {limit}\nconsumer c --topic t\n{PRODUCER}\nrun 1500ms"));
         let mut ladder = SnapshotLadder::new(1, 16);
         for step in 0..16 {
             ladder.note(step, || step);
@@ -163,7 +163,7 @@ fn the_default_limit_follows_the_host() {
     assert_eq!(run("ulimit -v 3000000"), (Some(0), String::new()));
     for (setup, message) in [
         ("ulimit -v 500000", "needs more than 128 MB of memory"),
-        ("export TERRARIUM_MEMORY_MB=20", FULL),
+        ("export TERRARIUM_MEMORY_MB=20", MEMORY_ERROR),
         ("export TERRARIUM_MEMORY_MB=20", "or give the process more memory"),
         ("export TERRARIUM_MEMORY_MB=2GB", "invalid TERRARIUM_MEMORY_MB `2GB`"),
     ] {
@@ -174,18 +174,18 @@ fn the_default_limit_follows_the_host() {
 
 #[test]
 fn every_command_reports_the_limit() {
-    let script = limited(&format!("{PRODUCER}\nrun 1h"));
+    let script = with_memory_limit(&format!("{PRODUCER}\nrun 1h"));
     for arguments in
         [&["run", "-"][..], &["check", "-"], &["experiment", "-"], &["explore", "--never", "lost() > 0", "-"]]
     {
         let output = terrarium(arguments, &script);
-        assert!(output.status == 2 && output.err.contains(FULL), "{arguments:?}: {}", output.err);
+        assert!(output.status == 2 && output.err.contains(MEMORY_ERROR), "{arguments:?}: {}", output.err);
     }
-    let typed = format!("limit memory 20MB\n{PERF_TEST} --throughput 100 --record-size 100000\nrun 1h\n");
-    assert_eq!(terrarium(&["sh"], &typed).err.matches(FULL).count(), 2);
+    let input = format!("limit memory 20MB\n{PERF_TEST} --throughput 100 --record-size 100000\nrun 1h\n");
+    assert_eq!(terrarium(&["sh"], &input).err.matches(MEMORY_ERROR).count(), 2);
     let setup = format!("limit memory 20MB\n{PRODUCER}\nrun 1h\n");
     let lesson = include_str!("../../www/lessons/1.1.lesson").replacen("run 2s\n", &setup, 1);
-    assert!(Lesson::parse(&lesson).unwrap().tell(1).unwrap_err().message.contains(FULL));
+    assert!(Lesson::parse(&lesson).unwrap().resolve(1).unwrap_err().message.contains(MEMORY_ERROR));
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn the_page_gives_up_on_a_script_or_command_that_takes_too_long() {
     let error = watch_within(endless, 5_000).map(drop).unwrap_err();
     assert!(error.line == 3 && error.message.contains("after 5,000 events"), "{error}");
 
-    let mut session = finished(TOPIC);
+    let mut session = run_to_end(TOPIC);
     let error = limits::command_within(&mut session, "run until lost() > 0 within 1000000h", 5_000).unwrap_err();
     assert!(error.message.starts_with("cannot simulate more than 5,000 events"), "{error}");
     assert_eq!(session.command("run 1s"), Ok(Reply::Done));
@@ -202,11 +202,11 @@ fn the_page_gives_up_on_a_script_or_command_that_takes_too_long() {
 
 #[test]
 fn a_long_typed_run_hands_over_every_event_in_pieces() {
-    let mut session = finished(&format!("{TOPIC}{PRODUCER}"));
+    let mut session = run_to_end(&format!("{TOPIC}{PRODUCER}"));
     session.take_trace();
     let (before, mut pieces) = (session.world().event_count(), Vec::new());
     let end = session.world().now() + "5s".parse().unwrap();
-    while limits::skip_some(&mut session, end, None, u64::MAX).is_none() {
+    while limits::skip_bounded(&mut session, end, None, u64::MAX).is_none() {
         pieces.push(session.take_trace().len() as u64);
     }
     pieces.push(session.take_trace().len() as u64);
@@ -242,7 +242,7 @@ fn a_consumer_fetches_again_what_it_has_no_room_to_unpack() {
          kafka-console-consumer.sh --topic wide --from-beginning --max-messages 20 | sort -u | wc -l
          expect output matches '^20$'"
     );
-    let summary = finished(&script).summary();
+    let summary = run_to_end(&script).summary();
     assert!(summary.is_good() && summary.met == 1, "{summary}");
 }
 

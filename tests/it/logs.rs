@@ -31,7 +31,7 @@ fn run(script: &str) -> Session {
 }
 
 /// Returns a command's standard output, and its standard error or the reason it was rejected.
-fn typed(session: &mut Session, line: &str) -> (String, String) {
+fn run_command(session: &mut Session, line: &str) -> (String, String) {
     match session.command(line) {
         Ok(Reply::Said(CommandResult::Tool(tool))) => (tool.stdout, tool.stderr),
         Ok(Reply::Said(CommandResult::Refused(message))) => (String::new(), message),
@@ -41,7 +41,7 @@ fn typed(session: &mut Session, line: &str) -> (String, String) {
 }
 
 /// Masks what varies between runs. The level, prefix, wording, and logger remain.
-fn kind_of(line: &str) -> String {
+fn masked(line: &str) -> String {
     static MASKS: LazyLock<[(Regex, &str); 7]> = LazyLock::new(|| {
         [
             (r"^\[.*?\] ", ""),
@@ -58,27 +58,27 @@ fn kind_of(line: &str) -> String {
 }
 
 /// Returns how our lines differ from the real ones.
-fn differences(ours: &[&str], real: &[&str], required: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    for (whose, lines) in [("our", ours), ("the real", real)] {
+fn differences(simulated: &[&str], real: &[&str], required: &str) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (source, lines) in [("our", simulated), ("the real", real)] {
         let mut rest = lines.iter();
         let missing = required.split(" | ").find(|text| !rest.any(|line| line.contains(text)));
-        found.extend(missing.map(|text| format!("missing or too early in {whose} log: {text}")));
+        problems.extend(missing.map(|text| format!("missing or too early in {source} log: {text}")));
     }
-    let real: Vec<String> = real.iter().map(|line| kind_of(line)).collect();
+    let real: Vec<String> = real.iter().map(|line| masked(line)).collect();
     let (mut seen, mut next) = (Vec::new(), 0);
-    for kind in ours.iter().map(|line| kind_of(line)) {
+    for kind in simulated.iter().map(|line| masked(line)) {
         if seen.contains(&kind) {
             continue;
         }
         match real[next..].iter().position(|line| *line == kind) {
             Some(index) => next += index + 1,
-            None if real.contains(&kind) => found.push(format!("out of order: {kind}")),
-            None => found.push(format!("not in the real log: {kind}")),
+            None if real.contains(&kind) => problems.push(format!("out of order: {kind}")),
+            None => problems.push(format!("not in the real log: {kind}")),
         }
         seen.push(kind);
     }
-    found
+    problems
 }
 
 #[test]
@@ -96,12 +96,12 @@ fn lines_and_their_order_match_real_kafka() {
         assert!(!directives("# compare ").is_empty(), "{path:?}");
         let mut sessions = [script.split_once("# The fault").unwrap().0, &script].map(run);
         for (process, required) in directives("# compare ").iter().map(|it| it.split_once(": ").unwrap()) {
-            let [before, after] = sessions.each_mut().map(|session| typed(session, &format!("logs {process}")).0);
-            let ours = after.strip_prefix(&before).expect("a log only grows").lines();
-            let ours: Vec<_> = ours.filter(|line| !ignored.iter().any(|text| line.contains(text))).collect();
+            let [before, after] = sessions.each_mut().map(|session| run_command(session, &format!("logs {process}")).0);
+            let simulated = after.strip_prefix(&before).expect("a log only grows").lines();
+            let simulated: Vec<_> = simulated.filter(|line| !ignored.iter().any(|text| line.contains(text))).collect();
             let real: Vec<_> = recording.lines().filter_map(|it| it.strip_prefix(&format!("{process} | "))).collect();
             let name = path.file_stem().unwrap().display();
-            failures.extend(differences(&ours, &real, required).iter().map(|it| format!("{name}, {process}: {it}")));
+            failures.extend(differences(&simulated, &real, required).iter().map(|it| format!("{name}, {process}: {it}")));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
@@ -110,7 +110,7 @@ fn lines_and_their_order_match_real_kafka() {
 #[test]
 fn the_comparison_notices_wording_levels_order_and_silence() {
     let (lost, found) = ("[1] WARN Lost node 1 (a)", "[2] INFO Found node 2 (a)");
-    let matches = |ours: &[&str]| differences(ours, &[lost, found], "node").is_empty();
+    let matches = |simulated: &[&str]| differences(simulated, &[lost, found], "node").is_empty();
     assert!(matches(&["[7] WARN Lost node 3 (a)", found]));
     for wrong in [&["[1] WARN Lost a node 1 (a)"][..], &["[1] INFO Lost node 1 (a)"], &[found, lost], &[]] {
         assert!(!matches(wrong), "{wrong:?}");
@@ -121,7 +121,7 @@ fn the_comparison_notices_wording_levels_order_and_silence() {
 fn commands_select_processes_and_lines() {
     let mut session = run(&format!("{SHOP}logs c | grep Adding | tail -1\nexpect output matches \"t-0\""));
     let hash = session.world().trace_hash();
-    let mut out = |line: &str| typed(&mut session, line).0;
+    let mut out = |line: &str| run_command(&mut session, line).0;
     let broker = out("logs broker 2");
     assert!(broker.contains("Leader t-0") && !out("logs broker 1").contains("Leader t-0"));
     assert!(out("logs controller 101").contains("Becoming the active controller"));
@@ -150,7 +150,7 @@ fn missing_logs_and_bad_arguments_get_a_message() {
         ("docker logs", "missing container name"),
         ("docker logs postgres | grep ready", "unknown process `postgres`"),
     ] {
-        let (_, message) = typed(&mut session, line);
+        let (_, message) = run_command(&mut session, line);
         assert!(message.contains(expected), "{line}: {message}");
     }
 }
@@ -180,7 +180,7 @@ fn a_log_survives_a_restart_and_a_snapshot_keeps_its_own() {
 fn a_full_log_drops_its_oldest_lines() {
     let big = "producer big --topic t --rate 100/s --command-property max.request.size=10\nrun 15s";
     let mut session = run(&format!("{SHOP}{big}"));
-    let (lines, note) = typed(&mut session, "logs big | grep errors.RecordTooLargeException");
+    let (lines, note) = run_command(&mut session, "logs big | grep errors.RecordTooLargeException");
     let world = session.world();
     assert_eq!(lines.lines().count(), 1_000);
     assert!(note.contains(&format!("dropped: {}.", logs::dropped(world))), "{note}");
@@ -208,11 +208,11 @@ fn the_application_logs_its_exceptions() {
 #[test]
 fn zookeeper_mode_has_no_kraft_lines() {
     let script = SHOP.replace("--controllers 1", "--zookeeper 1") + "crash broker 2\nrun 30s\nstart broker 2\nrun 10s";
-    let (all, _) = typed(&mut run(&script), "logs");
+    let (log, _) = run_command(&mut run(&script), "logs");
     for line in ["successfully elected", "[KafkaServer id=2] started", "New broker startup callback", "Leader t-0"] {
-        assert!(all.contains(line), "{line}");
+        assert!(log.contains(line), "{line}");
     }
-    assert_eq!(Regex::new("Raft|Quorum|Lifecycle|[fF]encing|name=heartbeat").unwrap().find(&all), None);
+    assert_eq!(Regex::new("Raft|Quorum|Lifecycle|[fF]encing|name=heartbeat").unwrap().find(&log), None);
 }
 
 #[test]
@@ -222,7 +222,7 @@ fn a_fenced_auto_commit_stops_its_consumer_before_the_next_heartbeat() {
     let mut session = run(&format!(
         "{SHOP}consumer old {flags}\nrun 8s\nconsumer new {flags}\nrun 3s\nexpect state(consumer old) != running\n"
     ));
-    let (log, _) = typed(&mut session, "logs old");
+    let (log, _) = run_command(&mut session, "logs old");
     assert!(log.contains("Get fenced exception for group.instance.id i, current member.id is i-"), "{log}");
 }
 
@@ -249,7 +249,7 @@ fn a_followers_fetch_fails_after_the_request_timeout_and_lists_what_it_removed()
         let mut cut_off = session.clone();
         cut_off.command("cut broker 1 broker 2").unwrap();
         cut_off.command("run 4s").unwrap();
-        let (log, _) = typed(&mut cut_off, "logs broker 2 | grep FetchRequest");
+        let (log, _) = run_command(&mut cut_off, "logs broker 2 | grep FetchRequest");
         assert_eq!(log.matches("Error in response for fetch request").count(), 1, "{log}");
         removal.is_match(&log)
     });

@@ -14,7 +14,7 @@ mod gateway;
 mod golden;
 mod incidents;
 mod lab;
-mod laws;
+mod guarantees;
 mod limits;
 mod logs;
 mod manual;

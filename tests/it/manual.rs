@@ -6,7 +6,7 @@
 #![expect(clippy::disallowed_methods, reason = "the manual is a set of files")]
 
 use crate::cli::terrarium;
-use kafka_terrarium::check::LAWS;
+use kafka_terrarium::check::GUARANTEES;
 use kafka_terrarium::script::{BREAKPOINTS, Script, VERBS};
 use regex_lite::Regex;
 use std::fs;
@@ -25,12 +25,12 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
 /// Every Markdown page, with its text.
 fn pages() -> Vec<(PathBuf, String)> {
     let top = ["README.md", "CONTRIBUTING.md", "ARCHITECTURE.md"].map(|name| root().join(name));
-    let all = files_in(&root().join("docs")).into_iter().filter(|path| path.extension().is_some_and(|it| it == "md"));
-    all.chain(top).map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
+    let markdown_files = files_in(&root().join("docs")).into_iter().filter(|path| path.extension().is_some_and(|it| it == "md"));
+    markdown_files.chain(top).map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }
 
 /// Splits a page into its prose and its fenced blocks, each with its language.
-fn split(page: &str) -> (String, Vec<(&str, String)>) {
+fn split_page(page: &str) -> (String, Vec<(&str, String)>) {
     let (mut prose, mut blocks, mut fence) = (String::new(), Vec::<(&str, String)>::new(), None);
     for line in page.lines() {
         let language = line.trim_start().trim_start_matches('`');
@@ -62,13 +62,13 @@ fn every_link_leads_somewhere() {
         if name.as_ref().is_some_and(|name| name != "SUMMARY.md" && !contents.contains(&format!("({name})"))) {
             broken.push(format!("{} isn't in SUMMARY.md", path.display()));
         }
-        for found in link.captures_iter(&split(&text).0).filter(|found| !found[1].starts_with("https://")) {
+        for found in link.captures_iter(&split_page(&text).0).filter(|found| !found[1].starts_with("https://")) {
             let target = if found[1].is_empty() { path.clone() } else { path.with_file_name(&found[1]) };
             // The site has only what's under docs/.
             let exists =
                 target.canonicalize().is_ok_and(|it| name.is_none() || it.starts_with(docs.canonicalize().unwrap()));
             let has_heading = || {
-                let prose = split(&fs::read_to_string(&target).unwrap()).0;
+                let prose = split_page(&fs::read_to_string(&target).unwrap()).0;
                 prose.lines().any(|line| line.starts_with('#') && anchor(line) == found[2])
             };
             if !exists || !found[2].is_empty() && !has_heading() {
@@ -84,14 +84,14 @@ fn every_example_works() {
     let (mut failed, mut scripts) = (Vec::new(), 0);
     let word = Regex::new(r#""([^"]*)"|'([^']*)'|(\S+)"#).unwrap();
     for (path, text) in pages() {
-        let mut fail = |example: &str, why: String| failed.push(format!("{}:\n{example}\n{why}", path.display()));
-        for (language, code) in split(&text).1 {
+        let mut fail = |example: &str, reason: String| failed.push(format!("{}:\n{example}\n{reason}", path.display()));
+        for (language, code) in split_page(&text).1 {
             match language {
                 "terra" => {
-                    let ran = terrarium(&["run", "-"], &code);
+                    let result = terrarium(&["run", "-"], &code);
                     scripts += 1;
-                    if ran.status != 0 {
-                        fail(&code, ran.err);
+                    if result.status != 0 {
+                        fail(&code, result.err);
                     }
                 }
                 "terra,fragment" => {
@@ -143,7 +143,7 @@ fn table<const N: usize>(header: [&str; N], rows: impl IntoIterator<Item = [Stri
     )
 }
 
-fn sentence(phrase: &str) -> String {
+fn capitalized(phrase: &str) -> String {
     format!("{}{}", phrase[..1].to_uppercase(), &phrase[1..]).replace('<', "&lt;")
 }
 
@@ -158,13 +158,13 @@ fn script_language() -> String {
         page += &format!(
             "\n### `{}`\n\n{}.\n\n```text\n{}\n```\n",
             verb.name,
-            sentence(verb.about),
+            capitalized(verb.about),
             verb.examples.join("\n")
         );
         if !verb.flags.is_empty() {
             page += &table(
                 ["Flag", "Description"],
-                verb.flags.iter().map(|(flag, about)| [format!("`{flag}`"), sentence(about)]),
+                verb.flags.iter().map(|(flag, about)| [format!("`{flag}`"), capitalized(about)]),
             );
         }
     }
@@ -172,18 +172,18 @@ fn script_language() -> String {
              and\narguments in brackets are optional.\n";
     page += &table(
         ["Function", "Result"],
-        terrarium_sim::script::all_functions().map(|it| [format!("`{}({})`", it.name, it.takes), sentence(it.about)]),
+        terrarium_sim::script::all_functions().map(|it| [format!("`{}({})`", it.name, it.takes), capitalized(it.about)]),
     );
     page += "\n## Breakpoints\n\n`break when` takes any condition, or one of these events.\n";
-    page += &table(["Event", "Stops when"], BREAKPOINTS.map(|(event, about)| [format!("`{event}`"), sentence(about)]));
+    page += &table(["Event", "Stops when"], BREAKPOINTS.map(|(event, about)| [format!("`{event}`"), capitalized(about)]));
     page += "\n## Kafka's tools\n\nRun a tool with `--help` to see its flags.\n";
     let tools = &terrarium_watch::queries::vocabulary().tools;
-    page + &table(["Tool", "Description"], tools.iter().map(|tool| [format!("`{}`", tool.name), sentence(&tool.about)]))
+    page + &table(["Tool", "Description"], tools.iter().map(|tool| [format!("`{}`", tool.name), capitalized(&tool.about)]))
 }
 
 fn guarantees() -> String {
     let meaning = |name: &str| terrarium_model::terms::terms().iter().find(|term| term.law == Some(name)).unwrap().text;
-    let rows = LAWS.map(|(name, title)| [title.to_owned(), format!("`{name}`"), meaning(name).to_owned()]);
+    let rows = GUARANTEES.map(|(name, title)| [title.to_owned(), format!("`{name}`"), meaning(name).to_owned()]);
     format!(
         "# Guarantees\n\nThe simulator checks these guarantees after every event. Once one is broken, it stays broken, and \
          `terrarium run`\nexits with status 1. The script language calls them laws: `expect laws hold` checks all of them, and \
@@ -245,7 +245,7 @@ fn the_readme_has_the_current_lesson_count() {
 fn the_first_script_prints_what_its_guide_shows() {
     let path = root().join("docs/guides/scripts.md");
     let guide = fs::read_to_string(&path).unwrap();
-    let blocks = split(&guide).1;
+    let blocks = split_page(&guide).1;
     let first = |language: &str| blocks.iter().find(|block| block.0 == language).unwrap().1.clone();
     let current = guide.replacen(&first("text"), &terrarium(&["run", "-"], &first("terra")).out, 1);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {

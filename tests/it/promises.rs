@@ -31,15 +31,15 @@ const _: fn(kafka_terrarium::check::jepsen::KindOfAnomaly) -> usize = |kind| kin
 
 #[test]
 fn every_script_line_still_parses() {
-    let mut refused = Vec::new();
+    let mut rejected = Vec::new();
     for line in SCRIPT_LINES.lines() {
-        let sets_up = line.starts_with("cluster ") || line.starts_with("controller ");
-        let script = if sets_up { line.to_owned() } else { format!("cluster --brokers 6\n{line}") };
+        let is_setup = line.starts_with("cluster ") || line.starts_with("controller ");
+        let script = if is_setup { line.to_owned() } else { format!("cluster --brokers 6\n{line}") };
         if let Err(error) = Script::parse(&script) {
-            refused.push(format!("{line}\n    {error}"));
+            rejected.push(format!("{line}\n    {error}"));
         }
     }
-    assert!(refused.is_empty(), "{}", refused.join("\n"));
+    assert!(rejected.is_empty(), "{}", rejected.join("\n"));
 }
 
 #[test]
@@ -109,7 +109,7 @@ impl Watcher for Counter {
 #[test]
 fn the_embedded_gateway_api_still_works() -> Result<(), GatewayError> {
     let GatewaySpec { seed, listen, .. } = GatewaySpec::new("");
-    let (told, counts) = channel();
+    let (sender, counts) = channel();
     let spec = GatewaySpec {
         script: "cluster --brokers 1\nkafka-topics.sh --create --topic orders\n".into(),
         seed,
@@ -117,7 +117,7 @@ fn the_embedded_gateway_api_still_works() -> Result<(), GatewayError> {
         advertised_host: Some("localhost".into()),
         control: Some(listen),
         record: true,
-        watcher: Some(Box::new(Counter(told))),
+        watcher: Some(Box::new(Counter(sender))),
     };
     let gateway = Gateway::start(spec)?;
     let ready = gateway.ready().clone();
@@ -126,10 +126,10 @@ fn the_embedded_gateway_api_still_works() -> Result<(), GatewayError> {
     assert!(ready.control.is_some_and(|address| address.ip().is_loopback()));
 
     let commander: Commander = gateway.commander();
-    let answer: Answer = commander.command("show leader(orders-0)").expect("it has a leader");
-    let line = format!("{{\"ok\":{{\"t\":{:?},\"value\":1}}}}\n", answer.time.as_secs_f64());
-    assert_eq!(answer_line(&Ok(answer.clone())), line);
-    assert_eq!((answer.value, answer.out, answer.exit), (Some(Value::Number(1)), None, None));
+    let response: Answer = commander.command("show leader(orders-0)").expect("it has a leader");
+    let line = format!("{{\"ok\":{{\"t\":{:?},\"value\":1}}}}\n", response.time.as_secs_f64());
+    assert_eq!(answer_line(&Ok(response.clone())), line);
+    assert_eq!((response.value, response.out, response.exit), (Some(Value::Number(1)), None, None));
     let listed = gateway.command("kafka-topics.sh --list").expect("the cluster is well");
     assert_eq!((listed.out.as_deref(), listed.err, listed.exit), (Some("orders\n"), None, Some(0)));
     let Refusal { message, column } = gateway.command("crash broker 9").expect_err("there is no such broker");

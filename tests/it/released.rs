@@ -9,25 +9,25 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// A save and the state it was saved in. The accompanying text file describes the same state.
-struct Released {
+struct ReleasedSave {
     file: &'static str,
     title: Option<&'static str>,
     seed: u64,
     /// The typed commands, each with its time in microseconds.
-    typed: &'static [(u64, &'static str)],
+    commands: &'static [(u64, &'static str)],
     /// The nodes that expressions in those commands resolved to, if the save records them.
     nodes: &'static [i32],
-    stands: SimTime,
-    trace: u64,
+    saved_at: SimTime,
+    trace_hash: u64,
     values: &'static [(&'static str, &'static str)],
 }
 
-const ALL: [Released; 5] = [
-    Released {
+const RELEASED_SAVES: [ReleasedSave; 5] = [
+    ReleasedSave {
         file: "first-leader-crash",
         title: Some("The leader dies"),
         seed: 7,
-        typed: &[
+        commands: &[
             (12_621_420, "crash leader(orders-0)"),
             (24_621_420, "start broker 1"),
             (25_621_420, "start broker 2"),
@@ -35,15 +35,15 @@ const ALL: [Released; 5] = [
             (40_621_420, "kafka-topics.sh --describe --topic orders"),
         ],
         nodes: &[],
-        stands: SimTime(46_621_420),
-        trace: 0x11d1_673b_fe05_8b01,
+        saved_at: SimTime(46_621_420),
+        trace_hash: 0x11d1_673b_fe05_8b01,
         values: &[("epoch(orders-0)", "1"), ("isr(orders-0)", "{3,1,2}"), ("leader(orders-0)", "3")],
     },
-    Released {
+    ReleasedSave {
         file: "group-rebalance",
         title: Some("Four consumers, three partitions"),
         seed: 2_413_215_655,
-        typed: &[
+        commands: &[
             (10_376_257, "consumer bill-3 --topic orders --group billing"),
             (15_376_257, "consumer bill-4 --topic orders --group billing"),
             (21_376_257, "crash consumer bill-1"),
@@ -53,29 +53,29 @@ const ALL: [Released; 5] = [
             ),
         ],
         nodes: &[],
-        stands: SimTime(84_376_257),
-        trace: 0xea0b_31af_f251_267a,
+        saved_at: SimTime(84_376_257),
+        trace_hash: 0xea0b_31af_f251_267a,
         values: &[("members(billing)", "{bill-2,bill-3,bill-4}"), ("generation(billing)", "4")],
     },
-    Released {
+    ReleasedSave {
         file: "format-1",
         title: Some("One broker, first light"),
         seed: 5,
-        typed: &[
+        commands: &[
             (8_000_000, "kafka-topics.sh --create --topic more --partitions 2"),
             (12_000_000, "send checkout key=alice value=hello"),
             (20_000_000, "kafka-topics.sh --list"),
         ],
         nodes: &[],
-        stands: SimTime(30_000_000),
-        trace: 0x60ea_8c93_0249_5f5c,
+        saved_at: SimTime(30_000_000),
+        trace_hash: 0x60ea_8c93_0249_5f5c,
         values: &[],
     },
-    Released {
+    ReleasedSave {
         file: "clients-outside",
         title: Some("Orders from outside"),
         seed: 11,
-        typed: &[
+        commands: &[
             (7_477_349, "show leader(orders-0)"),
             (7_478_189, "crash leader(orders-0)"),
             (14_944_799, "crash leader(orders-0)"),
@@ -89,18 +89,18 @@ const ALL: [Released; 5] = [
             (28_101_422, "show committed(billing, orders-0)"),
         ],
         nodes: &[2, 3],
-        stands: SimTime(28_104_696),
-        trace: 0x3acb_404c_fea0_a217,
+        saved_at: SimTime(28_104_696),
+        trace_hash: 0x3acb_404c_fea0_a217,
         values: &[("leader(orders-0)", "1"), ("epoch(orders-0)", "2"), ("committed(billing, orders-0)", "25")],
     },
-    Released {
+    ReleasedSave {
         file: "share-group",
         title: None,
         seed: 1,
-        typed: &[(16_035_596, "crash leader(jobs-0)")],
+        commands: &[(16_035_596, "crash leader(jobs-0)")],
         nodes: &[1],
-        stands: SimTime(31_045_891),
-        trace: 0xe996_2dee_232c_fa23,
+        saved_at: SimTime(31_045_891),
+        trace_hash: 0xe996_2dee_232c_fa23,
         values: &[("epoch(jobs-0)", "1"), ("members(workers)", "{w-1,w-2}")],
     },
 ];
@@ -119,21 +119,21 @@ fn path(file: &str) -> PathBuf {
 }
 
 /// Opens a save, and checks what must survive any change to the engine.
-fn open(released: &Released) -> Session {
+fn open(released: &ReleasedSave) -> Session {
     let file = released.file;
     let save = fs::read(path(&format!("{file}.save"))).unwrap();
     let session = Session::from_save(&save).unwrap_or_else(|error| panic!("{file}: {error}"));
     assert_eq!((session.title(), session.seed()), (released.title, released.seed), "{file}");
-    let typed: Vec<(u64, &str)> = session.log().iter().map(|typed| (typed.at.0, typed.line.as_str())).collect();
-    assert_eq!((&typed[..], session.world().now()), (released.typed, released.stands), "{file}");
+    let commands: Vec<(u64, &str)> = session.log().iter().map(|commands| (commands.at.0, commands.line.as_str())).collect();
+    assert_eq!((&commands[..], session.world().now()), (released.commands, released.saved_at), "{file}");
     let nodes: Vec<i32> = session.chosen().iter().map(|chosen| chosen.node).collect();
     assert!(released.nodes.is_empty() || nodes == released.nodes, "{file}: {nodes:?}");
     session
 }
 
-fn assert_exact(session: &Session, released: &Released) {
+fn assert_exact(session: &Session, released: &ReleasedSave) {
     let file = released.file;
-    assert_eq!(session.world().trace_hash(), released.trace, "{file}");
+    assert_eq!(session.world().trace_hash(), released.trace_hash, "{file}");
     for (expression, value) in released.values {
         let Ok(Reply::Said(CommandResult::Value(found))) = session.clone().command(&format!("show {expression}"))
         else {
@@ -145,7 +145,7 @@ fn assert_exact(session: &Session, released: &Released) {
 
 #[test]
 fn every_released_save_loads_completely() {
-    for released in ALL {
+    for released in RELEASED_SAVES {
         let session = open(&released);
         match session.difference() {
             None => assert_exact(&session, &released),
@@ -163,7 +163,7 @@ fn every_released_save_loads_completely() {
 #[test]
 fn a_save_from_the_current_engine_replays_exactly() {
     let (title, seed, end) = (Some("A leader fails over"), 3, SimTime(50_000_000));
-    let typed = &[
+    let commands = &[
         (12_000_000, "crash leader(orders-0)"),
         (26_000_000, "start broker 2"),
         (34_000_000, "consumer billing-2 --topic orders --group billing"),
@@ -171,7 +171,7 @@ fn a_save_from_the_current_engine_replays_exactly() {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         let mut session = Session::start(CURRENT_SCRIPT, seed).unwrap();
         session.rename(title.map(Into::into));
-        for (at, line) in typed {
+        for (at, line) in commands {
             session.advance_to(SimTime(*at));
             session.command(line).unwrap();
         }
@@ -179,14 +179,14 @@ fn a_save_from_the_current_engine_replays_exactly() {
         fs::write(path("current.save"), session.to_save()).unwrap();
         fs::write(path("current.hash"), format!("{:016x}\n", session.world().trace_hash())).unwrap();
     }
-    let current = Released {
+    let current = ReleasedSave {
         file: "current",
         title,
         seed,
-        typed,
+        commands,
         nodes: &[2],
-        stands: end,
-        trace: u64::from_str_radix(fs::read_to_string(path("current.hash")).unwrap().trim(), 16).unwrap(),
+        saved_at: end,
+        trace_hash: u64::from_str_radix(fs::read_to_string(path("current.hash")).unwrap().trim(), 16).unwrap(),
         values: &[
             ("leader(orders-0)", "3"),
             ("epoch(orders-0)", "1"),
@@ -223,7 +223,7 @@ fn a_released_results_file_is_read() {
 }
 
 #[test]
-fn a_recording_shows_its_real_clients_whether_played_or_sought() {
+fn a_recording_shows_its_real_clients_after_playing_or_seeking() {
     use kafka_terrarium::session::{Loading, SessionLoader};
     use terrarium_watch::observe::{Observer, TraceDigest};
     let save = fs::read(path("clients-outside.save")).unwrap();
@@ -231,14 +231,14 @@ fn a_recording_shows_its_real_clients_whether_played_or_sought() {
     let (mut playing, mut digest, mut roles) = (Observer::default(), TraceDigest::default(), Vec::new());
     while let Loading::Fraction(_) = loader.poll(50).unwrap() {
         let events = loader.take_trace();
-        events.iter().for_each(|event| digest.hear(event));
+        events.iter().for_each(|event| digest.on_event(event));
         playing.frame(loader.session().world(), &events);
         let mut seeking = Observer::default();
-        seeking.survey(loader.session().world(), digest.clone());
-        let (played, sought) = (playing.scene(), seeking.scene());
+        seeking.rebuild(loader.session().world(), digest.clone());
+        let (played, after_seek) = (playing.scene(), seeking.scene());
         assert_eq!(
             (&played.real, &played.consumers, &played.clients),
-            (&sought.real, &sought.consumers, &sought.clients)
+            (&after_seek.real, &after_seek.consumers, &after_seek.clients)
         );
         roles.extend(played.real.iter().map(|(host, it)| format!("{}: {}", it.client_id, played.real_role(*host))));
     }

@@ -1,10 +1,10 @@
 //! Tests what leads a beginner through the sandbox: answers, ready questions, filters, and the gallery.
 
-use crate::branches::{assert_loads_whole, compare, go, loss, play, second, start, what_if};
+use crate::branches::{assert_loads_unchanged, compare, seek_to, session_with_loss, play, second, start, what_if};
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::view::{Branches, Goal, WhatIf};
 use terrarium_base::reports::{FaultMarker, Series};
-use terrarium_model::activity::{Activity, event_to_explain, ready_questions};
+use terrarium_model::activity::{Activity, event_to_explain, suggested_what_ifs};
 use terrarium_model::filter::Filter;
 use terrarium_model::metrics::{Axes, Chart};
 use terrarium_model::scenarios::{BuiltIn, SCENARIOS, Scenario, search, version_line};
@@ -13,7 +13,7 @@ use terrarium_watch::activity::activity;
 use terrarium_watch::queries::lag_history;
 
 /// Starts a cluster in which each broker leads one partition, and plays it to 20 s. `flags` are for the consumers.
-fn shop(flags: &str) -> Branches {
+fn start_shop(flags: &str) -> Branches {
     let mut branches = start(&format!(
         "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic orders --replica-assignment 2:3:1,3:1:2,1:2:3
@@ -37,7 +37,7 @@ fn report(branches: &Branches) -> Activity {
 
 fn questions(branches: &Branches) -> Vec<(String, WhatIf)> {
     let track = branches.open();
-    ready_questions(&report(branches).actions, track.watch.scene(), &track.chronicle, track.watch.position().at)
+    suggested_what_ifs(&report(branches).actions, track.watch.scene(), &track.chronicle, track.watch.position().at)
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn a_script_is_pending_until_it_makes_its_last_change_or_is_canceled() {
     let rewound = |script: &str| {
         let mut branches = start(&format!("cluster --brokers 2 --controllers 1\n{script}\nrun 10s"));
         play(&mut branches, second(20));
-        go(&mut branches, Goal::Time(second(2)));
+        seek_to(&mut branches, Goal::Time(second(2)));
         branches.command("crash broker 2", true).unwrap();
         branches
     };
@@ -64,20 +64,20 @@ fn a_script_is_pending_until_it_makes_its_last_change_or_is_canceled() {
 
 #[test]
 fn a_crash_says_who_took_over_and_when() {
-    let mut branches = shop("");
+    let mut branches = start_shop("");
     run(&mut branches, "crash leader(orders-0)", 35);
     let (track, tp) = (branches.open(), TopicPartition::new("orders", 0));
     let elected = track.chronicle.leaderships(&tp).iter().find(|it| it.leader == Some(3)).unwrap().at;
-    let delay = terrarium_model::text::long(elected.since(second(20)));
-    let answer = |at| activity(track, second(at)).takeover.map(|it| it.text);
-    assert_eq!(answer(19), None);
-    assert_eq!(answer(22).unwrap(), "Broker 2 crashed, and no new leader has been elected for `orders-0` yet.");
+    let delay = terrarium_model::text::format_duration(elected.since(second(20)));
+    let takeover_text = |at| activity(track, second(at)).takeover.map(|it| it.text);
+    assert_eq!(takeover_text(19), None);
+    assert_eq!(takeover_text(22).unwrap(), "Broker 2 crashed, and no new leader has been elected for `orders-0` yet.");
     let reason = "The controller first waited for `broker.session.timeout.ms`.";
-    assert_eq!(answer(35).unwrap(), format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}"));
+    assert_eq!(takeover_text(35).unwrap(), format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}"));
 
     let subject = Selection::Partition(tp);
-    let why = |at| event_to_explain(&subject, track.watch.scene(), &track.chronicle, at).unwrap().at;
-    assert_eq!([why(second(22)), why(elected)], [second(20), elected]);
+    let explained_at = |at| event_to_explain(&subject, track.watch.scene(), &track.chronicle, at).unwrap().at;
+    assert_eq!([explained_at(second(22)), explained_at(elected)], [second(20), elected]);
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn no_broker_takes_over_a_single_replica() {
 
 #[test]
 fn an_eager_rebalance_stops_every_consumer_even_if_one_has_crashed() {
-    let mut branches = shop("");
+    let mut branches = start_shop("");
     run(&mut branches, "crash consumer b", 20);
     run(&mut branches, "consumer c --topic orders --group billing", 80);
     let text = report(&branches).rebalance.unwrap().text;
@@ -108,13 +108,13 @@ fn who_stops_reading_depends_on_the_protocol() {
         (cooperative, "` stopped reading only `orders-"),
         ("--command-property group.protocol=consumer", "` stopped reading only `orders-"),
     ] {
-        let mut branches = shop(flags);
+        let mut branches = start_shop(flags);
         run(&mut branches, &format!("consumer c --topic orders --group billing {flags}"), 20);
         assert_eq!(report(&branches).joining.unwrap(), "`c` is *joining* group `billing`.");
         play(&mut branches, second(40));
         let Activity { rebalance, joining, .. } = report(&branches);
-        let (text, own) = (rebalance.unwrap().text, &branches.open().watch.scene().consumers["c"].assigned[0]);
-        assert!(text.contains(expected) && text.ends_with(&format!("`c` got `{own}`.")), "{flags}: {text}");
+        let (text, assigned) = (rebalance.unwrap().text, &branches.open().watch.scene().consumers["c"].assigned[0]);
+        assert!(text.contains(expected) && text.ends_with(&format!("`c` got `{assigned}`.")), "{flags}: {text}");
         assert_eq!(joining, None);
         run(&mut branches, "close a", 55);
         assert_eq!(report(&branches).rebalance.unwrap().text, text, "a later rebalance doesn't change the answer");
@@ -125,7 +125,7 @@ fn who_stops_reading_depends_on_the_protocol() {
 
 #[test]
 fn share_consumers_stop_no_one_and_assigned_consumers_never_join() {
-    let mut branches = shop("--share");
+    let mut branches = start_shop("--share");
     run(&mut branches, "consumer manual --assign orders-0 --group other", 21);
     assert_eq!((report(&branches).rebalance, report(&branches).joining), (None, None));
     run(&mut branches, "consumer c --topic orders --group billing --share", 35);
@@ -136,7 +136,7 @@ fn share_consumers_stop_no_one_and_assigned_consumers_never_join() {
 #[test]
 fn the_answer_about_acks_counts_the_lost_records() {
     let branches = start(Scenario::named("leader-cut-off").unwrap().script);
-    let lost = branches.open().watch.whole().world().lost();
+    let lost = branches.open().watch.full_session().world().lost();
     let expected = format!(
         "No. With `acks=1`, `hasty` lost {lost} acknowledged records that only the old leader had. With `acks=all`, \
          `careful` lost none."
@@ -146,63 +146,63 @@ fn the_answer_about_acks_counts_the_lost_records() {
 
 #[test]
 fn leaving_a_crash_out_gives_the_history_without_it() {
-    let (mut branches, mut untouched) = (shop(""), shop(""));
+    let (mut branches, mut untouched) = (start_shop(""), start_shop(""));
     for line in ["send shop value=before", "crash broker 2", "send shop value=after"] {
         run(&mut branches, line, 20);
     }
     play(&mut branches, second(45));
     run(&mut untouched, "send shop value=before", 20);
     run(&mut untouched, "send shop value=after", 45);
-    let (question, what) = questions(&branches).remove(0);
+    let (question, change) = questions(&branches).remove(0);
     assert_eq!(question, "What if broker 2 hadn’t crashed?");
-    assert_eq!(what_if(&mut branches, &what), None);
-    let hash = |it: &Branches| it.open().watch.whole().world().trace_hash();
+    assert_eq!(what_if(&mut branches, &change), None);
+    let hash = |branches: &Branches| branches.open().watch.full_session().world().trace_hash();
     assert_eq!(hash(&branches), hash(&untouched));
     assert_eq!(branches.undoable().redo, None);
-    assert_loads_whole(&branches, &branches.to_save());
+    assert_loads_unchanged(&branches, &branches.to_save());
     let comparison = compare(&branches).1.comparison;
     assert_eq!(comparison.sides.map(|side| side.change), ["crash broker 2", "without crash broker 2"]);
     let sentence = comparison.sentence;
     assert!(sentence.contains(" with broker 2’s crash and ") && sentence.ends_with(" without it."), "{sentence}");
-    assert!(what_if(&mut branches, &what).unwrap().starts_with("cannot leave out `crash broker 2`"));
+    assert!(what_if(&mut branches, &change).unwrap().starts_with("cannot leave out `crash broker 2`"));
 }
 
 #[test]
 fn every_ready_question_runs() {
     let scenario = |name| start(Scenario::named(name).unwrap().script);
-    for (mut branches, count) in [(loss(), 6), (scenario("first"), 2), (scenario("unclean-election"), 3)] {
-        let all = questions(&branches);
-        assert_eq!(all.len(), count, "{all:?}");
-        for (question, what) in all {
-            assert_eq!(what_if(&mut branches, &what), None, "{question}");
-            go(&mut branches, Goal::Branch(0));
+    for (mut branches, count) in [(session_with_loss(), 6), (scenario("first"), 2), (scenario("unclean-election"), 3)] {
+        let ready = questions(&branches);
+        assert_eq!(ready.len(), count, "{ready:?}");
+        for (question, change) in ready {
+            assert_eq!(what_if(&mut branches, &change), None, "{question}");
+            seek_to(&mut branches, Goal::Branch(0));
         }
-        assert_loads_whole(&branches, &branches.to_save());
+        assert_loads_unchanged(&branches, &branches.to_save());
     }
 }
 
 #[test]
 fn only_commands_that_change_the_cluster_are_actions() {
-    let mut branches = shop("");
+    let mut branches = start_shop("");
     run(&mut branches, "kafka-topics.sh --describe", 21);
     run(&mut branches, "crash leader(orders-0)", 22);
     run(&mut branches, "crash leader(orders-1)", 23);
     run(&mut branches, "status", 23);
     branches.command("crash broker 9", false).unwrap_err();
-    go(&mut branches, Goal::Time(second(10)));
+    seek_to(&mut branches, Goal::Time(second(10)));
     let actions: Vec<_> = report(&branches).actions.into_iter().map(|it| (it.at, it.label)).collect();
     assert_eq!(actions, [(second(21), "You crashed broker 2".into()), (second(22), "You crashed broker 3".into())]);
 }
 
 #[test]
 fn lag_history_matches_the_scene_at_each_time() {
-    let (mut branches, partitions) = (shop(""), [TopicPartition::new("orders", 0)]);
+    let (mut branches, partitions) = (start_shop(""), [TopicPartition::new("orders", 0)]);
     play(&mut branches, second(60));
     let tp = &partitions[0];
     let samples = lag_history(&branches.open().watch, "billing", &partitions).merged(tp, &[]);
     assert!(samples.len() > 4 && samples[0].at < 25e6, "{samples:?}");
     for sample in samples {
-        go(&mut branches, Goal::Time(SimTime(sample.at as u64)));
+        seek_to(&mut branches, Goal::Time(SimTime(sample.at as u64)));
         let scene = branches.open().watch.scene();
         let shown = (scene.leader_replica(tp).unwrap().1.hw, scene.groups["billing"].committed(tp).unwrap());
         assert_eq!((sample.end, sample.committed), shown);
@@ -211,7 +211,7 @@ fn lag_history_matches_the_scene_at_each_time() {
 
 #[test]
 fn filters_find_partitions_and_errors() {
-    let mut branches = shop("");
+    let mut branches = start_shop("");
     run(&mut branches, "consumer c --topic orders --group billing", 21);
     let (scene, sent) = (branches.open().watch.scene(), branches.open().watch.recent().sent);
     let names = |text| Filter::new(text).partitions(scene).iter().map(|(tp, _)| tp.to_string()).collect::<Vec<_>>();
@@ -224,13 +224,13 @@ fn filters_find_partitions_and_errors() {
 
 #[test]
 fn crowded_fault_markers_share_a_label() {
-    let mut metrics = shop("").open().watch.whole().world().metrics();
+    let mut metrics = start_shop("").open().watch.full_session().world().metrics();
     let everywhere: Vec<u64> = (0..20).collect();
     for (times, label) in [(&[2, 3, 4][..], "crash broker 1 +2"), (&[19], "crash broker 1"), (&everywhere, "20 faults")]
     {
         let marker = |at: &u64| FaultMarker { at: second(*at), until: None, command: "crash broker 1".into() };
         metrics.faults = times.iter().map(marker).collect();
-        let chart = Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all: &[], color: "key-0" };
+        let chart = Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all_runs: &[], color: "key-0" };
         assert!(chart.svg(240.0, 96.0).contains(&format!(">{label}<")), "{label}");
     }
 }
@@ -261,10 +261,10 @@ fn every_scenario_version_is_listed() {
 fn a_partition_offers_to_heal_only_while_it_has_stalled_replicas() {
     let tp = TopicPartition::new("orders", 0);
     let heal = |branches: &Branches| {
-        let offers = terrarium_model::stage::offers(&Selection::Partition(tp.clone()), branches.open().watch.scene());
+        let offers = terrarium_model::stage::available_actions(&Selection::Partition(tp.clone()), branches.open().watch.scene());
         offers.into_iter().map(|offer| offer.line).find(|line| line.starts_with("heal"))
     };
-    let mut branches = shop("");
+    let mut branches = start_shop("");
     run(&mut branches, "pause broker 1", 35);
     assert_eq!(heal(&branches), None, "a paused follower is out of the ISR, but not stalled");
     run(&mut branches, "resume broker 1", 45);

@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 
 /// Script fragments, both valid and invalid.
-const PIECES: [&str; 114] = [
+const FRAGMENTS: [&str; 114] = [
     "cluster",
     "--brokers",
     "1",
@@ -126,22 +126,22 @@ const PIECES: [&str; 114] = [
     "/",
     "2",
 ];
-const GAPS: [&str; 8] = [" ", " ", " ", "  ", "\t", "\n", "\r\n", " \\\n"];
+const SEPARATORS: [&str; 8] = [" ", " ", " ", "  ", "\t", "\n", "\r\n", " \\\n"];
 
 fn random_text(rng: &mut Rng) -> String {
-    let pick = |rng: &mut Rng, from: &[&'static str]| from[rng.below(from.len() as u64) as usize];
+    let pick = |rng: &mut Rng, choices: &[&'static str]| choices[rng.below(choices.len() as u64) as usize];
     let mut text = String::new();
     for _ in 0..rng.below(30) {
-        text += pick(rng, &PIECES);
+        text += pick(rng, &FRAGMENTS);
         if rng.below(8) > 0 {
-            text += pick(rng, &GAPS);
+            text += pick(rng, &SEPARATORS);
         }
     }
     text
 }
 
 /// Returns `text` with some characters deleted, duplicated, or replaced.
-fn damaged(text: &str, rng: &mut Rng) -> String {
+fn mutate(text: &str, rng: &mut Rng) -> String {
     let mut chars: Vec<char> = text.chars().collect();
     for _ in 0..=rng.below(4) {
         let at = rng.below(chars.len() as u64) as usize;
@@ -159,7 +159,7 @@ fn damaged(text: &str, rng: &mut Rng) -> String {
 }
 
 /// Parses `text` as both a script and a line, and checks that any error points into the text.
-fn read(text: &str) {
+fn check_parse(text: &str) {
     for error in [Script::parse(text).err(), Line::parse(text).err()].into_iter().flatten() {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines: Vec<&str> = text.split('\n').collect();
@@ -170,7 +170,7 @@ fn read(text: &str) {
     }
 }
 
-fn golden() -> Vec<String> {
+fn golden_scripts() -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let paths = fs::read_dir(folder).expect("the golden folder").map(|entry| entry.expect("an entry").path());
     let scripts = paths.filter(|path| path.extension().is_some_and(|extension| extension == "terra"));
@@ -196,15 +196,15 @@ fn a_response_that_depends_on_uncommitted_metadata_waits() {
                expect replicas(orders-0) = {1,2,3} and isr(orders-0) = {1,2,3}\n";
     let mut runner = Runner::new(Script::parse(&script).unwrap(), 1);
     runner.finish();
-    let said: Vec<String> = runner.outputs().iter().filter_map(|output| output.printed()).collect();
-    assert_eq!((runner.stopped(), runner.summary().failed), (None, 0), "{said:?}");
-    assert!(said.iter().any(|text| text.contains("Created topic orders.")), "{said:?}");
+    let printed: Vec<String> = runner.outputs().iter().filter_map(|output| output.printed()).collect();
+    assert_eq!((runner.stopped(), runner.summary().failed), (None, 0), "{printed:?}");
+    assert!(printed.iter().any(|text| text.contains("Created topic orders.")), "{printed:?}");
 }
 
-fn read_damaged_scripts(times: usize, rng: &mut Rng) {
-    for text in golden() {
+fn check_mutated_scripts(times: usize, rng: &mut Rng) {
+    for text in golden_scripts() {
         for _ in 0..times {
-            read(&damaged(&text, rng));
+            check_parse(&mutate(&text, rng));
         }
     }
 }
@@ -213,14 +213,14 @@ fn read_damaged_scripts(times: usize, rng: &mut Rng) {
 fn any_text_parses_or_is_rejected() {
     let mut rng = Rng::stream(1, "texts");
     for _ in 0..20_000 {
-        read(&random_text(&mut rng));
+        check_parse(&random_text(&mut rng));
     }
-    read_damaged_scripts(40, &mut rng);
-    for deep in ["(", "not ", "state(", "{", "<<", "\\\n", "'", "at 1s "] {
-        read(&format!("expect {}", deep.repeat(50_000)));
-        read(&deep.repeat(50_000));
+    check_mutated_scripts(40, &mut rng);
+    for fragment in ["(", "not ", "state(", "{", "<<", "\\\n", "'", "at 1s "] {
+        check_parse(&format!("expect {}", fragment.repeat(50_000)));
+        check_parse(&fragment.repeat(50_000));
     }
-    read(&"x".repeat(2_000_000));
+    check_parse(&"x".repeat(2_000_000));
 }
 
 #[test]
@@ -283,7 +283,7 @@ fn any_script_that_parses_can_run() {
 }
 
 /// Evaluates an expression with `show` at the start of a simulation.
-fn shown(expression: &str) -> String {
+fn evaluate(expression: &str) -> String {
     let script = Script::parse(&format!("show {expression}")).unwrap_or_else(|error| panic!("{error}: {expression}"));
     let mut runner = Runner::new(script, 1);
     runner.finish();
@@ -318,24 +318,24 @@ fn expressions_evaluate_correctly() {
         ("lost()", "0"),
         ("laws hold and law(hw-monotonic) holds", "true"),
     ] {
-        assert_eq!(shown(expression), value, "{expression}");
+        assert_eq!(evaluate(expression), value, "{expression}");
     }
 }
 
 /// Generates a random arithmetic expression and its value, which is `None` if any part is undefined.
-fn computed(rng: &mut Rng, depth: u64) -> (String, Option<i64>) {
+fn random_arithmetic(rng: &mut Rng, depth: u64) -> (String, Option<i64>) {
     if depth == 0 || rng.below(4) == 0 {
         let n = rng.below(20) as i64;
         return (n.to_string(), Some(n));
     }
     // Parenthesize the operands, so that the text determines the order of evaluation.
-    let ((a, left), (b, right)) = (computed(rng, depth - 1), computed(rng, depth - 1));
-    let of_both = |compute: fn(i64, i64) -> Option<i64>| left.zip(right).and_then(|(a, b)| compute(a, b));
+    let ((a, left), (b, right)) = (random_arithmetic(rng, depth - 1), random_arithmetic(rng, depth - 1));
+    let combine = |compute: fn(i64, i64) -> Option<i64>| left.zip(right).and_then(|(a, b)| compute(a, b));
     match rng.below(4) {
-        0 => (format!("({a}) + ({b})"), of_both(i64::checked_add)),
-        1 => (format!("({a}) - ({b})"), of_both(i64::checked_sub)),
-        2 => (format!("({a}) * ({b})"), of_both(i64::checked_mul)),
-        _ => (format!("({a}) / ({b})"), of_both(i64::checked_div)),
+        0 => (format!("({a}) + ({b})"), combine(i64::checked_add)),
+        1 => (format!("({a}) - ({b})"), combine(i64::checked_sub)),
+        2 => (format!("({a}) * ({b})"), combine(i64::checked_mul)),
+        _ => (format!("({a}) / ({b})"), combine(i64::checked_div)),
     }
 }
 
@@ -343,8 +343,8 @@ fn computed(rng: &mut Rng, depth: u64) -> (String, Option<i64>) {
 fn arithmetic_follows_the_usual_rules() {
     let mut rng = Rng::stream(3, "sums");
     for _ in 0..200 {
-        let (text, value) = computed(&mut rng, 4);
-        assert_eq!(shown(&text), value.map_or("none".into(), |value| value.to_string()), "{text}");
+        let (text, value) = random_arithmetic(&mut rng, 4);
+        assert_eq!(evaluate(&text), value.map_or("none".into(), |value| value.to_string()), "{text}");
     }
     for (text, value) in [
         ("2 + 3 * 4 - 1", "13"),
@@ -356,7 +356,7 @@ fn arithmetic_follows_the_usual_rules() {
         ("1s - 2s", "none"),
         ("2 + 2 = 4 and 1 < 3 - 1", "true"),
     ] {
-        assert_eq!(shown(text), value, "{text}");
+        assert_eq!(evaluate(text), value, "{text}");
     }
 }
 
@@ -391,9 +391,9 @@ fn the_setup_lines_define_the_cluster_spec() {
         (broker.id, broker.rack.as_deref(), broker.listener.to_string().as_str()),
         (0, Some("east"), "kafka:19092")
     );
-    let set = |key: &str, value: &str| vec![(key.to_owned(), value.to_owned())];
-    assert_eq!(spec.configs, set("num.partitions", "3"), "of every node");
-    assert_eq!(broker.configs, set("message.max.bytes", "2000"));
+    let config = |key: &str, value: &str| vec![(key.to_owned(), value.to_owned())];
+    assert_eq!(spec.configs, config("num.partitions", "3"), "of every node");
+    assert_eq!(broker.configs, config("message.max.bytes", "2000"));
     assert_eq!(spec.controllers, Controllers::Combined);
     assert_eq!((spec.network.latency.0, spec.network.jitter.0), (5_000, 1_000));
     assert_eq!(spec.network.bandwidth_bytes_per_s, Some(125_000_000));
@@ -416,13 +416,13 @@ mod full_tier {
 
     #[test]
     fn more_damaged_scripts_parse_or_are_rejected() {
-        read_damaged_scripts(300, &mut Rng::stream(2, "texts"));
+        check_mutated_scripts(300, &mut Rng::stream(2, "texts"));
     }
 }
 
 #[test]
 fn partition_of_finds_a_record_by_its_value() {
-    crate::experiments::ran(
+    crate::experiments::run_script(
         "cluster --brokers 1 --controllers 1
 kafka-topics.sh --create --topic orders --partitions 4
 producer p --topic orders

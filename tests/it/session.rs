@@ -14,7 +14,7 @@ use kafka_terrarium::wire::{ApiKey, Request, RequestKind, StrBytes, TopicName};
 use std::fs;
 use std::path::Path;
 
-const STORY: &str = "\
+const SCRIPT: &str = "\
 > # A story
 cluster --brokers 1 --controllers combined --network datacenter
 kafka-topics.sh --create --topic orders --partitions 3
@@ -29,7 +29,7 @@ expect laws hold
 ";
 
 fn start(seed: u64) -> Session {
-    Session::start(STORY, seed).expect("the story is a script")
+    Session::start(SCRIPT, seed).expect("the story is a script")
 }
 
 fn at(seconds: f64) -> SimTime {
@@ -77,7 +77,7 @@ fn chunking_does_not_change_the_run() {
     let scripts = fs::read_dir(folder).expect("the golden folder").map(|entry| entry.expect("an entry").path());
     let golden = scripts.filter(|path| path.extension().is_some_and(|extension| extension == "terra"));
     let texts = golden.map(|path| fs::read_to_string(path).expect("a golden script"));
-    for text in texts.chain([STORY.to_owned()]) {
+    for text in texts.chain([SCRIPT.to_owned()]) {
         let mut whole = Session::start(&text, 5).expect("a golden script is right");
         whole.advance_to(at(10.0));
         for _ in 0..3 {
@@ -107,11 +107,11 @@ fn a_typed_command_replies_immediately_or_later() {
     );
     let Ok(Reply::Waits(origin)) = session.command("kafka-topics.sh --list") else { panic!("a tool takes its time") };
     assert_eq!(origin, Origin::Typed(1));
-    let answer = |session: &Session| session.outputs().iter().find(|output| output.origin == origin).cloned();
-    assert_eq!(answer(&session), None);
+    let find_output = |session: &Session| session.outputs().iter().find(|output| output.origin == origin).cloned();
+    assert_eq!(find_output(&session), None);
     assert_eq!(session.command("run 500ms"), Ok(Reply::Done));
     assert_eq!(session.world().now(), at(3.0));
-    let Some(CommandResult::Tool(tool)) = answer(&session).map(|output| output.said) else {
+    let Some(CommandResult::Tool(tool)) = find_output(&session).map(|output| output.said) else {
         panic!("it has its answer")
     };
     assert_eq!(tool.stdout, "orders\n");
@@ -140,13 +140,13 @@ fn an_invalid_command_changes_nothing() {
         assert_eq!(session.command(line).map_err(|error| error.to_string()), Err(error.to_owned()));
         assert_same(&session, &before);
     }
-    let refused = session.command("send nobody value=x").map_err(|error| error.to_string());
-    assert_eq!(refused, Err("1:1: producer nobody is not running".to_owned()));
+    let rejected = session.command("send nobody value=x").map_err(|error| error.to_string());
+    assert_eq!(rejected, Err("1:1: producer nobody is not running".to_owned()));
     assert_eq!(session.summary(), before.summary(), "the world is as it was");
 }
 
 /// Makes an external client connect, send a request, produce, send garbage, or disconnect.
-fn act_outside(session: &mut Session, conns: &mut Vec<ConnId>, rng: &mut Rng) {
+fn random_external_action(session: &mut Session, conns: &mut Vec<ConnId>, rng: &mut Rng) {
     let conn = match conns.len() as u64 {
         0 => None,
         n => Some(conns[rng.below(n) as usize]),
@@ -155,9 +155,9 @@ fn act_outside(session: &mut Session, conns: &mut Vec<ConnId>, rng: &mut Rng) {
         (0, _) => conns.push(session.external_connect(1).expect("broker 1 is there")),
         (1, Some(conn)) => session.external_close(conn),
         (2, Some(conn)) => session.external_send(conn, Bytes::from_static(b"no request")),
-        (3..6, Some(conn)) => session.external_send(conn, produce("outside").frame().slice(4..)),
+        (3..6, Some(conn)) => session.external_send(conn, produce_request("outside").frame().slice(4..)),
         (6, Some(conn)) => {
-            session.external_news();
+            session.external_take_updates();
             session.external_take(conn);
         }
         _ => {}
@@ -165,7 +165,7 @@ fn act_outside(session: &mut Session, conns: &mut Vec<ConnId>, rng: &mut Rng) {
 }
 
 /// Builds a request that produces one record with this value to `orders-0`.
-fn produce(value: &'static str) -> Request {
+fn produce_request(value: &'static str) -> Request {
     let record = Record { timestamp_ms: 5, value: Some(value.into()), ..Record::default() };
     let data = PartitionProduceData::default().with_records(Some(records::build(&[record])));
     let name = TopicName(StrBytes::from_static_str("orders"));
@@ -176,7 +176,7 @@ fn produce(value: &'static str) -> Request {
 }
 
 /// Builds a session with many typed commands and external requests, some of them between two simultaneous events.
-fn eventful(seed: u64) -> Session {
+fn busy_session(seed: u64) -> Session {
     let mut session = start(seed);
     let mut rng = Rng::stream(seed, "typing");
     session.rename(Some("A session with ü in its title".into()));
@@ -198,7 +198,7 @@ fn eventful(seed: u64) -> Session {
     for line in lines.iter().cycle().take(40) {
         for _ in 0..rng.below(9) {
             session.step();
-            act_outside(&mut session, &mut conns, &mut rng);
+            random_external_action(&mut session, &mut conns, &mut rng);
         }
         if rng.below(3) == 0 {
             session.advance_to(session.world().now() + SimDuration(rng.below(300_000)));
@@ -212,7 +212,7 @@ fn eventful(seed: u64) -> Session {
 #[test]
 fn a_loaded_session_continues_like_the_original() {
     for seed in 1..6 {
-        let mut session = eventful(seed);
+        let mut session = busy_session(seed);
         let mut loaded = Session::from_save(&session.to_save()).expect("a save loads");
         assert_same(&session, &loaded);
         for session in [&mut session, &mut loaded] {
@@ -223,8 +223,8 @@ fn a_loaded_session_continues_like_the_original() {
         }
         assert_same(&session, &loaded);
         assert_eq!(session.to_save(), loaded.to_save());
-        let written = |came: &ExternalInput| matches!(&came.what, External::Send { frame, .. } if frame.len() > 80);
-        assert!(session.outside().filter(|came| written(came)).count() > 3, "clients outside wrote");
+        let is_produce = |input: &ExternalInput| matches!(&input.what, External::Send { frame, .. } if frame.len() > 80);
+        assert!(session.outside().filter(|came| is_produce(came)).count() > 3, "clients outside wrote");
     }
 }
 
@@ -247,11 +247,11 @@ fn allowed_losses_are_saved() {
     }
     assert_eq!(session.summary().laws_broken, ["acked-lost"]);
     session.command("allow lost() > 1").expect("a command");
-    assert!(!session.world().laws_hold(), "one record is lost, and not two");
+    assert!(!session.world().guarantees_hold(), "one record is lost, and not two");
     session.command("allow lost() > 0").expect("a command");
-    assert!(session.world().laws_hold() && session.summary().is_good());
+    assert!(session.world().guarantees_hold() && session.summary().is_good());
     let loaded = Session::from_save(&session.to_save()).expect("it was saved");
-    assert!(loaded.world().laws_hold() && loaded.difference().is_none());
+    assert!(loaded.world().guarantees_hold() && loaded.difference().is_none());
     assert_same(&session, &loaded);
 }
 
@@ -269,7 +269,7 @@ fn a_long_session_keeps_few_checkpoints() {
 
 #[test]
 fn a_session_loads_in_slices() {
-    let session = eventful(3);
+    let session = busy_session(3);
     let mut loader = SessionLoader::new(&session.to_save()).expect("a save");
     let mut last = 0.0;
     for polls in 0.. {
@@ -289,11 +289,11 @@ fn a_session_loads_in_slices() {
 
 #[test]
 fn a_save_truncated_anywhere_is_rejected() {
-    let save = eventful(1).to_save();
+    let save = busy_session(1).to_save();
     for length in 0..save.len() {
         let error = Session::from_save(&save[..length]).expect_err("it is not whole");
-        let right = if length == 0 { LoadError::NotASave } else { LoadError::Truncated };
-        assert_eq!(error, right, "{length} bytes");
+        let expected = if length == 0 { LoadError::NotASave } else { LoadError::Truncated };
+        assert_eq!(error, expected, "{length} bytes");
     }
     let longer = [&save[..], &[0]].concat();
     assert_eq!(Session::from_save(&longer).err(), Some(LoadError::Corrupted));
@@ -301,19 +301,19 @@ fn a_save_truncated_anywhere_is_rejected() {
 
 #[test]
 fn a_save_with_any_bit_flipped_is_rejected() {
-    let save = eventful(2).to_save();
+    let save = busy_session(2).to_save();
     for index in 0..save.len() {
         for bit in 0..8 {
             let mut changed = save.clone();
             changed[index] ^= 1 << bit;
             let error = Session::from_save(&changed).expect_err("it is not what was saved");
-            let fits = match index {
+            let is_expected = match index {
                 0..8 => error == LoadError::NotASave,
                 8..10 => matches!(error, LoadError::NewerFormat { .. } | LoadError::Corrupted),
                 10..18 => matches!(error, LoadError::Truncated | LoadError::Corrupted),
                 _ => error == LoadError::Corrupted,
             };
-            assert!(fits, "byte {index}, bit {bit}: {error}");
+            assert!(is_expected, "byte {index}, bit {bit}: {error}");
         }
     }
 }

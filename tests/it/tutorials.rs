@@ -1,32 +1,32 @@
 //! Tests lines as tutorials write them: with prompts, Docker commands, `bash -c`, and abbreviated options.
 
-use kafka_terrarium::base::syntax::{Continuation, goes_on};
+use kafka_terrarium::base::syntax::{Continuation, is_incomplete};
 use kafka_terrarium::base::{Rng, SimDuration};
 use kafka_terrarium::script::{CommandResult, Line, Reply, Script};
 use kafka_terrarium::session::Session;
 
-const THREE: &str =
+const THREE_BROKERS: &str =
     "cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 2:1:3\n";
 
-fn started(script: &str) -> Session {
+fn run_unchecked(script: &str) -> Session {
     let mut session = Session::start(script, 1).unwrap_or_else(|error| panic!("{error}\n{script}"));
     while !session.run_lines(10_000) {}
     session
 }
 
 fn run(script: &str) -> Session {
-    let session = started(script);
+    let session = run_unchecked(script);
     assert_eq!(session.stopped(), None, "{script}");
     assert!(session.summary().is_good(), "{:#?}", session.outputs().iter().collect::<Vec<_>>());
     session
 }
 
 /// Types a line and waits for it. Returns its stdout, its stderr, and its exit status if that isn't 0, or else its error.
-fn typed(session: &mut Session, line: &str) -> String {
-    let said = match session.command(line) {
+fn type_line(session: &mut Session, line: &str) -> String {
+    let result = match session.command(line) {
         Err(error) => return error.message,
         Ok(Reply::Done) => return String::new(),
-        Ok(Reply::Said(said)) => said,
+        Ok(Reply::Said(result)) => result,
         Ok(Reply::Waits(origin)) => {
             let limit = session.world().now() + SimDuration::from_secs(120);
             while session.is_waiting(origin) {
@@ -35,7 +35,7 @@ fn typed(session: &mut Session, line: &str) -> String {
             session.outputs().iter().find(|output| output.origin == origin).expect("its output").said.clone()
         }
     };
-    match said {
+    match result {
         CommandResult::Tool(tool) if tool.exit == 0 => tool.stdout + &tool.stderr,
         CommandResult::Tool(tool) => format!("{}{}exit {}", tool.stdout, tool.stderr, tool.exit),
         CommandResult::Value(value) => value.to_string(),
@@ -45,16 +45,16 @@ fn typed(session: &mut Session, line: &str) -> String {
 
 fn check(session: &mut Session, lines: &[(&str, &str)]) {
     for (line, expected) in lines {
-        assert_eq!(typed(session, line), *expected, "{line}");
+        assert_eq!(type_line(session, line), *expected, "{line}");
     }
 }
 
 /// Undoes the line wrapping and padding in a tool's usage errors.
-fn unwrapped(output: &str) -> String {
+fn collapse_whitespace(output: &str) -> String {
     output.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-fn states(session: &Session) -> Vec<&'static str> {
+fn broker_states(session: &Session) -> Vec<&'static str> {
     session.world().brokers().map(|(host, _)| session.world().host_state(host)).collect()
 }
 
@@ -66,7 +66,7 @@ fn docker_stop_waits_for_the_failover() {
         "cluster --brokers 3\n{brokers}kafka-topics.sh --create --topic t --replica-assignment 2:1:3
          docker stop kafka-two\nexpect leader(t-0) = 1"
     ));
-    assert_eq!(states(&session), ["running", "closed", "running"]);
+    assert_eq!(broker_states(&session), ["running", "closed", "running"]);
     check(
         &mut session,
         &[
@@ -74,13 +74,13 @@ fn docker_stop_waits_for_the_failover() {
             ("docker kill shop-tickets-1", "shop-tickets-1\nBroker 3 was killed.\n"),
         ],
     );
-    assert!(typed(&mut session, "docker start kafka3").starts_with("unknown container `kafka3`"));
-    assert_eq!(states(&session), ["paused", "closed", "crashed"]);
+    assert!(type_line(&mut session, "docker start kafka3").starts_with("unknown container `kafka3`"));
+    assert_eq!(broker_states(&session), ["paused", "closed", "crashed"]);
 }
 
 #[test]
 fn docker_commands_change_the_nodes_that_they_name() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for (line, expected, after) in [
         ("docker stop kafka2", "kafka2\nBroker 2 stopped.\n", "running closed running"),
         ("docker stop kafka2", "kafka2\nBroker 2 is already down.\n", "running closed running"),
@@ -101,29 +101,29 @@ fn docker_commands_change_the_nodes_that_they_name() {
         ("docker compose up -d", "Broker 1 started.\n", "running running running"),
         ("docker compose up -d kafka-ui", "Skipped kafka-ui: no such node.\n", "running running running"),
     ] {
-        assert_eq!(typed(&mut session, line), expected, "{line}");
-        assert_eq!(states(&session).join(" "), after, "{line}");
+        assert_eq!(type_line(&mut session, line), expected, "{line}");
+        assert_eq!(broker_states(&session).join(" "), after, "{line}");
     }
-    assert!(typed(&mut session, "docker stop kafka1 kafka-ui").starts_with("unknown container `kafka-ui`"));
-    assert!(typed(&mut session, "docker stop kafka").starts_with("unknown container `kafka`"));
-    assert_eq!(states(&session), ["running"; 3]);
-    typed(&mut session, "docker compose stop");
+    assert!(type_line(&mut session, "docker stop kafka1 kafka-ui").starts_with("unknown container `kafka-ui`"));
+    assert!(type_line(&mut session, "docker stop kafka").starts_with("unknown container `kafka`"));
+    assert_eq!(broker_states(&session), ["running"; 3]);
+    type_line(&mut session, "docker compose stop");
     assert!(session.world().servers().all(|(host, _)| !session.world().is_running(host)));
     let advice = "cannot identify the node this line starts: controller 101 is down, so try `start controller 101`";
-    assert_eq!(typed(&mut session, "bin/kafka-server-start.sh config/server.properties"), advice);
+    assert_eq!(type_line(&mut session, "bin/kafka-server-start.sh config/server.properties"), advice);
     let loaded = Session::from_save(&session.to_save()).expect("a save");
     assert_eq!(loaded.summary(), session.summary());
 }
 
 #[test]
 fn docker_stop_kills_a_broker_that_cannot_shut_down() {
-    let mut session = run(&format!("{THREE}docker kill controller-1"));
+    let mut session = run(&format!("{THREE_BROKERS}docker kill controller-1"));
     for (line, seconds) in [("docker compose stop kafka1", 10), ("docker compose stop --timeout=3 kafka2", 3)] {
         let before = session.world().now();
-        assert!(typed(&mut session, line).ends_with("didn't shut down in time, so it was killed.\n"), "{line}");
+        assert!(type_line(&mut session, line).ends_with("didn't shut down in time, so it was killed.\n"), "{line}");
         assert_eq!(session.world().now().since(before), SimDuration::from_secs(seconds));
     }
-    assert_eq!(states(&session), ["crashed", "crashed", "running"]);
+    assert_eq!(broker_states(&session), ["crashed", "crashed", "running"]);
     let mut session = run("docker compose up -d\ndocker ps\ncluster --brokers 1 --zookeeper 1");
     check(&mut session, &[("docker compose kill zookeeper", "ZooKeeper 1 was killed.\n")]);
 }
@@ -132,7 +132,7 @@ fn docker_stop_kills_a_broker_that_cannot_shut_down() {
 fn commands_run_in_containers_and_subshells() {
     let count = "kafka-get-offsets --topic t";
     check(
-        &mut run(THREE),
+        &mut run(THREE_BROKERS),
         &[
             ("docker exec broker bash -c \"kafka-topics --create --topic a\"", "Created topic a.\n"),
             ("winpty docker compose -f a.yml exec -e 'A=b c' kafka /bin/sh -c 'kafka-topics --list' | wc -l", "2\n"),
@@ -160,7 +160,7 @@ fn commands_run_in_containers_and_subshells() {
 
 #[test]
 fn setup_steps_are_skipped_and_the_rest_is_rejected_with_advice() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for line in [
         "docker pull apache/kafka:4.1.1",
         "docker network create lab",
@@ -169,7 +169,7 @@ fn setup_steps_are_skipped_and_the_rest_is_rejected_with_advice() {
         "docker exec --workdir /opt/kafka/bin/ -it broker sh",
         "docker container exec -it broker /bin/bash -l",
     ] {
-        assert!(typed(&mut session, line).starts_with("Nothing to do"), "{line}");
+        assert!(type_line(&mut session, line).starts_with("Nothing to do"), "{line}");
     }
     for (line, expected) in [
         ("docker compose down --rmi all", "the option `--rmi` isn't simulated"),
@@ -193,15 +193,15 @@ fn setup_steps_are_skipped_and_the_rest_is_rejected_with_advice() {
         ("> bin/kafka-topics.sh --list", "remove the `>` to run this command"),
         ("kafka-topics.sh > --list", "expected a file name after `>`, found the option `--list`"),
     ] {
-        let message = typed(&mut session, line);
+        let message = type_line(&mut session, line);
         assert!(message.starts_with(expected), "{line}: {message}");
     }
-    assert_eq!(states(&session), ["running"; 3]);
+    assert_eq!(broker_states(&session), ["running"; 3]);
 }
 
 #[test]
 fn copied_prompts_are_skipped() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for prompt in [
         "$ ",
         "% ",
@@ -218,7 +218,7 @@ fn copied_prompts_are_skipped() {
         r"PS C:\Program Files\kafka> ",
         r"C:\kafka>",
     ] {
-        assert_eq!(typed(&mut session, &format!("{prompt}bin/kafka-topics.sh \\\n> --list # all")), "t\n", "{prompt}");
+        assert_eq!(type_line(&mut session, &format!("{prompt}bin/kafka-topics.sh \\\n> --list # all")), "t\n", "{prompt}");
         assert_eq!(Script::parse(&format!("{prompt}\n{prompt}status")).expect(prompt).lines.len(), 1);
     }
     check(
@@ -231,7 +231,7 @@ fn copied_prompts_are_skipped() {
 /// The expected errors are those of Kafka 4.1.1's tools.
 #[test]
 fn tools_with_subcommands_accept_abbreviations() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for (line, expected) in [
         ("kafka-transactions.sh --bootstrap-server localhost:9092 find-hanging --broker 2", "StartOffset"),
         ("kafka-transactions.sh desc", "ambiguous command: desc could match describe, describe-producers"),
@@ -246,7 +246,7 @@ fn tools_with_subcommands_accept_abbreviations() {
         ("kafka-topics.sh --lis", "lis is not a recognized option"),
         ("kafka-producer-perf-test.sh --top t --num 3 --record 1 --throughput 0.5", "3 records sent"),
     ] {
-        let output = unwrapped(&typed(&mut session, line));
+        let output = collapse_whitespace(&type_line(&mut session, line));
         assert!(output.contains(expected), "{line}: {output}");
     }
 }
@@ -254,7 +254,7 @@ fn tools_with_subcommands_accept_abbreviations() {
 #[test]
 fn a_bootstrap_address_can_lack_its_host_or_name_its_protocol() {
     check(
-        &mut run(THREE),
+        &mut run(THREE_BROKERS),
         &[
             ("kafka-topics.sh --bootstrap-server :9092 --list", "t\n"),
             ("echo a | kafka-console-producer.sh --bootstrap-server :9093,:9094 --topic t", ""),
@@ -266,7 +266,7 @@ fn a_bootstrap_address_can_lack_its_host_or_name_its_protocol() {
 #[test]
 fn node_settings_after_another_command_get_advice() {
     for node in ["controller 102", "broker 2"] {
-        let session = started(&format!("cluster\nallow lost() > 0\n{node} --set log.retention.ms=5000"));
+        let session = run_unchecked(&format!("cluster\nallow lost() > 0\n{node} --set log.retention.ms=5000"));
         let advice = "to configure it, put this line right after `cluster`, before any other command";
         assert_eq!(session.stopped().expect("an error").message, format!("{node} already exists: {advice}"));
     }
@@ -274,20 +274,20 @@ fn node_settings_after_another_command_get_advice() {
 
 #[test]
 fn random_lines_never_panic_and_end_where_the_lexer_says() {
-    let pieces: Vec<&str> =
+    let fragments: Vec<&str> =
         "docker |compose |exec |run |stop |kill |up |-t|-s |--x=|-- |bash |-c |kafka-topics |cat |input |é\
         |➜  |PS |C:\\|(a) |a@b:|$ |# |> |'|\"|\\|\\\n|\n|\n|<<END|<<-END|END|\t|;|&&|1| "
             .split('|')
             .collect();
     let mut rng = Rng::stream(1, "tutorial lines");
     for _ in 0..20_000 {
-        let text: String = (0..=rng.below(10)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+        let text: String = (0..=rng.below(10)).map(|_| fragments[rng.below(fragments.len() as u64) as usize]).collect();
         let _ = Line::parse(&text);
         let (mut continuation, mut command) = (Continuation::default(), String::new());
         for line in text.split('\n') {
             command += line;
-            let is_open = continuation.goes_on(line);
-            assert_eq!(is_open, goes_on(&command), "{command:?}");
+            let is_open = continuation.continues_after(line);
+            assert_eq!(is_open, is_incomplete(&command), "{command:?}");
             command = if is_open { command + "\n" } else { String::new() };
         }
     }
@@ -307,26 +307,26 @@ fn tools_accept_the_old_and_the_new_flag_names() {
         ],
     ] {
         let mut session = run(&format!(
-            "{THREE}echo max.request.size=10 > small.properties\necho group.id=filed > group.properties\n\
+            "{THREE_BROKERS}echo max.request.size=10 > small.properties\necho group.id=filed > group.properties\n\
              echo k:v | kafka-console-producer.sh --topic t --{reader} parse.key=true --{reader} key.separator=:\n"
         ));
         for config in [format!("--{producer} max.request.size=10"), format!("--{producer_file} small.properties")] {
-            let output = typed(&mut session, &format!("echo big | kafka-console-producer.sh --topic t {config}"));
+            let output = type_line(&mut session, &format!("echo big | kafka-console-producer.sh --topic t {config}"));
             assert!(output.contains("RecordTooLargeException"), "{config}: {output}");
         }
         for config in [format!("--{consumer} group.id=typed"), format!("--{consumer_file} group.properties")] {
             let read = "kafka-console-consumer.sh --topic t --from-beginning --max-messages 1";
-            let output = typed(&mut session, &format!("{read} --{formatter} print.key=true {config}"));
+            let output = type_line(&mut session, &format!("{read} --{formatter} print.key=true {config}"));
             assert_eq!(output, "k\tv\nProcessed a total of 1 messages\n", "{config}");
         }
-        assert_eq!(typed(&mut session, "kafka-consumer-groups.sh --list | sort"), "filed\ntyped\n");
+        assert_eq!(type_line(&mut session, "kafka-consumer-groups.sh --list | sort"), "filed\ntyped\n");
     }
 }
 
 /// The expected errors are those of Kafka 4.4.0's tools.
 #[test]
 fn a_flag_cannot_be_given_under_both_names() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     let perf = "kafka-producer-perf-test.sh --topic t --num-records 1 --record-size 1 --throughput 1";
     for (line, expected) in [
         (
@@ -346,14 +346,14 @@ fn a_flag_cannot_be_given_under_both_names() {
             "--command-property and --producer-props cannot be specified together.",
         ),
     ] {
-        let output = unwrapped(&typed(&mut session, line));
+        let output = collapse_whitespace(&type_line(&mut session, line));
         assert!(output.contains(expected), "{line}: {output}");
     }
 }
 
 #[test]
 fn commands_for_missing_features_say_so() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for (line, expected) in [
         ("kafka-topics.sh --create --topic cold --config remote.storage.enable=true", "tiered storage"),
         ("kafka-configs.sh --alter --topic t --add-config remote.storage.enable=true", "tiered storage"),
@@ -362,7 +362,7 @@ fn commands_for_missing_features_say_so() {
         ("kafka-features.sh upgrade --feature streams.version=1", "Streams groups"),
         ("streams wc --from t --to o --property group.protocol=streams", "Streams groups"),
     ] {
-        let output = typed(&mut session, line);
+        let output = type_line(&mut session, line);
         assert!(output.contains(expected), "{line}: {output}");
     }
 }
@@ -398,7 +398,7 @@ fn a_whole_tutorial_runs_as_a_script() {
         let output = printed(&session);
         assert!(output.contains(records) && output.contains("Processed a total of 3 messages"), "{output}");
         assert!(output.ends_with("Skipped this cleanup step, so the cluster keeps running.\n"), "{output}");
-        assert_eq!(states(&session), ["running"; 3]);
+        assert_eq!(broker_states(&session), ["running"; 3]);
         assert_eq!(Session::from_save(&session.to_save()).expect("a save").summary(), session.summary());
     }
 }
@@ -420,29 +420,29 @@ fn a_mistyped_command_is_never_skipped_silently() {
 
 #[test]
 fn sleep_passes_time_and_compose_down_stops_the_nodes() {
-    let mut session = run(THREE);
+    let mut session = run(THREE_BROKERS);
     for (line, output, millis) in
         [("sleep 5", "", 5_000), ("echo a; sleep 0.5 && echo b", "a\nb\n", 500), ("bash -c 'sleep 1m'", "", 60_000)]
     {
         let before = session.world().now();
-        assert_eq!(typed(&mut session, line), output);
+        assert_eq!(type_line(&mut session, line), output);
         assert_eq!(session.world().now().since(before), SimDuration::from_millis(millis), "{line}");
     }
-    assert!(typed(&mut session, "docker compose down -v").contains("the simulated nodes keep their data"));
+    assert!(type_line(&mut session, "docker compose down -v").contains("the simulated nodes keep their data"));
     assert!(session.world().servers().all(|(host, _)| !session.world().is_running(host)));
     run("docker compose down -v\ndocker compose up -d\nsleep 20\nkafka-topics.sh --create --topic t");
 }
 
 #[test]
 fn random_tutorials_keep_their_line_numbers() {
-    let pieces: Vec<&str> =
+    let fragments: Vec<&str> =
         "\n|\n|\n|\r|```|sh|$ |>|é|'|\\|<<END|END|kafka-console-producer --topic t|^C|exit|sleep 1|status\
         |docker compose down|;|# |\u{1b}[|Error: "
             .split('|')
             .collect();
     let mut rng = Rng::stream(1, "whole tutorials");
     for _ in 0..20_000 {
-        let text: String = (0..=rng.below(14)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+        let text: String = (0..=rng.below(14)).map(|_| fragments[rng.below(fragments.len() as u64) as usize]).collect();
         let numbers: Vec<u32> = match Script::parse(&text) {
             Ok(script) => script.lines.iter().map(|line| line.at.line).collect(),
             Err(error) => vec![error.line],

@@ -20,10 +20,10 @@ fn suggested_time(branches: &Branches) -> SimTime {
     fault.map_or(branches.open().end(), |mark| mark.at - SimDuration::from_secs(1))
 }
 
-fn compare(mut branches: Branches, what: &WhatIf) -> Result<Comparison, String> {
-    branches.what_if(what);
+fn compare(mut branches: Branches, what_if: &WhatIf) -> Result<Comparison, String> {
+    branches.what_if(what_if);
     assert!(branches.seek(Goal::WhatIf));
-    while branches.seek_on(Goal::WhatIf, u64::MAX).is_none() {}
+    while branches.continue_seek(Goal::WhatIf, u64::MAX).is_none() {}
     branches.list().refused.map_or(Ok(()), Err)?;
     let mut pair = Pair::of_branches(&branches, branches.list().pair().expect("two branches")).expect("both exist");
     match std::iter::repeat_with(|| pair.prepare()).flatten().next() {
@@ -33,20 +33,20 @@ fn compare(mut branches: Branches, what: &WhatIf) -> Result<Comparison, String> 
 }
 
 /// Changes a setting at the suggested time.
-fn set(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
-    let what = WhatIf::setting(suggested_time(&branches), owner, name, value);
-    compare(branches, &what).expect("a valid setting")
+fn compare_setting(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
+    let what_if = WhatIf::setting(suggested_time(&branches), owner, name, value);
+    compare(branches, &what_if).expect("a valid setting")
 }
 
 /// Gives a client a setting from its start.
-fn start_with(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
+fn compare_setting_from_start(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
     compare(branches, &WhatIf::setting(SimTime::ZERO, owner, name, value)).expect("a valid setting")
 }
 
 /// Runs a command at the suggested time.
-fn run(branches: Branches, line: &str) -> Comparison {
-    let what = WhatIf::command(suggested_time(&branches), line);
-    compare(branches, &what).expect("a valid command")
+fn compare_command(branches: Branches, line: &str) -> Comparison {
+    let what_if = WhatIf::command(suggested_time(&branches), line);
+    compare(branches, &what_if).expect("a valid command")
 }
 
 fn producer(name: &str) -> Owner {
@@ -59,7 +59,7 @@ fn tones(comparison: &Comparison) -> [Tone; 2] {
 
 /// Checks the headline, and that the detail contains `cause`. In `headline`, `8..11` stands for a number in that range.
 #[track_caller]
-fn assert_says(comparison: &Comparison, headline: &str, cause: &str) {
+fn assert_verdict(comparison: &Comparison, headline: &str, cause: &str) {
     let expected = format!("In this run, {headline}");
     let [expected, found] = [&expected, &comparison.sentence].map(|text| Vec::from_iter(text.split_whitespace()));
     let matches = |(expected, found): (&&str, &&str)| match (expected.split_once(".."), found.parse::<f64>()) {
@@ -68,30 +68,30 @@ fn assert_says(comparison: &Comparison, headline: &str, cause: &str) {
         }
         _ => expected == found,
     };
-    let is_right = expected.len() == found.len() && expected.iter().zip(&found).all(matches);
-    assert!(is_right && comparison.detail.contains(cause), "{}\n{}", comparison.sentence, comparison.detail);
+    let is_match = expected.len() == found.len() && expected.iter().zip(&found).all(matches);
+    assert!(is_match && comparison.detail.contains(cause), "{}\n{}", comparison.sentence, comparison.detail);
 }
 
 #[test]
 fn a_lucky_run_does_not_make_a_weak_acks_setting_look_safe() {
-    let one = set(scenario("leader-crash", ""), producer("shop"), "acks", "1");
-    assert_says(
-        &one,
+    let acks_one = compare_setting(scenario("leader-crash", ""), producer("shop"), "acks", "1");
+    assert_verdict(
+        &acks_one,
         "`acks=1` didn’t wait for the followers, but happened to lose no orders.",
         "The new leader already had every acknowledged order. `acks=1` can lose orders",
     );
-    assert_eq!(tones(&one), [Tone::Quiet; 2]);
-    let rows = Vec::from_iter(one.contrasts.iter().map(|row| row.sides.clone()));
+    assert_eq!(tones(&acks_one), [Tone::Quiet; 2]);
+    let rows = Vec::from_iter(acks_one.contrasts.iter().map(|row| row.sides.clone()));
     assert_eq!(rows, [["", "`acks=1`"]], "writes stop and resume on both sides");
-    let zero = set(scenario("leader-crash", ""), producer("shop"), "acks", "0");
-    assert_says(&zero, "`acks=0` sent orders without waiting for any broker.", "without being counted as lost");
+    let acks_zero = compare_setting(scenario("leader-crash", ""), producer("shop"), "acks", "0");
+    assert_verdict(&acks_zero, "`acks=0` sent orders without waiting for any broker.", "without being counted as lost");
 }
 
 #[test]
 fn with_two_brokers_down_only_acks_1_keeps_writing() {
     let branches = scenario("first", "run 2s\ncrash broker 2\ncrash broker 3\nrun 25s");
-    let comparison = set(branches, producer("checkout"), "acks", "1");
-    assert_says(
+    let comparison = compare_setting(branches, producer("checkout"), "acks", "1");
+    assert_verdict(
         &comparison,
         "`checkout` stalled for at least 24..25 s with `acks=all` and stalled for 7..13 s with `acks=1`.",
         "`orders` had 1 in-sync replica but needed 2, which blocks `acks=all` writes. With `acks=1`, consumers can’t read",
@@ -102,9 +102,9 @@ fn with_two_brokers_down_only_acks_1_keeps_writing() {
 #[test]
 fn a_setting_that_never_took_effect_is_not_a_tie() {
     let branches = scenario("first", "crash broker 2\ncrash broker 3\nrun 12s");
-    let what = WhatIf::setting(branches.open().end(), producer("checkout"), "acks", "1");
-    assert_says(
-        &compare(branches, &what).expect("it runs"),
+    let what_if = WhatIf::setting(branches.open().end(), producer("checkout"), "acks", "1");
+    assert_verdict(
+        &compare(branches, &what_if).expect("it runs"),
         "`checkout` never got its new setting.",
         "an earlier time",
     );
@@ -113,11 +113,11 @@ fn a_setting_that_never_took_effect_is_not_a_tie() {
 #[test]
 fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
     let branches = scenario("first", "crash broker 2\nrun 14s");
-    let what = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
-    let comparison = compare(branches, &what).expect("it runs");
+    let what_if = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
+    let comparison = compare(branches, &what_if).expect("it runs");
     let rows = Vec::from_iter(comparison.contrasts.iter().map(|row| row.sides.join(" / ")));
     assert!(!rows.iter().any(|row| row.contains("Still no writes") && row.contains(" stop")), "{rows:?}");
-    assert_says(
+    assert_verdict(
         &comparison,
         "after 14..25 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
          `min.insync.replicas=3`.",
@@ -127,8 +127,8 @@ fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
 
 #[test]
 fn another_producers_losses_are_not_blamed_on_acks_all() {
-    assert_says(
-        &set(scenario("leader-cut-off", ""), producer("careful"), "acks", "1"),
+    assert_verdict(
+        &compare_setting(scenario("leader-cut-off", ""), producer("careful"), "acks", "1"),
         "`careful` lost no orders with `acks=all` and 55..65 with `acks=1`.",
         "before its followers had them. `careful` stalled for",
     );
@@ -149,8 +149,8 @@ run 500ms
 crash broker 1
 ";
     let branches = Branches::new(Watch::start(Session::start(script, 1).unwrap()));
-    assert_says(
-        &set(branches, producer("shop"), "acks", "all"),
+    assert_verdict(
+        &compare_setting(branches, producer("shop"), "acks", "all"),
         "Kafka lost 1 order with `acks=1` and none with `acks=all`.",
         "a new leader took over without every acknowledged write",
     );
@@ -159,8 +159,8 @@ crash broker 1
         .replace("run 5s", "producer kiosk --topic orders --command-property acks=1\nsend kiosk value=milk\nrun 5s")
         .replace("run 500ms", "send kiosk value=rice\nrun 500ms");
     let branches = Branches::new(Watch::start(Session::start(&with_kiosk, 1).unwrap()));
-    assert_says(
-        &set(branches, producer("shop"), "acks", "all"),
+    assert_verdict(
+        &compare_setting(branches, producer("shop"), "acks", "all"),
         "`shop` lost 1 order with `acks=1` and none with `acks=all`.",
         "a new leader took over without every acknowledged write",
     );
@@ -169,9 +169,9 @@ crash broker 1
 #[test]
 fn an_outage_is_not_over_while_a_producer_is_blocked() {
     let branches = scenario("first", "crash broker 2\nrun 14s");
-    let what = WhatIf::command(branches.open().end(), "crash broker 1");
-    assert_says(
-        &compare(branches, &what).expect("it runs"),
+    let what_if = WhatIf::command(branches.open().end(), "crash broker 1");
+    assert_verdict(
+        &compare(branches, &what_if).expect("it runs"),
         "after 14..25 s, `checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
         "`orders` had 1 in-sync replica but needed 2",
     );
@@ -179,13 +179,13 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
 
 #[test]
 fn an_outage_names_its_cause() {
-    assert_says(
-        &run(scenario("first", ""), "crash broker 1"),
+    assert_verdict(
+        &compare_command(scenario("first", ""), "crash broker 1"),
         "writes never stopped without broker 1’s crash and stopped on `orders-2` for 7..12 s with it.",
         "the leader of `orders-2` was down, and the controller hadn’t replaced it yet",
     );
-    assert_says(
-        &run(scenario("leader-crash", ""), "crash broker 2"),
+    assert_verdict(
+        &compare_command(scenario("leader-crash", ""), "crash broker 2"),
         "writes stopped for 7..12 s without broker 2’s crash and stopped for at least 19..30 s with it.",
         "there was no active controller",
     );
@@ -193,13 +193,13 @@ fn an_outage_names_its_cause() {
 
 #[test]
 fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
-    assert_says(
-        &run(scenario("leader-crash", ""), "crash producer shop"),
+    assert_verdict(
+        &compare_command(scenario("leader-crash", ""), "crash producer shop"),
         "consumers could read 390..600 new orders without the producer’s crash and none with it.",
         "`shop` wasn’t running",
     );
-    assert_says(
-        &run(scenario("leader-crash", ""), "crash consumer billing"),
+    assert_verdict(
+        &compare_command(scenario("leader-crash", ""), "crash consumer billing"),
         "`billing` never stalled without the consumer’s crash and stalled for at least 48..60 s with it.",
         "`billing` wasn’t running",
     );
@@ -208,8 +208,8 @@ fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
 #[test]
 fn a_session_timeout_decides_how_long_a_group_stalls() {
     let branches = scenario("first", "run 2s\ncrash consumer bill-1\nrun 5s");
-    assert_says(
-        &set(branches, Owner::Consumer("bill-1".into()), "session.timeout.ms", "10000"),
+    assert_verdict(
+        &compare_setting(branches, Owner::Consumer("bill-1".into()), "session.timeout.ms", "10000"),
         "`billing` stalled for 42..49 s with `session.timeout.ms=45000` and stalled for 8..17 s with \
          `session.timeout.ms=10000`.",
         "`bill-1` stopped sending heartbeats",
@@ -218,13 +218,13 @@ fn a_session_timeout_decides_how_long_a_group_stalls() {
 
 #[test]
 fn duplicate_writes_and_latency_are_differences() {
-    assert_says(
-        &start_with(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
         "retries duplicated 1 order with `enable.idempotence=false` and none with `enable.idempotence=true`.",
         "resent a batch that was already stored",
     );
-    assert_says(
-        &set(scenario("leader-crash", ""), producer("shop"), "linger.ms", "200"),
+    assert_verdict(
+        &compare_setting(scenario("leader-crash", ""), producer("shop"), "linger.ms", "200"),
         "writes took about 5..10 ms with `linger.ms=5` and 200..210 ms with `linger.ms=200`.",
         "`shop` waited longer to fill each batch",
     );
@@ -232,8 +232,8 @@ fn duplicate_writes_and_latency_are_differences() {
 
 #[test]
 fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
-    assert_says(
-        &set(scenario("leader-crash", ""), producer("shop"), "batch.size", "20000"),
+    assert_verdict(
+        &compare_setting(scenario("leader-crash", ""), producer("shop"), "batch.size", "20000"),
         "clients got about the same results with `batch.size=16384` as with `batch.size=20000`.",
         "stopped for",
     );
@@ -241,8 +241,8 @@ fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
 
 #[test]
 fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
-    assert_says(
-        &set(scenario("rack-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "3"),
+    assert_verdict(
+        &compare_setting(scenario("rack-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "3"),
         "writes stopped for 8..12 s with `min.insync.replicas=2` and stopped for 14..19 s with `min.insync.replicas=3`.",
         "`orders` had 2 in-sync replicas but needed 3",
     );
@@ -250,19 +250,19 @@ fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
 
 #[test]
 fn a_cluster_without_clients_gets_no_verdict() {
-    let comparison = run(scenario("one-broker", ""), "crash broker 1");
-    assert_says(&comparison, "no clients were running to notice a difference.", "Add a producer");
+    let comparison = compare_command(scenario("one-broker", ""), "crash broker 1");
+    assert_verdict(&comparison, "no clients were running to notice a difference.", "Add a producer");
 }
 
 #[test]
 fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
     let comparison =
-        set(scenario("poll-too-slow", "run 9s"), Owner::Group("billing".into()), "max.poll.interval.ms", "30000");
+        compare_setting(scenario("poll-too-slow", "run 9s"), Owner::Group("billing".into()), "max.poll.interval.ms", "30000");
     let headline = "the restart that applied the setting may have caused the difference.";
-    assert_says(&comparison, headline, "from its start");
+    assert_verdict(&comparison, headline, "from its start");
     assert!(!comparison.detail.contains("heartbeats"), "{}", comparison.detail);
-    assert_says(
-        &set(scenario("retry-duplicates", ""), producer("plain"), "linger.ms", "6"),
+    assert_verdict(
+        &compare_setting(scenario("retry-duplicates", ""), producer("plain"), "linger.ms", "6"),
         headline,
         "from its start",
     );
@@ -272,14 +272,14 @@ fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
 #[test]
 fn a_forced_election_is_not_blamed_on_the_setting() {
     let (orders, name) = (Owner::Topic("orders".into()), "unclean.leader.election.enable");
-    let detail = set(scenario("unclean-election", ""), orders, name, "true").detail;
+    let detail = compare_setting(scenario("unclean-election", ""), orders, name, "true").detail;
     assert!(detail.starts_with("With `unclean.leader.election.enable=false`, an operator forced"), "{detail}");
 }
 
 #[test]
 fn outages_add_up_and_a_lower_min_isr_names_its_risk() {
-    assert_says(
-        &set(scenario("slow-followers", ""), Owner::Topic("orders".into()), "min.insync.replicas", "1"),
+    assert_verdict(
+        &compare_setting(scenario("slow-followers", ""), Owner::Topic("orders".into()), "min.insync.replicas", "1"),
         "writes stopped for 18..20 s with `min.insync.replicas=2` and stopped for 10..12 s with `min.insync.replicas=1`.",
         "`min.insync.replicas=1` can lose acknowledged orders",
     );
@@ -299,19 +299,19 @@ run 75s";
 #[test]
 fn an_open_transaction_stalls_a_read_committed_consumer() {
     let branches = || scenario("one-broker", OPEN_TRANSACTION);
-    assert_says(
-        &start_with(branches(), producer("tx"), "transaction.timeout.ms", "5000"),
+    assert_verdict(
+        &compare_setting_from_start(branches(), producer("tx"), "transaction.timeout.ms", "5000"),
         "`g` stalled for 60..71 s with `transaction.timeout.ms=60000` and stalled for 5..16 s with it set to `5000`.",
         "an open transaction held back `orders-0`",
     );
-    let uncommitted = start_with(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
+    let uncommitted = compare_setting_from_start(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
     assert!(uncommitted.detail.contains("aborted transactions"), "{}", uncommitted.detail);
 }
 
 #[test]
 fn acks_0_neither_ties_on_losses_nor_wins_on_waiting() {
     for (name, client) in [("leader-cut-off", "careful"), ("power-loss", "shop")] {
-        let comparison = start_with(scenario(name, ""), producer(client), "acks", "0");
+        let comparison = compare_setting_from_start(scenario(name, ""), producer(client), "acks", "0");
         assert!(comparison.detail.contains("without being counted as lost"), "{}", comparison.detail);
         assert!(!["lost", "stalled"].iter().any(|word| comparison.sentence.contains(word)), "{}", comparison.sentence);
         assert_eq!(tones(&comparison), [Tone::Quiet; 2]);
@@ -320,13 +320,13 @@ fn acks_0_neither_ties_on_losses_nor_wins_on_waiting() {
 
 #[test]
 fn only_idempotence_decides_about_a_duplicate_write() {
-    assert_says(
-        &start_with(scenario("retry-duplicates", ""), producer("plain"), "acks", "1"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("retry-duplicates", ""), producer("plain"), "acks", "1"),
         "clients got about the same results with `acks=all` as with `acks=1`.",
         "On both sides",
     );
-    assert_says(
-        &start_with(scenario("retry-duplicates", ""), producer("safe"), "enable.idempotence", "false"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("retry-duplicates", ""), producer("safe"), "enable.idempotence", "false"),
         "retries duplicated 1 order with `enable.idempotence=true` and 2 with `enable.idempotence=false`.",
         "another producer’s duplicates",
     );
@@ -334,13 +334,13 @@ fn only_idempotence_decides_about_a_duplicate_write() {
 
 #[test]
 fn a_shift_in_timing_is_not_a_settings_effect() {
-    assert_says(
-        &set(scenario("power-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "2"),
+    assert_verdict(
+        &compare_setting(scenario("power-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "2"),
         "Kafka lost orders both with `min.insync.replicas=1` and with `min.insync.replicas=2`.",
         "Timing alone",
     );
-    assert_says(
-        &start_with(scenario("first", "run 3s\ncrash consumer bill-1\nrun 60s"), producer("kiosk"), "acks", "all"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("first", "run 3s\ncrash consumer bill-1\nrun 60s"), producer("kiosk"), "acks", "all"),
         "`acks=1` didn’t wait for the followers, but happened to lose no orders.",
         "`billing` stalled",
     );
@@ -348,25 +348,25 @@ fn a_shift_in_timing_is_not_a_settings_effect() {
 
 #[test]
 fn a_groups_setting_also_reaches_the_consumers_that_join_later() {
-    let with = |name, value| start_with(scenario("group-eager", ""), Owner::Group("billing".into()), name, value);
-    assert_says(
-        &with("group.protocol", "consumer"),
+    let compare_with = |name, value| compare_setting_from_start(scenario("group-eager", ""), Owner::Group("billing".into()), name, value);
+    assert_verdict(
+        &compare_with("group.protocol", "consumer"),
         "after the last join, consumers revoked 3 partitions with `group.protocol=classic` and 1 with `group.protocol=consumer`.",
         "",
     );
-    assert_says(
-        &with("auto.offset.reset", "earliest"),
+    assert_verdict(
+        &compare_with("auto.offset.reset", "earliest"),
         "consumers skipped 30..60 orders with `auto.offset.reset=latest` and none with `auto.offset.reset=earliest`.",
         "started at the end of the log",
     );
-    assert!(!with("max.poll.records", "400").detail.contains("skipped"));
+    assert!(!compare_with("max.poll.records", "400").detail.contains("skipped"));
 }
 
 #[test]
 fn an_override_is_rejected_if_the_client_cannot_have_it() {
     for (client, name, value) in [("shop", "delivery.timeout.ms", "1"), ("nobody", "acks", "1")] {
-        let what = WhatIf::setting(SimTime::ZERO, producer(client), name, value);
-        let error = compare(scenario("leader-crash", ""), &what).expect_err("it's invalid");
+        let what_if = WhatIf::setting(SimTime::ZERO, producer(client), name, value);
+        let error = compare(scenario("leader-crash", ""), &what_if).expect_err("it's invalid");
         assert!(error.contains(client) || error.contains(name), "{error}");
     }
 }
@@ -381,8 +381,8 @@ run 105s
 crash consumer c
 restart consumer c
 run 60s";
-    assert_says(
-        &start_with(scenario("one-broker", script), Owner::Consumer("c".into()), "auto.commit.interval.ms", "65000"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("one-broker", script), Owner::Consumer("c".into()), "auto.commit.interval.ms", "65000"),
         "consumers reprocessed 400..460 orders with `auto.commit.interval.ms=60000` and 350..410 with it set to `65000`.",
         "resumed from an earlier offset",
     );
@@ -394,20 +394,20 @@ fn billing() -> Owner {
 
 #[test]
 fn records_are_skipped_even_if_nothing_is_committed() {
-    assert_says(
-        &start_with(scenario("group-eager", ""), billing(), "enable.auto.commit", "false"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("group-eager", ""), billing(), "enable.auto.commit", "false"),
         "consumers skipped no orders with `enable.auto.commit=true` and 1..30 with `enable.auto.commit=false`.",
         "reset past them",
     );
-    let latest = start_with(scenario("crash-before-commit", ""), billing(), "auto.offset.reset", "latest");
+    let latest = compare_setting_from_start(scenario("crash-before-commit", ""), billing(), "auto.offset.reset", "latest");
     assert!(latest.detail.contains("`latest` skips"), "{}", latest.detail);
     assert_ne!(tones(&latest)[1], Tone::Plain);
 }
 
 #[test]
 fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
-    assert_says(
-        &start_with(scenario("cluster-failover", ""), Owner::Consumer("bill-a".into()), "enable.auto.commit", "false"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("cluster-failover", ""), Owner::Consumer("bill-a".into()), "enable.auto.commit", "false"),
         "consumers reprocessed 20..40 records with `enable.auto.commit=true` and none with `enable.auto.commit=false`.",
         "",
     );
@@ -415,8 +415,8 @@ fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
 
 #[test]
 fn records_that_a_dead_consumer_polled_are_still_waiting() {
-    assert_says(
-        &start_with(scenario("poison-pill", ""), billing(), "session.timeout.ms", "45000"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("poison-pill", ""), billing(), "session.timeout.ms", "45000"),
         "`billing` stalled for 12..18 s with `session.timeout.ms=6000` and stalled for at least 45..60 s with `session.timeout.ms=45000`.",
         "",
     );
@@ -425,13 +425,13 @@ fn records_that_a_dead_consumer_polled_are_still_waiting() {
 #[test]
 fn a_setting_that_protects_ordering_is_not_called_a_tie() {
     let name = "max.in.flight.requests.per.connection";
-    assert_says(
-        &start_with(scenario("retry-reorders", ""), producer("plain"), name, "1"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("retry-reorders", ""), producer("plain"), name, "1"),
         &format!("retries reordered 1 record with `{name}=5` and none with it set to `1`."),
         "retried a batch after sending a later one",
     );
-    assert_says(
-        &start_with(scenario("retry-reorders", ""), producer("safe"), "enable.idempotence", "false"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("retry-reorders", ""), producer("safe"), "enable.idempotence", "false"),
         "retries reordered 1 record with `enable.idempotence=true` and 2 with `enable.idempotence=false`.",
         "Both counts include another producer’s reordered records.",
     );
@@ -439,8 +439,8 @@ fn a_setting_that_protects_ordering_is_not_called_a_tie() {
 
 #[test]
 fn a_run_without_reordering_does_not_make_a_plain_producer_look_safe() {
-    assert_says(
-        &start_with(scenario("leader-crash", ""), producer("shop"), "enable.idempotence", "false"),
+    assert_verdict(
+        &compare_setting_from_start(scenario("leader-crash", ""), producer("shop"), "enable.idempotence", "false"),
         "clients got about the same results with `enable.idempotence=true` as with `enable.idempotence=false`.",
         "reorder them if several requests are in flight",
     );
@@ -448,12 +448,12 @@ fn a_run_without_reordering_does_not_make_a_plain_producer_look_safe() {
 
 #[test]
 fn a_change_before_its_topic_exists_says_so() {
-    let what = WhatIf::setting(SimTime(2_000_000), Owner::Topic("orders".into()), "min.insync.replicas", "3");
-    assert_eq!(compare(scenario("leader-crash", ""), &what).unwrap_err(), "the topic doesn’t exist at this point");
+    let what_if = WhatIf::setting(SimTime(2_000_000), Owner::Topic("orders".into()), "min.insync.replicas", "3");
+    assert_eq!(compare(scenario("leader-crash", ""), &what_if).unwrap_err(), "the topic doesn’t exist at this point");
 }
 
 #[test]
 fn a_dead_leader_is_not_blamed_when_a_new_one_would_be_below_min_isr() {
-    let comparison = run(scenario("rack-loss", ""), "crash broker 6");
+    let comparison = compare_command(scenario("rack-loss", ""), "crash broker 6");
     assert!(comparison.detail.contains("but needed 2"), "{}", comparison.detail);
 }

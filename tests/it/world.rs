@@ -9,7 +9,7 @@ use kafka_terrarium::sim::{Applied, ClusterSpec, Command, TraceEvent, TraceKind,
 use kafka_terrarium::tools::Invocation;
 use kafka_terrarium::wire::{ApiKey, Message};
 
-fn create(topic: &str, partitions: i32) -> Command {
+fn create_topic(topic: &str, partitions: i32) -> Command {
     let args = format!("--create --topic {topic} --partitions {partitions} --replication-factor 1");
     Command::Tool(Invocation::new("kafka-topics", args.split(' ')))
 }
@@ -20,7 +20,7 @@ fn producer(name: &str, acks: &str, workload: Option<Workload>) -> Command {
     Command::Producer { name: name.into(), topic: "orders".into(), config, workload }
 }
 
-fn every(interval_ms: u64) -> Option<Workload> {
+fn steady_workload(interval_ms: u64) -> Option<Workload> {
     Some(Workload::steady(SimDuration::from_millis(interval_ms), Keys::Uniform(10), 40))
 }
 
@@ -39,9 +39,9 @@ fn busy_world(seed: u64) -> World {
     let mut world = World::new(ClusterSpec::single(), seed);
     assert!(world.boot(seconds(0)), "a broker alone is in service at once");
     world.run_until(seconds(0));
-    world.apply("", &create("orders", 3)).unwrap();
+    world.apply("", &create_topic("orders", 3)).unwrap();
     world.run_until(seconds(1));
-    for command in [producer("p1", "all", every(50)), producer("p2", "1", every(30)), consumer("c1")] {
+    for command in [producer("p1", "all", steady_workload(50)), producer("p2", "1", steady_workload(30)), consumer("c1")] {
         world.apply("", &command).unwrap();
     }
     world.run_until(seconds(5));
@@ -70,7 +70,7 @@ fn records_flow_from_producers_to_the_consumer() {
     assert_eq!(stored as u64, p1.acked() + p2.acked());
     assert_eq!(world.consumer("c1").unwrap().delivered(), stored as u64);
     assert_eq!(world.lost(), 0);
-    assert!(world.laws().iter().all(|law| law.breach.is_none()));
+    assert!(world.guarantees().iter().all(|law| law.breach.is_none()));
 }
 
 #[test]
@@ -127,9 +127,9 @@ fn tools_send_requests_over_the_network() {
     assert_eq!(run("kafka-topics", "--list").stdout, "orders\n");
     let offsets = run("kafka-get-offsets", "--topic orders").stdout;
     assert_eq!(offsets.lines().count(), 3);
-    let again = run("kafka-topics", "--create --topic orders");
-    assert_eq!(again.stdout, "Error while executing topic command : Topic 'orders' already exists.\n");
-    assert_eq!(again.exit, 1);
+    let duplicate = run("kafka-topics", "--create --topic orders");
+    assert_eq!(duplicate.stdout, "Error while executing topic command : Topic 'orders' already exists.\n");
+    assert_eq!(duplicate.exit, 1);
 }
 
 #[test]
@@ -148,15 +148,15 @@ fn an_invalid_frame_closes_only_its_own_connection() {
     let frames = world.external_take(good);
     assert_eq!(&frames[0][..], [0, 0, 0, 16, 0, 0, 0, 5, 0, 35, 0, 0, 0, 1, 0, 18, 0, 0, 0, 4]);
     let trace = world.take_trace();
-    let refused: Vec<_> = facts(&trace).filter(|f| matches!(f, Fact::FrameRefused { .. })).collect();
-    assert_eq!(refused.len(), 1, "{refused:?}");
+    let rejected: Vec<_> = facts(&trace).filter(|f| matches!(f, Fact::FrameRefused { .. })).collect();
+    assert_eq!(rejected.len(), 1, "{rejected:?}");
     let before = world.consumer("c1").unwrap().delivered();
     world.run_until(seconds(8));
     assert!(world.consumer("c1").unwrap().delivered() > before, "the others live on");
 }
 
 /// Runs a script. Returns its trace and the host of `node`.
-fn played(script: &str, node: &str) -> (Vec<TraceEvent>, HostId) {
+fn trace_of_script(script: &str, node: &str) -> (Vec<TraceEvent>, HostId) {
     let mut runner = Runner::new(Script::parse(script).unwrap(), 1);
     runner.finish();
     assert_eq!(runner.stopped(), None);
@@ -168,7 +168,7 @@ fn played(script: &str, node: &str) -> (Vec<TraceEvent>, HostId) {
 
 #[test]
 fn a_consumer_gets_records_as_soon_as_its_followers_high_watermark_passes_them() {
-    let (trace, follower) = played(
+    let (trace, follower) = trace_of_script(
         "cluster --brokers 3 --controllers 1 --racks a,b,c --network datacenter \
          --set replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector\n\
          kafka-topics.sh --create --topic orders --replica-assignment 1:2:3\n\
@@ -188,8 +188,8 @@ fn a_consumer_gets_records_as_soon_as_its_followers_high_watermark_passes_them()
     let mut moves = 0;
     for event in trace.iter().filter(|event| event.host == Some(follower) && (first..last).contains(&event.at)) {
         let TraceKind::Fact(Fact::HighWatermark { to, .. }) = &event.kind else { continue };
-        let got = polled.iter().find(|(_, offset)| offset >= to).expect("it got the last ones later").0;
-        assert!(got <= event.at + SimDuration::from_millis(5), "{to} at {} reached it at {got}", event.at);
+        let polled_at = polled.iter().find(|(_, offset)| offset >= to).expect("it got the last ones later").0;
+        assert!(polled_at <= event.at + SimDuration::from_millis(5), "{to} at {} reached it at {polled_at}", event.at);
         moves += 1;
     }
     assert!(moves > 40, "ten records a second: {moves}");
@@ -199,15 +199,15 @@ fn a_consumer_gets_records_as_soon_as_its_followers_high_watermark_passes_them()
 fn a_broker_retries_every_heartbeat_interval_while_its_old_session_is_active() {
     let script = "cluster --brokers 2 --controllers 1 --network datacenter\nrun 3s\n\
                   crash broker 2\nstart broker 2\nrun 15s\nexpect state(broker 2) = running\n";
-    let (trace, broker) = played(script, "broker 2");
+    let (trace, broker) = trace_of_script(script, "broker 2");
     let is_registration = |event: &&TraceEvent| {
         let TraceKind::Sent { message: Message::Request(request), .. } = &event.kind else { return false };
         event.host == Some(broker) && request.api == ApiKey::BrokerRegistration
     };
-    let tries: Vec<SimTime> = trace.iter().filter(is_registration).map(|event| event.at).skip(1).collect();
-    assert!(tries.len() >= 5, "its session lasts nine seconds: {tries:?}");
-    for pair in tries.windows(2) {
+    let attempts: Vec<SimTime> = trace.iter().filter(is_registration).map(|event| event.at).skip(1).collect();
+    assert!(attempts.len() >= 5, "its session lasts nine seconds: {attempts:?}");
+    for pair in attempts.windows(2) {
         let due = pair[0] + SimDuration::from_secs(2);
-        assert!(due <= pair[1] && pair[1] < due + SimDuration::from_millis(5), "{tries:?}");
+        assert!(due <= pair[1] && pair[1] < due + SimDuration::from_millis(5), "{attempts:?}");
     }
 }

@@ -1,6 +1,6 @@
 //! Checks the assignments that a group leader computes with each of Kafka's four assignors.
 
-use crate::{hex, int, optional_hex, same, text};
+use crate::{hex, int, optional_hex, check_eq, text};
 use bytes::Bytes;
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::assignor::{AssignError, Assignor, Member, PartitionsPerTopic, read_members};
@@ -21,52 +21,52 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
         .assign_preferring(&members, &topics, input["prefer_rack_aware_logic"] == true)
         .map_err(|error| error.to_string())?;
     let expected = &entry["expected"]["assignment"];
-    same("members", members.len(), expected.as_object().map_or(0, serde_json::Map::len))?;
-    for (member, ours) in members.iter().zip(&assigned) {
-        let mut kafkas = list(&expected[&*member.id], partition)?;
-        let mut ours = ours.clone();
+    check_eq("members", members.len(), expected.as_object().map_or(0, serde_json::Map::len))?;
+    for (member, actual) in members.iter().zip(&assigned) {
+        let mut expected = list(&expected[&*member.id], partition)?;
+        let mut actual = actual.clone();
         // The range assignor visits topics in Java hash map order, so only the order within a topic is meaningful.
         if assignor == Assignor::Range {
-            kafkas.sort_by(|a, b| a.topic.cmp(&b.topic));
-            ours.sort_by(|a, b| a.topic.cmp(&b.topic));
+            expected.sort_by(|a, b| a.topic.cmp(&b.topic));
+            actual.sort_by(|a, b| a.topic.cmp(&b.topic));
         }
-        same(&member.id, ours, kafkas)?;
+        check_eq(&member.id, actual, expected)?;
     }
     Ok(())
 }
 
 /// Checks subscription bytes to assignment bytes against Kafka 4.1.1, on input where hash map order doesn't matter.
-pub(crate) fn wire(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_wire(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     let assignor = input["assignor"].as_str().and_then(Assignor::from_name).ok_or("no assignor")?;
     let mut joined = Vec::new();
     for member in members(input, assignor)? {
         let version = int(&input["subscriptions"][&*member.id]["version"]) as i16;
         let bytes = member.subscription.encode(version);
-        same(&member.id, bytes.to_vec(), hex(&expected["subscription_hex"][&*member.id]))?;
+        check_eq(&member.id, bytes.to_vec(), hex(&expected["subscription_hex"][&*member.id]))?;
         let instance = member.group_instance_id.map(|id| StrBytes::from(id.to_string()));
         let id = StrBytes::from(member.id.to_string());
         let member = JoinGroupResponseMember::default().with_member_id(id).with_group_instance_id(instance);
         joined.push(member.with_metadata(bytes));
     }
     let members = read_members(&joined).map_err(|error| error.to_string())?;
-    let answers = match assignor.perform_assignment(&members, &topics(&input["topics"])?) {
-        Ok(answers) => answers,
-        Err(AssignError::NullPointer) => return same("error", "NullPointerException", text(&expected["error"])),
-        Err(error) => return same("error", error.to_string().as_str(), text(&expected["message"])),
+    let assignments = match assignor.perform_assignment(&members, &topics(&input["topics"])?) {
+        Ok(assignments) => assignments,
+        Err(AssignError::NullPointer) => return check_eq("error", "NullPointerException", text(&expected["error"])),
+        Err(error) => return check_eq("error", error.to_string().as_str(), text(&expected["message"])),
     };
-    same("members", answers.len(), expected["assignment_hex"].as_object().map_or(0, serde_json::Map::len))?;
-    answers.iter().try_for_each(|answer| {
-        let kafkas = Bytes::from(hex(&expected["assignment_hex"][&*answer.member_id]));
+    check_eq("members", assignments.len(), expected["assignment_hex"].as_object().map_or(0, serde_json::Map::len))?;
+    assignments.iter().try_for_each(|assignment| {
+        let expected = Bytes::from(hex(&expected["assignment_hex"][&*assignment.member_id]));
         if assignor == Assignor::Range {
-            return same(&answer.member_id, by_topic(&answer.assignment)?, by_topic(&kafkas)?);
+            return check_eq(&assignment.member_id, sorted_by_topic(&assignment.assignment)?, sorted_by_topic(&expected)?);
         }
-        same(&answer.member_id, &answer.assignment, &kafkas)
+        check_eq(&assignment.member_id, &assignment.assignment, &expected)
     })
 }
 
 /// Returns an assignment's partitions sorted by topic, because the range assignor uses Java hash map order.
-fn by_topic(assignment: &Bytes) -> Result<Vec<TopicPartition>, String> {
+fn sorted_by_topic(assignment: &Bytes) -> Result<Vec<TopicPartition>, String> {
     let mut partitions = Assignment::decode(assignment).map_err(|error| error.to_string())?.partitions;
     partitions.sort_by(|a, b| a.topic.cmp(&b.topic));
     Ok(partitions)
@@ -83,29 +83,29 @@ fn members(input: &Value, assignor: Assignor) -> Result<Vec<Member>, String> {
     ids.into_iter().map(|id| member(id, &subscriptions[id], assignor)).collect()
 }
 
-fn member(id: &str, given: &Value, assignor: Assignor) -> Result<Member, String> {
-    let optional = |name: &str| given[name].as_str().map(Arc::from);
+fn member(id: &str, json: &Value, assignor: Assignor) -> Result<Member, String> {
+    let optional = |name: &str| json[name].as_str().map(Arc::from);
     let subscription = Subscription {
-        topics: list(&given["topics"], |topic| text(topic).into())?,
-        user_data: optional_hex(&given["user_data_hex"]).map(Into::into),
+        topics: list(&json["topics"], |topic| text(topic).into())?,
+        user_data: optional_hex(&json["user_data_hex"]).map(Into::into),
         // A sticky member owns no partitions when it joins. Its previous assignment is only in its user data.
-        owned_partitions: match &given["owned"] {
-            Value::Array(_) if assignor == Assignor::CooperativeSticky => list(&given["owned"], partition)?,
+        owned_partitions: match &json["owned"] {
+            Value::Array(_) if assignor == Assignor::CooperativeSticky => list(&json["owned"], partition)?,
             _ => Vec::new(),
         },
-        generation_id: given["generation"].as_i64().map(|generation| generation as i32).filter(|g| *g >= 0),
+        generation_id: json["generation"].as_i64().map(|generation| generation as i32).filter(|g| *g >= 0),
         rack_id: optional("rack"),
     };
     Ok(Member { id: id.into(), group_instance_id: optional("group_instance_id"), subscription })
 }
 
-fn topics(given: &Value) -> Result<PartitionsPerTopic, String> {
-    let topics = given.as_object().ok_or("no topics")?;
+fn topics(json: &Value) -> Result<PartitionsPerTopic, String> {
+    let topics = json.as_object().ok_or("no topics")?;
     let racks = |topic: &Value| -> Result<Vec<Vec<Arc<str>>>, String> {
         let count = topic.as_i64().unwrap_or_else(|| int(&topic["partitions"])) as usize;
         match &topic["replica_racks_by_partition"] {
             Value::Null => Ok(vec![Vec::new(); count]),
-            racks => list(racks, |replicas| replicas.as_array().ok_or("no replicas").map(|all| known(all)))?
+            racks => list(racks, |replicas| replicas.as_array().ok_or("no replicas").map(|all| known_racks(all)))?
                 .into_iter()
                 .collect::<Result<_, _>>()
                 .map_err(str::to_owned),
@@ -115,7 +115,7 @@ fn topics(given: &Value) -> Result<PartitionsPerTopic, String> {
 }
 
 /// Returns the racks of the replicas that have one.
-fn known(replicas: &[Value]) -> Vec<Arc<str>> {
+fn known_racks(replicas: &[Value]) -> Vec<Arc<str>> {
     replicas.iter().filter_map(Value::as_str).map(Arc::from).collect()
 }
 

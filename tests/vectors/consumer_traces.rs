@@ -9,7 +9,7 @@
 use crate::client_lab::text;
 use crate::group::json;
 use crate::lab::{HeldCoordinatorRequest, Lab};
-use crate::{Rule, int, same};
+use crate::{Rule, int, check_eq};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::{Call, ConsumerConfig, Reads, SeekTo};
 use kafka_terrarium::machine::Fact;
@@ -23,10 +23,10 @@ use serde_json::Value;
 use std::collections::VecDeque;
 
 /// How long a step waits for the consumer to act: longer than a heartbeat interval, but shorter than a session.
-const PATIENCE_MS: u64 = 9_000;
+const STEP_TIMEOUT_MS: u64 = 9_000;
 
 /// Slightly longer than a closing consumer waits for responses.
-const CLOSING_MS: u64 = 31_000;
+const CLOSE_TIMEOUT_MS: u64 = 31_000;
 
 /// The traces that can't be replayed through the consumer's public interface.
 pub(crate) const UNCHECKED: [Rule; 8] = [
@@ -101,18 +101,17 @@ fn subscription(metadata: &bytes::Bytes) -> Subscription {
 struct Replay<'a> {
     lab: Lab,
     steps: &'a [Value],
-    /// The requests that are waiting for a response.
-    asked: VecDeque<HeldCoordinatorRequest>,
+    pending_requests: VecDeque<HeldCoordinatorRequest>,
     /// How many of the consumer's notifications have been compared.
-    told: usize,
+    callbacks_checked: usize,
 }
 
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let steps = steps(entry);
-    let mut replay = Replay { lab: lab(entry), steps, asked: VecDeque::new(), told: 0 };
-    for (at, step) in steps.iter().enumerate().filter(|(_, step)| api(step) != "FIND_COORDINATOR") {
-        let more = replay.step(at, step).map_err(|why| format!("step {at}: {why}"))?;
-        if !more {
+    let mut replay = Replay { lab: create_lab(entry), steps, pending_requests: VecDeque::new(), callbacks_checked: 0 };
+    for (index, step) in steps.iter().enumerate().filter(|(_, step)| api(step) != "FIND_COORDINATOR") {
+        let can_continue = replay.step(index, step).map_err(|error| format!("step {index}: {error}"))?;
+        if !can_continue {
             break;
         }
     }
@@ -120,7 +119,7 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
 }
 
 /// Creates a consumer configured to match the trace's first JoinGroup.
-fn lab(entry: &Value) -> Lab {
+fn create_lab(entry: &Value) -> Lab {
     let joins: Vec<&Value> = steps(entry).iter().filter(|step| step["send"] == "JOIN_GROUP").collect();
     let first = &joins[0]["body"];
     let mut config = ConsumerConfig { group_id: Some("test-group".into()), ..ConsumerConfig::default() };
@@ -148,27 +147,27 @@ fn lab(entry: &Value) -> Lab {
         config.set("group.instance.id", instance).expect("Kafka takes it");
     }
     let subscribed = topics(joins[0]);
-    let changes = joins.iter().any(|join| topics(join) != subscribed);
+    let subscription_changes = joins.iter().any(|join| topics(join) != subscribed);
     let reads =
-        if changes || subscribed.is_empty() { Reads::Pattern(".*".into()) } else { Reads::Topics(subscribed.clone()) };
-    let there: Vec<(&str, i32)> = subscribed.iter().map(|topic| (topic.as_str(), 1)).collect();
-    Lab::reading(reads, config, &there)
+        if subscription_changes || subscribed.is_empty() { Reads::Pattern(".*".into()) } else { Reads::Topics(subscribed.clone()) };
+    let existing_topics: Vec<(&str, i32)> = subscribed.iter().map(|topic| (topic.as_str(), 1)).collect();
+    Lab::reading(reads, config, &existing_topics)
 }
 
 impl Replay<'_> {
     /// Replays one step. Returns `false` if the replay can't continue.
-    fn step(&mut self, at: usize, step: &Value) -> Result<bool, String> {
+    fn step(&mut self, index: usize, step: &Value) -> Result<bool, String> {
         if let Some(listener) = step["callback"].as_str() {
-            self.told(at, listener, &step["partitions"]).map(|()| true)
+            self.check_callback(index, listener, &step["partitions"]).map(|()| true)
         } else if step["send"].is_null() {
-            self.answer(at, step)
+            self.deliver_response(index, step)
         } else {
-            self.sent(at, step).map(|()| true)
+            self.check_request(index, step).map(|()| true)
         }
     }
 
     /// Performs the application or cluster action that triggers a step's request.
-    fn provoke(&mut self, at: usize, step: &Value) -> Result<(), String> {
+    fn trigger_request(&mut self, index: usize, step: &Value) -> Result<(), String> {
         let body = &step["body"];
         match api(step) {
             "JOIN_GROUP" if body["reason"] == "cached metadata has changed" => {
@@ -187,7 +186,7 @@ impl Replay<'_> {
                         self.lab.try_call(Call::Seek(tp, SeekTo::Offset(int(&partition["committedOffset"]))))?;
                     }
                 }
-                let next = self.steps[at + 1..].iter().find(|step| !step["send"].is_null());
+                let next = self.steps[index + 1..].iter().find(|step| !step["send"].is_null());
                 match next {
                     Some(next) if next["send"] == "LEAVE_GROUP" => self.lab.close(),
                     _ => self.lab.try_call(Call::Commit { is_async: true })?,
@@ -201,16 +200,16 @@ impl Replay<'_> {
 
     /// Waits for a request to the coordinator. Responds to heartbeats in the meantime, unless `api` is the heartbeat.
     fn wait_for(&mut self, api: &str) -> Option<HeldCoordinatorRequest> {
-        for _ in 0..PATIENCE_MS {
-            while !self.lab.asked.is_empty() {
-                let asked = self.lab.asked.remove(0);
-                match &asked.request.body {
-                    RequestKind::Heartbeat(_) if api != "HEARTBEAT" => self.lab.refuse(&asked, ErrorCode::NONE),
+        for _ in 0..STEP_TIMEOUT_MS {
+            while !self.lab.held_requests.is_empty() {
+                let held = self.lab.held_requests.remove(0);
+                match &held.request.body {
+                    RequestKind::Heartbeat(_) if api != "HEARTBEAT" => self.lab.respond_with_error(&held, ErrorCode::NONE),
                     RequestKind::OffsetFetch(_) => {
-                        self.lab.asked.insert(0, asked);
-                        self.lab.give_committed();
+                        self.lab.held_requests.insert(0, held);
+                        self.lab.respond_to_offset_fetch();
                     }
-                    _ => return Some(asked),
+                    _ => return Some(held),
                 }
             }
             self.lab.run(1);
@@ -218,44 +217,44 @@ impl Replay<'_> {
         None
     }
 
-    fn sent(&mut self, at: usize, step: &Value) -> Result<(), String> {
-        let is_due = self.lab.asked.iter().any(|asked| name(&asked.request.body) == api(step));
-        if !is_due {
-            self.provoke(at, step)?;
+    fn check_request(&mut self, index: usize, step: &Value) -> Result<(), String> {
+        let is_already_sent = self.lab.held_requests.iter().any(|held| api_name(&held.request.body) == api(step));
+        if !is_already_sent {
+            self.trigger_request(index, step)?;
         }
-        let asked = self.wait_for(api(step)).ok_or_else(|| format!("nothing is sent, Kafka's sends {}", api(step)))?;
-        same("the request", name(&asked.request.body), api(step))?;
+        let held = self.wait_for(api(step)).ok_or_else(|| format!("nothing is sent, Kafka's sends {}", api(step)))?;
+        check_eq("the request", api_name(&held.request.body), api(step))?;
         let body = &step["body"];
-        match &asked.request.body {
-            RequestKind::JoinGroup(request) => joins(request, body)?,
-            RequestKind::SyncGroup(request) => syncs(request, body)?,
+        match &held.request.body {
+            RequestKind::JoinGroup(request) => check_join_group(request, body)?,
+            RequestKind::SyncGroup(request) => check_sync_group(request, body)?,
             RequestKind::Heartbeat(request) => {
-                same("generation", i64::from(request.generation_id), int(&body["generationId"]))?;
-                same("member", &*request.member_id, crate::text(&body["memberId"]))?;
+                check_eq("generation", i64::from(request.generation_id), int(&body["generationId"]))?;
+                check_eq("member", &*request.member_id, crate::text(&body["memberId"]))?;
             }
-            RequestKind::OffsetCommit(request) => commits(request, body)?,
-            RequestKind::LeaveGroup(request) => leaves(request, body)?,
+            RequestKind::OffsetCommit(request) => check_offset_commit(request, body)?,
+            RequestKind::LeaveGroup(request) => check_leave_group(request, body)?,
             _ => {}
         }
-        self.asked.push_back(asked);
+        self.pending_requests.push_back(held);
         Ok(())
     }
 
     /// Delivers the recorded response. Returns `false` if it never arrived, or arrived in an order that a connection
     /// can't produce.
-    fn answer(&mut self, at: usize, step: &Value) -> Result<bool, String> {
+    fn deliver_response(&mut self, index: usize, step: &Value) -> Result<bool, String> {
         let body = &step["body"];
-        let is_next = |asked: &mut HeldCoordinatorRequest| name(&asked.request.body) == api(step) && !body.is_null();
-        let Some(asked) = self.asked.pop_front_if(is_next) else { return Ok(false) };
+        let is_next = |held: &mut HeldCoordinatorRequest| api_name(&held.request.body) == api(step) && !body.is_null();
+        let Some(held) = self.pending_requests.pop_front_if(is_next) else { return Ok(false) };
         // The next join reason shows that this recorded response was really a disconnect.
-        let next = self.steps[at + 1..].iter().find(|step| step["send"] == "JOIN_GROUP");
+        let next = self.steps[index + 1..].iter().find(|step| step["send"] == "JOIN_GROUP");
         if next.is_some_and(|next| next["body"]["reason"] == "rebalance failed due to DisconnectException") {
-            self.lab.reset(&asked);
+            self.lab.reset_connection(&held);
             return Ok(true);
         }
         let error = body["error"].as_str().map(error);
-        let answer = match &asked.request.body {
-            RequestKind::JoinGroup(request) => ResponseKind::JoinGroup(joined(request, body, error)),
+        let response = match &held.request.body {
+            RequestKind::JoinGroup(request) => ResponseKind::JoinGroup(join_group_response(request, body, error)),
             RequestKind::SyncGroup(request) => ResponseKind::SyncGroup(
                 SyncGroupResponse::default()
                     .with_error_code(error.unwrap_or(ErrorCode::NONE).0)
@@ -265,50 +264,50 @@ impl Replay<'_> {
             ),
             RequestKind::OffsetCommit(_) => {
                 let partition = &body["topics"][0]["partitions"][0]["error"];
-                self.lab.refuse(&asked, partition.as_str().map_or(ErrorCode::NONE, self::error));
+                self.lab.respond_with_error(&held, partition.as_str().map_or(ErrorCode::NONE, self::error));
                 return Ok(true);
             }
             _ => {
-                self.lab.refuse(&asked, error.unwrap_or(ErrorCode::NONE));
+                self.lab.respond_with_error(&held, error.unwrap_or(ErrorCode::NONE));
                 return Ok(true);
             }
         };
-        self.lab.answer(&asked, answer);
+        self.lab.respond_with(&held, response);
         Ok(true)
     }
 
     /// Checks for a rebalance listener call, either immediately or when the consumer closes.
-    fn told(&mut self, at: usize, listener: &str, partitions: &Value) -> Result<(), String> {
-        let named = |all: &[TopicPartition]| all.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
-        let kafkas: Vec<String> =
+    fn check_callback(&mut self, index: usize, listener: &str, partitions: &Value) -> Result<(), String> {
+        let names = |partitions: &[TopicPartition]| partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
+        let expected: Vec<String> =
             partitions.as_array().into_iter().flatten().map(|tp| crate::text(tp).to_owned()).collect();
-        let told = |fact: &Fact| match fact {
-            Fact::PartitionsAssigned { added, .. } => Some(("on_partitions_assigned", named(added))),
-            Fact::PartitionsRevoked { partitions, .. } => Some(("on_partitions_revoked", named(partitions))),
-            Fact::PartitionsLost { partitions, .. } => Some(("on_partitions_lost", named(partitions))),
+        let as_callback = |fact: &Fact| match fact {
+            Fact::PartitionsAssigned { added, .. } => Some(("on_partitions_assigned", names(added))),
+            Fact::PartitionsRevoked { partitions, .. } => Some(("on_partitions_revoked", names(partitions))),
+            Fact::PartitionsLost { partitions, .. } => Some(("on_partitions_lost", names(partitions))),
             _ => None,
         };
-        let mut ours = self.lab.facts.iter().filter_map(told).nth(self.told);
-        if ours.is_none() {
-            if let Some(next) = self.steps[at..].iter().find(|step| !step["send"].is_null()) {
-                self.provoke(at, next)?;
+        let mut actual = self.lab.facts.iter().filter_map(as_callback).nth(self.callbacks_checked);
+        if actual.is_none() {
+            if let Some(next) = self.steps[index..].iter().find(|step| !step["send"].is_null()) {
+                self.trigger_request(index, next)?;
             }
-            for _ in 0..CLOSING_MS / 10 {
+            for _ in 0..CLOSE_TIMEOUT_MS / 10 {
                 self.lab.run(10);
-                ours = self.lab.facts.iter().filter_map(told).nth(self.told);
-                if ours.is_some() {
+                actual = self.lab.facts.iter().filter_map(as_callback).nth(self.callbacks_checked);
+                if actual.is_some() {
                     break;
                 }
             }
         }
-        self.told += 1;
-        let (ours, mut partitions) = ours.ok_or_else(|| format!("the listener is not told: {listener} {kafkas:?}"))?;
+        self.callbacks_checked += 1;
+        let (callback, mut partitions) = actual.ok_or_else(|| format!("the listener is not told: {listener} {expected:?}"))?;
         partitions.sort_unstable();
-        same("the listener's call", (ours, partitions), (listener, kafkas))
+        check_eq("the listener's call", (callback, partitions), (listener, expected))
     }
 }
 
-fn name(request: &RequestKind) -> &'static str {
+fn api_name(request: &RequestKind) -> &'static str {
     match request {
         RequestKind::JoinGroup(_) => "JOIN_GROUP",
         RequestKind::SyncGroup(_) => "SYNC_GROUP",
@@ -324,67 +323,67 @@ fn error(name: &str) -> ErrorCode {
     all.into_iter().find(|code| code.name() == name).unwrap_or_else(|| panic!("no error {name}"))
 }
 
-fn joins(request: &JoinGroupRequest, kafkas: &Value) -> Result<(), String> {
-    same("member", &*request.member_id, crate::text(&kafkas["memberId"]))?;
-    same("instance", request.group_instance_id.as_deref(), kafkas["groupInstanceId"].as_str())?;
-    same("session timeout", i64::from(request.session_timeout_ms), int(&kafkas["sessionTimeoutMs"]))?;
-    same("rebalance timeout", i64::from(request.rebalance_timeout_ms), int(&kafkas["rebalanceTimeoutMs"]))?;
-    same("protocol type", &*request.protocol_type, crate::text(&kafkas["protocolType"]))?;
-    same("reason", request.reason.as_deref(), kafkas["reason"].as_str())?;
-    let ours = subscription(&request.protocols[0].metadata);
-    let kafkas = subscription(&json::bytes(&kafkas["protocols"][0]["metadata"]));
-    let sorted = |all: &Subscription| {
-        let mut topics: Vec<String> = all.topics.iter().map(|topic| topic.to_string()).collect();
+fn check_join_group(request: &JoinGroupRequest, expected: &Value) -> Result<(), String> {
+    check_eq("member", &*request.member_id, crate::text(&expected["memberId"]))?;
+    check_eq("instance", request.group_instance_id.as_deref(), expected["groupInstanceId"].as_str())?;
+    check_eq("session timeout", i64::from(request.session_timeout_ms), int(&expected["sessionTimeoutMs"]))?;
+    check_eq("rebalance timeout", i64::from(request.rebalance_timeout_ms), int(&expected["rebalanceTimeoutMs"]))?;
+    check_eq("protocol type", &*request.protocol_type, crate::text(&expected["protocolType"]))?;
+    check_eq("reason", request.reason.as_deref(), expected["reason"].as_str())?;
+    let actual = subscription(&request.protocols[0].metadata);
+    let expected = subscription(&json::bytes(&expected["protocols"][0]["metadata"]));
+    let sorted = |subscription: &Subscription| {
+        let mut topics: Vec<String> = subscription.topics.iter().map(|topic| topic.to_string()).collect();
         topics.sort_unstable();
         topics
     };
-    same("topics", sorted(&ours), sorted(&kafkas))?;
-    same("owned partitions", &ours.owned_partitions, &kafkas.owned_partitions)?;
-    same("generation of the owned", ours.generation_id, kafkas.generation_id)
+    check_eq("topics", sorted(&actual), sorted(&expected))?;
+    check_eq("owned partitions", &actual.owned_partitions, &expected.owned_partitions)?;
+    check_eq("generation of the owned", actual.generation_id, expected.generation_id)
 }
 
-fn syncs(request: &SyncGroupRequest, kafkas: &Value) -> Result<(), String> {
-    same("generation", i64::from(request.generation_id), int(&kafkas["generationId"]))?;
-    same("member", &*request.member_id, crate::text(&kafkas["memberId"]))?;
-    same("instance", request.group_instance_id.as_deref(), kafkas["groupInstanceId"].as_str())?;
-    let theirs = kafkas["assignments"].as_array().map_or(&[][..], Vec::as_slice);
+fn check_sync_group(request: &SyncGroupRequest, expected: &Value) -> Result<(), String> {
+    check_eq("generation", i64::from(request.generation_id), int(&expected["generationId"]))?;
+    check_eq("member", &*request.member_id, crate::text(&expected["memberId"]))?;
+    check_eq("instance", request.group_instance_id.as_deref(), expected["groupInstanceId"].as_str())?;
+    let expected_assignments = expected["assignments"].as_array().map_or(&[][..], Vec::as_slice);
     // The test's assignor may return no assignments at all.
-    if theirs.is_empty() {
+    if expected_assignments.is_empty() {
         return Ok(());
     }
     let members: Vec<&str> = request.assignments.iter().map(|assignment| &*assignment.member_id).collect();
-    same("members assigned to", members, theirs.iter().map(|a| crate::text(&a["memberId"])).collect())
+    check_eq("members assigned to", members, expected_assignments.iter().map(|a| crate::text(&a["memberId"])).collect())
 }
 
-fn commits(request: &OffsetCommitRequest, kafkas: &Value) -> Result<(), String> {
-    same("generation", i64::from(request.generation_id_or_member_epoch), int(&kafkas["generationIdOrMemberEpoch"]))?;
-    same("member", &*request.member_id, crate::text(&kafkas["memberId"]))?;
-    same("instance", request.group_instance_id.as_deref(), kafkas["groupInstanceId"].as_str())?;
-    let mut ours = Vec::new();
+fn check_offset_commit(request: &OffsetCommitRequest, body: &Value) -> Result<(), String> {
+    check_eq("generation", i64::from(request.generation_id_or_member_epoch), int(&body["generationIdOrMemberEpoch"]))?;
+    check_eq("member", &*request.member_id, crate::text(&body["memberId"]))?;
+    check_eq("instance", request.group_instance_id.as_deref(), body["groupInstanceId"].as_str())?;
+    let mut actual = Vec::new();
     for topic in &request.topics {
-        ours.extend(
+        actual.extend(
             topic.partitions.iter().map(|p| (topic.name.to_string(), p.partition_index.into(), p.committed_offset)),
         );
     }
-    let mut theirs = Vec::new();
-    for topic in kafkas["topics"].as_array().into_iter().flatten() {
+    let mut expected = Vec::new();
+    for topic in body["topics"].as_array().into_iter().flatten() {
         for p in topic["partitions"].as_array().into_iter().flatten() {
             let name = crate::text(&topic["name"]).to_owned();
-            theirs.push((name, int(&p["partitionIndex"]), int(&p["committedOffset"])));
+            expected.push((name, int(&p["partitionIndex"]), int(&p["committedOffset"])));
         }
     }
-    same("offsets", ours, theirs)
+    check_eq("offsets", actual, expected)
 }
 
-fn leaves(request: &LeaveGroupRequest, kafkas: &Value) -> Result<(), String> {
-    let (ours, theirs) = (&request.members[0], &kafkas["members"][0]);
-    same("member", &*ours.member_id, crate::text(&theirs["memberId"]))?;
-    same("instance", ours.group_instance_id.as_deref(), theirs["groupInstanceId"].as_str())?;
-    same("reason", ours.reason.as_deref(), theirs["reason"].as_str())
+fn check_leave_group(request: &LeaveGroupRequest, body: &Value) -> Result<(), String> {
+    let (actual, expected) = (&request.members[0], &body["members"][0]);
+    check_eq("member", &*actual.member_id, crate::text(&expected["memberId"]))?;
+    check_eq("instance", actual.group_instance_id.as_deref(), expected["groupInstanceId"].as_str())?;
+    check_eq("reason", actual.reason.as_deref(), expected["reason"].as_str())
 }
 
 /// Builds the recorded JoinGroup response, using the protocol that our consumer offers.
-fn joined(request: &JoinGroupRequest, body: &Value, error: Option<ErrorCode>) -> JoinGroupResponse {
+fn join_group_response(request: &JoinGroupRequest, body: &Value, error: Option<ErrorCode>) -> JoinGroupResponse {
     let member = |member: &Value| {
         JoinGroupResponseMember::default()
             .with_member_id(text(crate::text(&member["memberId"])))

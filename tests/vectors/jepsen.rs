@@ -1,6 +1,6 @@
 //! Checks histories against the results of Jepsen's own checker.
 
-use crate::same;
+use crate::check_eq;
 use kafka_terrarium::check::jepsen::{
     Action, Anomaly, Kind, Moment, Op, Outcome, Step, anomalies, realtime_lags, unseen_series,
 };
@@ -11,14 +11,14 @@ use std::collections::BTreeMap;
 /// except for values that are never read. Also checks any of Jepsen's plotted series that the entry includes.
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let lines = entry["input"]["history"].as_array().ok_or("no history")?;
-    let mut history: Vec<Op> = lines.iter().map(op).collect();
-    pair(&mut history);
+    let mut history: Vec<Op> = lines.iter().map(parse_op).collect();
+    set_start_times(&mut history);
     let expected = &entry["expected"];
     if let Some(series) = expected["unseen"].as_array().or(expected["errors"]["unseen_series"].as_array()) {
-        unseen(&history, lines, series)?;
+        check_unseen(&history, lines, series)?;
     }
     if let Some(lags) = expected["realtime-lag"].as_array() {
-        same("lags", &lags_of(&history), lags)?;
+        check_eq("lags", &lags_of(&history), lags)?;
     }
     match expected["errors"].as_object() {
         Some(errors) => check_errors(&history, errors),
@@ -28,15 +28,15 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
 }
 
 /// Checks the unseen counts after each operation. The last one also lists the values.
-fn unseen(history: &[Op], lines: &[Value], kafkas: &[Value]) -> Result<(), String> {
+fn check_unseen(history: &[Op], lines: &[Value], expected: &[Value]) -> Result<(), String> {
     let series = unseen_series(history);
-    same("operations", series.len(), kafkas.len())?;
-    for (ours, theirs) in series.iter().zip(kafkas) {
-        let line = lines.iter().find(|line| line["index"] == ours.index).ok_or("no such line")?;
-        let counts: Map<String, Value> = ours.counts.iter().map(|(key, count)| (key.clone(), json!(count))).collect();
+    check_eq("operations", series.len(), expected.len())?;
+    for (actual, expected) in series.iter().zip(expected) {
+        let line = lines.iter().find(|line| line["index"] == actual.index).ok_or("no such line")?;
+        let counts: Map<String, Value> = actual.counts.iter().map(|(key, count)| (key.clone(), json!(count))).collect();
         // Without times, Jepsen uses the indexes.
-        same("time", line.get("time").unwrap_or(&line["index"]), &theirs["time"])?;
-        same("unread", &Value::Object(counts), &theirs["unseen"])?;
+        check_eq("time", line.get("time").unwrap_or(&line["index"]), &expected["time"])?;
+        check_eq("unread", &Value::Object(counts), &expected["unseen"])?;
     }
     Ok(())
 }
@@ -50,8 +50,8 @@ fn lags_of(history: &[Op]) -> Vec<Value> {
 fn check_errors(history: &[Op], expected: &Map<String, Value>) -> Result<(), String> {
     let mut found: BTreeMap<String, Vec<Value>> = BTreeMap::new();
     // Most histories have no final reads, so an unread value doesn't mean anything.
-    let counts = |name: &str| name != "unseen" || expected.contains_key(name);
-    for (name, anomaly) in anomalies(history).iter().map(shown).filter(|(name, _)| counts(name)) {
+    let is_relevant = |name: &str| name != "unseen" || expected.contains_key(name);
+    for (name, anomaly) in anomalies(history).iter().map(anomaly_to_json).filter(|(name, _)| is_relevant(name)) {
         found.entry(name.into()).or_default().push(anomaly);
     }
     if expected.is_empty() && !found.is_empty() {
@@ -59,20 +59,20 @@ fn check_errors(history: &[Op], expected: &Map<String, Value>) -> Result<(), Str
     }
     for (name, list) in expected.iter().filter(|(name, _)| *name != "unseen_series") {
         let list: Vec<Value> = list.as_array().cloned().unwrap_or_default();
-        let ours = found.get(name).cloned().unwrap_or_default();
-        let same = list.len() == ours.len() && list.iter().all(|one| ours.iter().any(|own| agrees(one, own)));
-        if !same {
-            return Err(format!("{name}: expected {list:?}, found {ours:?}"));
+        let actual = found.get(name).cloned().unwrap_or_default();
+        let is_match = list.len() == actual.len() && list.iter().all(|wanted| actual.iter().any(|candidate| fields_match(wanted, candidate)));
+        if !is_match {
+            return Err(format!("{name}: expected {list:?}, found {actual:?}"));
         }
     }
     Ok(())
 }
 
 /// Returns `true` if our anomaly matches every field in the entry's.
-fn agrees(theirs: &Value, ours: &Value) -> bool {
-    let Some(fields) = theirs.as_object() else { return false };
+fn fields_match(expected: &Value, actual: &Value) -> bool {
+    let Some(fields) = expected.as_object() else { return false };
     fields.iter().all(|(name, value)| {
-        *value == ours[name.as_str()] || name == "count" && value == &json!(ours["offsets"].as_array().map(Vec::len))
+        *value == actual[name.as_str()] || name == "count" && value == &json!(actual["offsets"].as_array().map(Vec::len))
     })
 }
 
@@ -81,11 +81,11 @@ fn text(value: &Value) -> String {
 }
 
 /// Converts text to a JSON number if it's numeric, as the entries do.
-fn plain(text: &str) -> Value {
+fn number_or_text(text: &str) -> Value {
     text.parse::<i64>().map_or_else(|_| json!(text), |number| json!(number))
 }
 
-fn op(line: &Value) -> Op {
+fn parse_op(line: &Value) -> Op {
     let outcome = match line["type"].as_str() {
         Some("ok") => Outcome::Ok,
         Some("fail") => Outcome::Fail,
@@ -97,7 +97,7 @@ fn op(line: &Value) -> Op {
     let kind = match f {
         "assign" => Kind::Assign(values.iter().map(text).collect()),
         "subscribe" => Kind::Subscribe(values.iter().map(text).collect()),
-        _ => Kind::Work(values.iter().filter_map(action).collect()),
+        _ => Kind::Work(values.iter().filter_map(parse_action).collect()),
     };
     let (index, process) = (line["index"].as_u64().unwrap_or(0) as usize, line["process"].as_i64().unwrap_or(0));
     let log = line["rebalance-log"].as_array().into_iter().flatten();
@@ -107,17 +107,17 @@ fn op(line: &Value) -> Op {
 }
 
 /// Sets each operation's start time, relying on each process running one operation at a time.
-fn pair(history: &mut [Op]) {
-    let mut begun: BTreeMap<i64, Moment> = BTreeMap::new();
+fn set_start_times(history: &mut [Op]) {
+    let mut started: BTreeMap<i64, Moment> = BTreeMap::new();
     for op in history {
         match op.outcome {
-            Outcome::Invoke => drop(begun.insert(op.process, Moment { index: op.index, time_us: op.time_us })),
-            _ => op.began = begun.remove(&op.process),
+            Outcome::Invoke => drop(started.insert(op.process, Moment { index: op.index, time_us: op.time_us })),
+            _ => op.began = started.remove(&op.process),
         }
     }
 }
 
-fn action(value: &Value) -> Option<Action> {
+fn parse_action(value: &Value) -> Option<Action> {
     let parts = value.as_array()?;
     if parts[0] == "send" {
         let (offset, value) = match parts[2].as_array() {
@@ -127,39 +127,39 @@ fn action(value: &Value) -> Option<Action> {
         return Some(Action::Send { key: text(&parts[1]), value, offset });
     }
     let pair = |pair: &Value| Some((pair[0].as_i64()?, text(&pair[1])));
-    let nothing = Map::new();
-    let polled = parts.get(1).and_then(Value::as_object).unwrap_or(&nothing);
-    let of = |(key, values): (&String, &Value)| {
+    let empty = Map::new();
+    let polled = parts.get(1).and_then(Value::as_object).unwrap_or(&empty);
+    let polled_key = |(key, values): (&String, &Value)| {
         let values = values.as_array().map_or(Vec::new(), |values| values.iter().filter_map(pair).collect());
         (key.clone(), values)
     };
-    Some(Action::Poll(polled.iter().map(of).collect()))
+    Some(Action::Poll(polled.iter().map(polled_key).collect()))
 }
 
 /// Returns an anomaly's name and fields in the entries' format.
-fn shown(anomaly: &Anomaly) -> (&'static str, Value) {
-    let all = |values: &[String]| values.iter().map(|value| plain(value)).collect::<Vec<_>>();
+fn anomaly_to_json(anomaly: &Anomaly) -> (&'static str, Value) {
+    let to_values = |values: &[String]| values.iter().map(|value| number_or_text(value)).collect::<Vec<_>>();
     match anomaly {
         Anomaly::InconsistentOffsets { key, offset, index, values } => (
             "inconsistent-offsets",
-            json!({"key": plain(key), "offset": offset, "index": index, "values": all(values)}),
+            json!({"key": number_or_text(key), "offset": offset, "index": index, "values": to_values(values)}),
         ),
         Anomaly::Duplicate { key, value, offsets } => {
-            ("duplicate", json!({"key": plain(key), "value": plain(value), "offsets": offsets}))
+            ("duplicate", json!({"key": number_or_text(key), "value": number_or_text(value), "offsets": offsets}))
         }
         Anomaly::LostWrite { key, value, index, max_read_index, writer, max_read } => (
             "lost-write",
-            json!({"key": plain(key), "value": plain(value), "index": index, "max-read-index": max_read_index,
+            json!({"key": number_or_text(key), "value": number_or_text(value), "index": index, "max-read-index": max_read_index,
                    "writer": writer, "max-read": max_read}),
         ),
         Anomaly::AbortedRead { key, value, writer, reader } => {
-            ("G1a", json!({"key": plain(key), "value": plain(value), "writer": writer, "reader": reader}))
+            ("G1a", json!({"key": number_or_text(key), "value": number_or_text(value), "writer": writer, "reader": reader}))
         }
         Anomaly::PrecommittedRead { key, value, op } => {
-            ("precommitted-read", json!({"key": plain(key), "value": plain(value), "op": op}))
+            ("precommitted-read", json!({"key": number_or_text(key), "value": number_or_text(value), "op": op}))
         }
-        Anomaly::Step { what, key, values, delta, skipped, ops } => {
-            let name = match what {
+        Anomaly::Step { what: step, key, values, delta, skipped, ops } => {
+            let name = match step {
                 Step::IntPollSkip => "int-poll-skip",
                 Step::IntNonmonotonicPoll => "int-nonmonotonic-poll",
                 Step::IntSendSkip => "int-send-skip",
@@ -168,13 +168,13 @@ fn shown(anomaly: &Anomaly) -> (&'static str, Value) {
                 Step::NonmonotonicPoll => "nonmonotonic-poll",
                 Step::NonmonotonicSend => "nonmonotonic-send",
             };
-            let (values, skipped) = (all(values), all(skipped));
+            let (values, skipped) = (to_values(values), to_values(skipped));
             (
                 name,
-                json!({"key": plain(key), "values": values, "delta": delta, "skipped": skipped, "ops": ops, "op": ops[0]}),
+                json!({"key": number_or_text(key), "values": values, "delta": delta, "skipped": skipped, "ops": ops, "op": ops[0]}),
             )
         }
         Anomaly::Cycle(cycle) => (cycle.name, json!({"cycle": cycle.ops, "edges": cycle.edges})),
-        Anomaly::Unseen { key, value } => ("unseen", json!({"key": plain(key), "value": plain(value)})),
+        Anomaly::Unseen { key, value } => ("unseen", json!({"key": number_or_text(key), "value": number_or_text(value)})),
     }
 }

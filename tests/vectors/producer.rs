@@ -1,6 +1,6 @@
 //! Checks the producer's decisions against those of Kafka's classes.
 
-use super::{Rule, int, same, text};
+use super::{Rule, int, check_eq, text};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::admin::Throwable;
 use kafka_terrarium::client::{
@@ -22,15 +22,15 @@ use kafka_terrarium::wire::{ApiKey, BrokerId, ErrorCode, ResponseKind, StrBytes,
 use serde_json::Value;
 
 /// Checks how often each partition is chosen when queue sizes differ (KIP-794).
-pub(crate) fn load(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_load_stats(entry: &Value) -> Result<(), String> {
     let sizes: Vec<u32> = list(&entry["input"]["queue_sizes"]).map(|size| size as u32).collect();
     let (count, expected) = (sizes.len(), &entry["expected"]);
     let stats = LoadStats::of_queues(&sizes, (0..count as i32).collect(), count);
-    same("whether queues count", stats.is_some(), expected["uses_load_stats"] == true)?;
+    check_eq("whether queues count", stats.is_some(), expected["uses_load_stats"] == true)?;
     let Some(stats) = stats else { return Ok(()) };
     let cumulative: Vec<i64> = stats.cumulative.iter().map(|sum| i64::from(*sum)).collect();
-    same("cumulative frequencies", cumulative, list(&expected["cumulative_frequency_table"]).collect())?;
-    same(
+    check_eq("cumulative frequencies", cumulative, list(&expected["cumulative_frequency_table"]).collect())?;
+    check_eq(
         "end of the range",
         stats.cumulative.last().map(|end| i64::from(*end)),
         expected["load_stats_range_end"].as_i64(),
@@ -38,110 +38,110 @@ pub(crate) fn load(entry: &Value) -> Result<(), String> {
 }
 
 /// Checks the producer's state after an error, and what the application sees.
-pub(crate) fn transition(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_transition(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     let names = input["error_codes"].as_array().map_or(&[][..], Vec::as_slice);
     let errors = names.iter().map(|name| error_named(text(name))).collect::<Result<Vec<_>, _>>()?;
     let (api, before, after) = (text(&input["response_api"]), text(&input["state_before"]), &expected["state_after"]);
-    let mut play = Play::until(api, before, errors.len() as i32, after == "INITIALIZING")?;
-    same("state before", play.manager.state().name(), before)?;
+    let mut fixture = Fixture::prepare(api, before, errors.len() as i32, after == "INITIALIZING")?;
+    check_eq("state before", fixture.manager.state().name(), before)?;
     match api {
-        "PRODUCE" => errors.last().into_iter().for_each(|error| play.manager.batch_error(*error, error.message())),
+        "PRODUCE" => errors.last().into_iter().for_each(|error| fixture.manager.batch_error(*error, error.message())),
         _ => {
-            let request = play.request.take().ok_or("nothing was asked")?;
-            let answer = answer(request.api(), &errors);
-            play.manager.answered(request, &answer);
+            let request = fixture.request.take().ok_or("nothing was asked")?;
+            let response = build_response(request.api(), &errors);
+            fixture.manager.handle_response(request, &response);
         }
     }
     if before == "ABORTING_TRANSACTION" && after == "READY" {
         // Kafka's sender has taken another turn, in which the abort completes without a request.
-        same("next request", play.manager.next_request(false).map(|request| request.api()), None)?;
+        check_eq("next request", fixture.manager.next_request(false).map(|request| request.api()), None)?;
     }
-    same("state", play.manager.state().name(), text(after))?;
+    check_eq("state", fixture.manager.state().name(), text(after))?;
     let Some(exception) = expected["exception"].as_str() else { return Ok(()) };
-    let error = play.manager.last_error().ok_or("it has no error")?.error;
+    let error = fixture.manager.last_error().ok_or("it has no error")?.error;
     let thrown = match error {
         ErrorCode::UNKNOWN_SERVER_ERROR => "KafkaException".to_owned(),
         ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION => "CommitFailedException".to_owned(),
         _ => Throwable::of(error, None).class().rsplit('.').next().unwrap_or_default().to_owned(),
     };
-    same("exception", thrown.as_str(), exception)
+    check_eq("exception", thrown.as_str(), exception)
 }
 
 /// A producer in a prepared state, and the request that is waiting for a response.
-struct Play {
+struct Fixture {
     manager: TransactionManager,
     request: Option<TransactionalRequest>,
 }
 
-impl Play {
-    /// Prepares an idempotent producer, or a transactional one with `transaction.version` 1. `parts` is the number of
-    /// partitions in the request, and `bumps` means that an epoch bump is required.
-    fn until(api: &str, before: &str, parts: i32, bumps: bool) -> Result<Self, String> {
+impl Fixture {
+    /// Prepares an idempotent producer, or a transactional one with `transaction.version` 1. `partition_count` is the number of
+    /// partitions in the request, and `needs_epoch_bump` means that an epoch bump is required.
+    fn prepare(api: &str, before: &str, partition_count: i32, needs_epoch_bump: bool) -> Result<Self, String> {
         let id = (api != "PRODUCE" || before != "READY").then_some("tx");
-        let mut play = Self { manager: TransactionManager::new(id, 60_000), request: None };
-        play.manager.coordinator_ready(true);
-        let initialized = play.manager.initialize().map_err(|error| error.to_string())?;
+        let mut fixture = Self { manager: TransactionManager::new(id, 60_000), request: None };
+        fixture.manager.coordinator_ready(true);
+        let initialized = fixture.manager.initialize().map_err(|error| error.to_string())?;
         if before == "INITIALIZING" {
-            play.ask(api);
-            return Ok(play);
+            fixture.respond_until(api);
+            return Ok(fixture);
         }
-        play.settle();
-        play.manager.take_outcome(initialized);
+        fixture.respond_to_all();
+        fixture.manager.take_outcome(initialized);
         if before == "READY" {
-            return Ok(play);
+            return Ok(fixture);
         }
-        let done = |result: Result<u32, TransactionError>| result.map(drop).map_err(|error| error.to_string());
-        play.manager.begin().map_err(|error| error.to_string())?;
+        let discard_ticket = |result: Result<u32, TransactionError>| result.map(drop).map_err(|error| error.to_string());
+        fixture.manager.begin().map_err(|error| error.to_string())?;
         // An abort only skips EndTxn if nothing was added to the transaction.
-        let parts = if api == "ADD_OFFSETS_TO_TXN" && before == "ABORTING_TRANSACTION" { 0 } else { parts };
-        (0..parts).for_each(|index| play.manager.add_partition(&TopicPartition::new("t", index)));
+        let partition_count = if api == "ADD_OFFSETS_TO_TXN" && before == "ABORTING_TRANSACTION" { 0 } else { partition_count };
+        (0..partition_count).for_each(|index| fixture.manager.add_partition(&TopicPartition::new("t", index)));
         if ["ADD_OFFSETS_TO_TXN", "TXN_OFFSET_COMMIT", "FIND_COORDINATOR"].contains(&api) {
             let offset = TransactionOffset::new(TopicPartition::new("t", 0), 5);
-            done(play.manager.send_offsets(vec![offset], &GroupMetadata::of_nobody("g")))?;
+            discard_ticket(fixture.manager.send_offsets(vec![offset], &GroupMetadata::non_member("g")))?;
         }
         match api {
-            "END_TXN" | "PRODUCE" => play.settle(),
-            _ => play.ask(api),
+            "END_TXN" | "PRODUCE" => fixture.respond_to_all(),
+            _ => fixture.respond_until(api),
         }
-        if bumps {
+        if needs_epoch_bump {
             let error = ErrorCode::MESSAGE_TOO_LARGE;
-            play.manager.batch_error(error, error.message());
+            fixture.manager.batch_error(error, error.message());
         }
         match before {
-            "COMMITTING_TRANSACTION" => done(play.manager.begin_commit())?,
-            "ABORTING_TRANSACTION" => done(play.manager.begin_abort())?,
+            "COMMITTING_TRANSACTION" => discard_ticket(fixture.manager.begin_commit())?,
+            "ABORTING_TRANSACTION" => discard_ticket(fixture.manager.begin_abort())?,
             _ => {}
         }
         if api == "END_TXN" {
-            play.ask(api);
+            fixture.respond_until(api);
         }
-        Ok(play)
+        Ok(fixture)
     }
 
     /// Responds successfully to every request until one for `api` comes up.
-    fn ask(&mut self, api: &str) {
+    fn respond_until(&mut self, api: &str) {
         while let Some(request) = self.manager.next_request(false) {
             // The entry is about the last coordinator lookup.
             let is_last =
                 request.api() != ApiKey::FindCoordinator || self.manager.state() != ProducerState::InTransaction;
-            if name_of(request.api()) == api && (is_last || api == "FIND_COORDINATOR") {
+            if api_name(request.api()) == api && (is_last || api == "FIND_COORDINATOR") {
                 self.request = Some(request);
                 return;
             }
-            let answer = answer(request.api(), &[ErrorCode::NONE; 3]);
-            self.manager.answered(request, &answer);
+            let response = build_response(request.api(), &[ErrorCode::NONE; 3]);
+            self.manager.handle_response(request, &response);
         }
     }
 
     /// Responds successfully to every pending request.
-    fn settle(&mut self) {
-        self.ask("");
+    fn respond_to_all(&mut self) {
+        self.respond_until("");
     }
 }
 
 /// Returns an API's name in Kafka's source code.
-fn name_of(api: ApiKey) -> &'static str {
+fn api_name(api: ApiKey) -> &'static str {
     match api {
         ApiKey::FindCoordinator => "FIND_COORDINATOR",
         ApiKey::InitProducerId => "INIT_PRODUCER_ID",
@@ -153,7 +153,7 @@ fn name_of(api: ApiKey) -> &'static str {
 }
 
 /// Builds a response with these errors, one per partition if the API has partitions.
-fn answer(api: ApiKey, errors: &[ErrorCode]) -> ResponseKind {
+fn build_response(api: ApiKey, errors: &[ErrorCode]) -> ResponseKind {
     let (first, topic) = (errors[0].0, TopicName(StrBytes::from_static_str("t")));
     let errors = (0..).zip(errors);
     match api {
@@ -162,22 +162,22 @@ fn answer(api: ApiKey, errors: &[ErrorCode]) -> ResponseKind {
             FindCoordinatorResponse::default().with_coordinators(vec![coordinator]).into()
         }
         ApiKey::InitProducerId => {
-            let answer = InitProducerIdResponse::default().with_error_code(first);
-            answer.with_producer_id(ProducerId(7)).with_producer_epoch(0).into()
+            let response = InitProducerIdResponse::default().with_error_code(first);
+            response.with_producer_id(ProducerId(7)).with_producer_epoch(0).into()
         }
         ApiKey::AddPartitionsToTxn => {
-            let part = |(index, error): (i32, &ErrorCode)| {
-                let part = AddPartitionsToTxnPartitionResult::default().with_partition_index(index);
-                part.with_partition_error_code(error.0)
+            let partition = |(index, error): (i32, &ErrorCode)| {
+                let partition = AddPartitionsToTxnPartitionResult::default().with_partition_index(index);
+                partition.with_partition_error_code(error.0)
             };
             let topic = AddPartitionsToTxnTopicResult::default().with_name(topic);
-            let topic = topic.with_results_by_partition(errors.map(part).collect());
+            let topic = topic.with_results_by_partition(errors.map(partition).collect());
             AddPartitionsToTxnResponse::default().with_results_by_topic_v3_and_below(vec![topic]).into()
         }
         ApiKey::AddOffsetsToTxn => AddOffsetsToTxnResponse::default().with_error_code(first).into(),
         ApiKey::TxnOffsetCommit => {
-            let part = TxnOffsetCommitResponsePartition::default().with_error_code(first);
-            let topic = TxnOffsetCommitResponseTopic::default().with_name(topic).with_partitions(vec![part]);
+            let partition = TxnOffsetCommitResponsePartition::default().with_error_code(first);
+            let topic = TxnOffsetCommitResponseTopic::default().with_name(topic).with_partitions(vec![partition]);
             TxnOffsetCommitResponse::default().with_topics(vec![topic]).into()
         }
         _ => EndTxnResponse::default().with_error_code(first).with_producer_id(ProducerId(-1)).into(),

@@ -4,7 +4,7 @@
 //! fetches. Anything the recording omits (epoch start offsets, the other replicas' progress, and its own directory) is
 //! chosen to be consistent with the rest.
 
-use super::{int, same, text};
+use super::{int, check_eq, text};
 use bytes::Bytes;
 use kafka_terrarium::base::{Endpoint, Rng, SimDuration, SimTime};
 use kafka_terrarium::quorum::{
@@ -27,23 +27,23 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let mut lab = Lab::new(entry)?;
     let before = &entry["input"]["state_before"];
     let reached = lab.state();
-    let wanted = state_of(before);
+    let wanted = mutable_fields(before);
     if reached != wanted {
         return Err(format!("cannot bring a replica into {wanted}: it is {reached}"));
     }
     if entry["input"]["op"].as_str().is_some_and(|op| op.ends_with("_request")) {
-        lab.request(entry)?;
+        lab.check_request(entry)?;
     } else {
-        lab.answer(entry)?;
+        lab.check_response(entry)?;
     }
-    same("state after", lab.state(), state_after(entry))
+    check_eq("state after", lab.state(), expected_state_after(entry))
 }
 
 /// Returns the expected state, adjusted for one change between the recorded Kafka snapshot and 4.1. Since pre-votes
 /// (KIP-996), a replica that votes in an epoch and then follows its leader remembers the vote.
-fn state_after(entry: &Value) -> Value {
+fn expected_state_after(entry: &Value) -> Value {
     let (before, after) = (&entry["input"]["state_before"], &entry["expected"]["state_after"]);
-    let mut wanted = state_of(after);
+    let mut wanted = mutable_fields(after);
     if after["state"] == "Follower" && before["state"] != "Follower" && before["epoch"] == after["epoch"] {
         wanted["voted_id"] = before["voted_id"].clone();
     }
@@ -51,7 +51,7 @@ fn state_after(entry: &Value) -> Value {
 }
 
 /// Returns the mutable fields of a recorded state.
-fn state_of(state: &Value) -> Value {
+fn mutable_fields(state: &Value) -> Value {
     let mut wanted = json!({});
     for key in ["state", "epoch", "leader_id", "voted_id", "high_watermark", "log_end_offset", "last_fetched_epoch"] {
         wanted[key] = state[key].clone();
@@ -74,21 +74,21 @@ impl Lab {
         let config = config_of(entry);
         let mut rng = Rng::stream(1, "vectors");
         let mut effects = Vec::new();
-        let (leads, hw, end) =
+        let (is_leader, hw, end) =
             (before["state"] == "Leader", int(&before["high_watermark"]), int(&before["log_end_offset"]));
         // A leader's own records start below its high watermark, or at its last record if the high watermark is
         // unknown.
-        let own_from = if hw >= 0 { hw - 1 } else { end - 1 };
-        let disk_end = if leads { own_from.max(0) } else { end };
+        let epoch_start = if hw >= 0 { hw - 1 } else { end - 1 };
+        let disk_end = if is_leader { epoch_start.max(0) } else { end };
         let mut disk = DurableRaftState { election: election_of(before), ..DurableRaftState::default() };
-        for (epoch, upto) in history(entry, disk_end) {
-            disk.log = grown(disk.log, upto, epoch, &config)?;
+        for (epoch, end_offset) in infer_epochs(entry, disk_end) {
+            disk.log = extend_log(disk.log, end_offset, epoch, &config)?;
         }
         let replica = Replica::start(config, disk, &mut Turn::new(SimTime::ZERO, 0, &mut rng, &mut effects));
         let mut lab = Self { replica, now: SimTime::ZERO, rng, effects };
         match text(&before["state"]) {
-            "Leader" => lab.lead(end, hw)?,
-            "Follower" if hw >= 0 => lab.follow_to(before)?,
+            "Leader" => lab.become_leader(end, hw)?,
+            "Follower" if hw >= 0 => lab.learn_high_watermark(before)?,
             _ => {}
         }
         Ok(lab)
@@ -100,7 +100,7 @@ impl Lab {
     }
 
     /// Elects the replica by granting every vote, appends up to `end`, and has the others fetch up to `hw`.
-    fn lead(&mut self, end: i64, hw: i64) -> Result<(), String> {
+    fn become_leader(&mut self, end: i64, hw: i64) -> Result<(), String> {
         for _ in 0..100 {
             if self.replica.role() == Role::Leader {
                 break;
@@ -132,16 +132,16 @@ impl Lab {
         let config = self.replica.config();
         let others: Vec<i32> = config.voters.keys().copied().filter(|id| *id != config.node_id).collect();
         for voter in others.into_iter().filter(|_| hw >= 0) {
-            let request = as_json::fetch_by(voter, epoch, hw, self.replica.log().end_of_epoch(epoch).epoch);
+            let request = as_json::voter_fetch_request(voter, epoch, hw, self.replica.log().end_of_epoch(epoch).epoch);
             self.turn(|replica, turn| replica.handle_request(RequestToken(0), 18, &request, turn));
         }
         Ok(())
     }
 
     /// Delivers a fetch response so that a follower learns its high watermark.
-    fn follow_to(&mut self, before: &Value) -> Result<(), String> {
+    fn learn_high_watermark(&mut self, before: &Value) -> Result<(), String> {
         let body =
-            as_json::fetch_answer(int(&before["leader_id"]), int(&before["epoch"]), int(&before["high_watermark"]));
+            as_json::empty_fetch_response(int(&before["leader_id"]), int(&before["epoch"]), int(&before["high_watermark"]));
         self.deliver(int(&before["leader_id"]) as i32, ApiKey::Fetch, body)
     }
 
@@ -159,23 +159,23 @@ impl Lab {
     }
 
     /// Delivers the entry's request and compares the response.
-    fn request(&mut self, entry: &Value) -> Result<(), String> {
+    fn check_request(&mut self, entry: &Value) -> Result<(), String> {
         let (version, request) = as_json::request(entry);
         self.turn(|replica, turn| replica.handle_request(RequestToken(1), version, &request, turn));
-        let answer = self.effects.iter().find_map(|effect| match effect {
+        let response = self.effects.iter().find_map(|effect| match effect {
             Effect::Respond { request: RequestToken(1), body } => Some(as_json::response(body)),
             _ => None,
         });
-        let ours = answer.unwrap_or(json!("pending"));
-        same("response", ours, as_json::comparable(&entry["expected"]["response"]))
+        let actual = response.unwrap_or(json!("pending"));
+        check_eq("response", actual, as_json::normalize(&entry["expected"]["response"]))
     }
 
     /// Delivers the entry's response to the matching request.
-    fn answer(&mut self, entry: &Value) -> Result<(), String> {
-        let (api, body) = as_json::answer(entry);
+    fn check_response(&mut self, entry: &Value) -> Result<(), String> {
+        let (api, body) = as_json::recorded_response(entry);
         self.deliver(int(&entry["input"]["from"]) as i32, api, body)?;
         let failed = self.effects.iter().any(|effect| matches!(effect, Effect::Failed(_)));
-        same("an error that ends the process", failed, entry["expected"].get("throws").is_some())
+        check_eq("an error that ends the process", failed, entry["expected"].get("throws").is_some())
     }
 
     /// Delivers a response from `from` once the replica sends it a request. Until then, requests to other nodes fail.
@@ -188,8 +188,8 @@ impl Lab {
                     self.turn(|replica, turn| replica.handle_response(to, correlation_id, &body, turn));
                     return Ok(());
                 }
-                let broken = ErrorCode::BROKER_NOT_AVAILABLE;
-                self.turn(|replica, turn| replica.handle_failure(to, correlation_id, broken, turn));
+                let error = ErrorCode::BROKER_NOT_AVAILABLE;
+                self.turn(|replica, turn| replica.handle_failure(to, correlation_id, error, turn));
             }
         }
         Err(format!("it never sent {api:?} to {from}"))
@@ -200,7 +200,7 @@ impl Lab {
 fn config_of(entry: &Value) -> Arc<QuorumConfig> {
     let input = &entry["input"];
     let before = &input["state_before"];
-    let own = int(&before["local_id"]) as i32;
+    let local_id = int(&before["local_id"]) as i32;
     let endpoint = |id: i32| Endpoint { host: "localhost".into(), port: (9_990 + id) as u16 };
     let voters: Vec<(i32, Endpoint)> = before["voters"]
         .as_array()
@@ -209,18 +209,18 @@ fn config_of(entry: &Value) -> Arc<QuorumConfig> {
         .map(|id| int(id) as i32)
         .map(|id| (id, endpoint(id)))
         .collect();
-    let asked = &input["request"]["topics"][0]["partitions"][0];
-    let answered = &entry["expected"]["response"]["topics"][0]["partitions"][0];
-    let addressed = asked.get("voterDirectoryId").map(as_json::uuid).unwrap_or_default();
-    let is_own = input["request"]["voterId"] == own && answered["errorCode"] != ErrorCode::INVALID_VOTER_KEY.0;
-    let directory = if is_own && !addressed.is_nil() { addressed } else { OTHER_DIRECTORY };
+    let request = &input["request"]["topics"][0]["partitions"][0];
+    let response = &entry["expected"]["response"]["topics"][0]["partitions"][0];
+    let addressed = request.get("voterDirectoryId").map(as_json::uuid).unwrap_or_default();
+    let is_for_this_voter = input["request"]["voterId"] == local_id && response["errorCode"] != ErrorCode::INVALID_VOTER_KEY.0;
+    let directory = if is_for_this_voter && !addressed.is_nil() { addressed } else { OTHER_DIRECTORY };
     let cluster = input["request"]["clusterId"].as_str();
-    let known = entry["expected"]["response"]["errorCode"] != ErrorCode::INCONSISTENT_CLUSTER_ID.0;
-    let mut config = QuorumConfig::new(own, directory, cluster.filter(|_| known).unwrap_or("$U1"), &voters);
+    let is_same_cluster = entry["expected"]["response"]["errorCode"] != ErrorCode::INCONSISTENT_CLUSTER_ID.0;
+    let mut config = QuorumConfig::new(local_id, directory, cluster.filter(|_| is_same_cluster).unwrap_or("$U1"), &voters);
     config.topic = "metadata".into();
     config.topic_id = METADATA_TOPIC_ID;
     // A non-voter with a voter's ID must have a different directory from that voter.
-    if let Some(voter) = config.voters.get_mut(&own).filter(|_| before["is_voter"] == false) {
+    if let Some(voter) = config.voters.get_mut(&local_id).filter(|_| before["is_voter"] == false) {
         voter.key.directory = Some(Uuid::from_u128(0xd2));
     }
     // Servers that are only known by address have negative IDs.
@@ -245,47 +245,47 @@ fn election_of(before: &Value) -> ElectionState {
 
 /// Infers the epochs and their end offsets for a log of `end` records. Each diverging epoch in a response reveals one,
 /// as does a successful fetch from an earlier epoch.
-fn history(entry: &Value, end: i64) -> Vec<(i32, i64)> {
+fn infer_epochs(entry: &Value, end: i64) -> Vec<(i32, i64)> {
     let before = &entry["input"]["state_before"];
     let last = int(&before["last_fetched_epoch"]) as i32;
-    let leads = before["state"] == "Leader";
-    let last = if leads { last - 1 } else { last };
+    let is_leader = before["state"] == "Leader";
+    let last = if is_leader { last - 1 } else { last };
     let diverging = &entry["expected"]["response"]["responses"][0]["partitions"][0]["divergingEpoch"];
-    let asked = &entry["input"]["request"]["topics"][0]["partitions"][0];
+    let request = &entry["input"]["request"]["topics"][0]["partitions"][0];
     let mut history = Vec::new();
-    if let (Some(epoch), Some(upto)) = (diverging["epoch"].as_i64(), diverging["endOffset"].as_i64())
+    if let (Some(epoch), Some(end_offset)) = (diverging["epoch"].as_i64(), diverging["endOffset"].as_i64())
         && epoch < int(&before["last_fetched_epoch"])
     {
-        history.push((epoch as i32, upto));
-    } else if let (Some(epoch), Some(offset)) = (asked["lastFetchedEpoch"].as_i64(), asked["fetchOffset"].as_i64())
+        history.push((epoch as i32, end_offset));
+    } else if let (Some(epoch), Some(offset)) = (request["lastFetchedEpoch"].as_i64(), request["fetchOffset"].as_i64())
         && offset > 0
         && epoch < i64::from(last)
     {
         history.push((epoch as i32, offset));
     }
     // A fetch response can show that the leader has less of an epoch than this replica.
-    let told = &entry["input"]["response"]["responses"][0]["partitions"][0]["divergingEpoch"];
-    if let (Some(epoch), Some(after)) = (told["epoch"].as_i64(), told["endOffset"].as_i64())
+    let reported = &entry["input"]["response"]["responses"][0]["partitions"][0]["divergingEpoch"];
+    if let (Some(epoch), Some(end_offset)) = (reported["epoch"].as_i64(), reported["endOffset"].as_i64())
         && epoch == int(&entry["expected"]["state_after"]["last_fetched_epoch"])
         && epoch < i64::from(last)
     {
-        history.push((epoch as i32, after));
+        history.push((epoch as i32, end_offset));
     }
     history.push((last, end));
     history
 }
 
 /// Extends the log to `end` with records from `epoch`, the way a follower would.
-fn grown(log: MetadataLog, end: i64, epoch: i32, config: &Arc<QuorumConfig>) -> Result<MetadataLog, String> {
+fn extend_log(log: MetadataLog, end: i64, epoch: i32, config: &Arc<QuorumConfig>) -> Result<MetadataLog, String> {
     if log.end_offset() >= end {
         return Ok(log);
     }
-    let (leader, own) = (i32::MAX - 1, i32::MAX);
+    let (leader, local_id) = (i32::MAX - 1, i32::MAX);
     let endpoint = |id: i32| (id, Endpoint { host: "localhost".into(), port: 1 });
-    let mut other = QuorumConfig::new(own, OTHER_DIRECTORY, "c", &[endpoint(leader), endpoint(own)]);
+    let mut other = QuorumConfig::new(local_id, OTHER_DIRECTORY, "c", &[endpoint(leader), endpoint(local_id)]);
     other.topic = config.topic.clone();
     let election = ElectionState { epoch: epoch.max(log.last_epoch()), leader: Some(leader), voted: None };
-    let batch = stand_in(log.end_offset(), end, epoch);
+    let batch = placeholder_records(log.end_offset(), end, epoch);
     let mut rng = Rng::stream(2, "vectors");
     let mut effects = Vec::new();
     let replica = Replica::start(
@@ -294,7 +294,7 @@ fn grown(log: MetadataLog, end: i64, epoch: i32, config: &Arc<QuorumConfig>) -> 
         &mut Turn::new(SimTime::ZERO, 0, &mut rng, &mut effects),
     );
     let mut lab = Lab { replica, now: SimTime::ZERO, rng, effects };
-    let mut body = as_json::fetch_answer(i64::from(leader), i64::from(election.epoch), -1);
+    let mut body = as_json::empty_fetch_response(i64::from(leader), i64::from(election.epoch), -1);
     if let ResponseKind::Fetch(body) = &mut body {
         body.responses[0].partitions[0].records = Some(batch);
     }
@@ -304,7 +304,7 @@ fn grown(log: MetadataLog, end: i64, epoch: i32, config: &Arc<QuorumConfig>) -> 
 
 /// Builds placeholder records for a range of offsets in one epoch, one per batch. The recording doesn't include
 /// records.
-pub(super) fn stand_in(from: i64, end: i64, epoch: i32) -> Bytes {
+pub(super) fn placeholder_records(from: i64, end: i64, epoch: i32) -> Bytes {
     let batch = records::build(&[Record::default()]);
     (from..end).flat_map(|offset| records::stamp(&batch, offset, epoch)).collect()
 }

@@ -18,8 +18,8 @@ use uuid::Uuid;
 
 /// Parses a UUID in Kafka's text format, or a symbol for one.
 pub(super) fn uuid(value: &Value) -> Uuid {
-    let written = text(value);
-    if let Some(symbol) = written.strip_prefix("$U") {
+    let encoded = text(value);
+    if let Some(symbol) = encoded.strip_prefix("$U") {
         return Uuid::from_u128(0x1000 + symbol.parse::<u128>().expect("a numbered symbol"));
     }
     let digit = |c: char| match c {
@@ -30,8 +30,8 @@ pub(super) fn uuid(value: &Value) -> Uuid {
         _ => 63,
     };
     // There are 22 six-bit digits, and the last four bits are padding.
-    let all: Vec<u128> = written.chars().map(digit).collect();
-    let (last, first) = all.split_last().expect("an id is not empty");
+    let digits: Vec<u128> = encoded.chars().map(digit).collect();
+    let (last, first) = digits.split_last().expect("an id is not empty");
     Uuid::from_u128((first.iter().fold(0, |bits, digit| (bits << 6) | digit) << 2) | (last >> 4))
 }
 
@@ -62,8 +62,8 @@ pub(super) fn request(entry: &Value) -> (i16, RequestKind) {
     let version = i16::from(has_nodes);
     match text(&entry["input"]["op"]) {
         "vote_request" => (version, RequestKind::Vote(vote(json))),
-        "begin_quorum_epoch_request" => (version, RequestKind::BeginQuorumEpoch(begin(json))),
-        "end_quorum_epoch_request" => (version, RequestKind::EndQuorumEpoch(end(json))),
+        "begin_quorum_epoch_request" => (version, RequestKind::BeginQuorumEpoch(begin_quorum_epoch(json))),
+        "end_quorum_epoch_request" => (version, RequestKind::EndQuorumEpoch(end_quorum_epoch(json))),
         "fetch_request" => {
             let version = if has_nodes {
                 17
@@ -101,7 +101,7 @@ fn vote(json: &Value) -> VoteRequest {
         .with_topics(list(json, "topics").map(topic).collect())
 }
 
-fn begin(json: &Value) -> BeginQuorumEpochRequest {
+fn begin_quorum_epoch(json: &Value) -> BeginQuorumEpochRequest {
     let partition = |p: &Value| {
         begin_request::PartitionData::default()
             .with_partition_index(number(&p["partitionIndex"]))
@@ -120,7 +120,7 @@ fn begin(json: &Value) -> BeginQuorumEpochRequest {
         .with_topics(list(json, "topics").map(topic).collect())
 }
 
-fn end(json: &Value) -> EndQuorumEpochRequest {
+fn end_quorum_epoch(json: &Value) -> EndQuorumEpochRequest {
     let candidate = |c: &Value| {
         end_request::ReplicaInfo::default()
             .with_candidate_id(id(&c["candidateId"]))
@@ -146,14 +146,14 @@ fn end(json: &Value) -> EndQuorumEpochRequest {
 
 fn fetch(json: &Value) -> FetchRequest {
     let partition = |p: &Value| {
-        let asked = fetch_request::FetchPartition::default()
+        let partition = fetch_request::FetchPartition::default()
             .with_partition(number(&p["partition"]))
             .with_current_leader_epoch(number(&p["currentLeaderEpoch"]))
             .with_fetch_offset(int(&p["fetchOffset"]))
             .with_last_fetched_epoch(number(&p["lastFetchedEpoch"]));
         match p.get("replicaDirectoryId") {
-            Some(directory) => asked.with_replica_directory_id(uuid(directory)),
-            None => asked,
+            Some(directory) => partition.with_replica_directory_id(uuid(directory)),
+            None => partition,
         }
     };
     let topic = |t: &Value| {
@@ -171,7 +171,7 @@ fn fetch(json: &Value) -> FetchRequest {
 }
 
 /// Builds a voter's fetch, which reports its progress to the leader.
-pub(super) fn fetch_by(replica: i32, epoch: i32, offset: i64, last_epoch: i32) -> RequestKind {
+pub(super) fn voter_fetch_request(replica: i32, epoch: i32, offset: i64, last_epoch: i32) -> RequestKind {
     let partition = fetch_request::FetchPartition::default()
         .with_current_leader_epoch(epoch)
         .with_fetch_offset(offset)
@@ -182,7 +182,7 @@ pub(super) fn fetch_by(replica: i32, epoch: i32, offset: i64, last_epoch: i32) -
 }
 
 /// Builds a leader's fetch response with no records.
-pub(super) fn fetch_answer(leader: i64, epoch: i64, high_watermark: i64) -> ResponseKind {
+pub(super) fn empty_fetch_response(leader: i64, epoch: i64, high_watermark: i64) -> ResponseKind {
     let current = fetch_response::LeaderIdAndEpoch::default()
         .with_leader_id(BrokerId(leader as i32))
         .with_leader_epoch(epoch as i32);
@@ -215,7 +215,7 @@ pub(super) fn api_of(request: &RequestKind) -> ApiKey {
 }
 
 /// Returns the entry's response and its API.
-pub(super) fn answer(entry: &Value) -> (ApiKey, ResponseKind) {
+pub(super) fn recorded_response(entry: &Value) -> (ApiKey, ResponseKind) {
     let json = &entry["input"]["response"];
     let error = int(&json["errorCode"]) as i16;
     macro_rules! election_answer {
@@ -262,14 +262,14 @@ pub(super) fn answer(entry: &Value) -> (ApiKey, ResponseKind) {
             });
             (api, ResponseKind::EndQuorumEpoch(body))
         }
-        "fetch_response" => (ApiKey::Fetch, ResponseKind::Fetch(fetched(entry))),
+        "fetch_response" => (ApiKey::Fetch, ResponseKind::Fetch(recorded_fetch_response(entry))),
         other => panic!("{other} is no answer of Raft"),
     }
 }
 
 /// Builds a fetch response. Its records weren't recorded, so it has one placeholder for each offset that the log grew
 /// by.
-fn fetched(entry: &Value) -> FetchResponse {
+fn recorded_fetch_response(entry: &Value) -> FetchResponse {
     let json = &entry["input"]["response"];
     let (before, after) = (&entry["input"]["state_before"], &entry["expected"]["state_after"]);
     let partition = |p: &Value| {
@@ -285,7 +285,7 @@ fn fetched(entry: &Value) -> FetchResponse {
             .with_epoch(snapshot["epoch"].as_i64().unwrap_or(-1) as i32)
             .with_end_offset(snapshot["endOffset"].as_i64().unwrap_or(-1));
         let (from, end) = (int(&before["log_end_offset"]), int(&after["log_end_offset"]));
-        let records: Bytes = super::stand_in(from, end, number(&after["last_fetched_epoch"]));
+        let records: Bytes = super::placeholder_records(from, end, number(&after["last_fetched_epoch"]));
         fetch_response::PartitionData::default()
             .with_partition_index(number(&p["partitionIndex"]))
             .with_error_code(int(&p["errorCode"]) as i16)
@@ -370,20 +370,20 @@ fn answer_of(error: i16, topics_key: &str, topics: Vec<Value>, nodes: Vec<Value>
 }
 
 /// Strips a recorded response of what [`response`] omits: records, sessions, and fields that none of our versions set.
-pub(super) fn comparable(recorded: &Value) -> Value {
-    let Value::Object(all) = recorded else { return recorded.clone() };
+pub(super) fn normalize(recorded: &Value) -> Value {
+    let Value::Object(fields) = recorded else { return recorded.clone() };
     let mut kept = Map::new();
-    for (key, value) in all {
+    for (key, value) in fields {
         let value = match key.as_str() {
             "throttleTimeMs" | "sessionId" | "topicId" | "abortedTransactions" | "records" | "rack" => continue,
             _ => match value {
-                Value::Array(items) => Value::Array(items.iter().map(comparable).collect()),
-                other => comparable(other),
+                Value::Array(items) => Value::Array(items.iter().map(normalize).collect()),
+                other => normalize(other),
             },
         };
         kept.insert(key.clone(), value);
     }
-    if all.contains_key("topics") || all.contains_key("responses") {
+    if fields.contains_key("topics") || fields.contains_key("responses") {
         kept.entry("nodeEndpoints").or_insert(json!([]));
     }
     Value::Object(kept)

@@ -1,6 +1,6 @@
 //! `transaction_coordinator`: requests and clock advances for a transactional ID in a given state.
 
-use crate::{Rule, int, same, text};
+use crate::{Rule, int, check_eq, text};
 use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::broker::ConfigLayers;
 use kafka_terrarium::broker::group::{MemberIdRandom, RequestToken, WriteId};
@@ -60,7 +60,7 @@ struct Lab {
     /// The transactional ID in AddPartitionsToTxn and EndTxn requests.
     id: StrBytes,
     written: Vec<(WriteId, TransactionRecord)>,
-    answers: Vec<TxnShardResponse>,
+    responses: Vec<TxnShardResponse>,
 }
 
 impl Lab {
@@ -71,18 +71,18 @@ impl Lab {
         if let Some(value) = value {
             shard.replay(&TransactionRecord { transactional_id: ID, value: Some(value), version: 1 });
         }
-        Self { shard, id: ID, written: Vec::new(), answers: Vec::new() }
+        Self { shard, id: ID, written: Vec::new(), responses: Vec::new() }
     }
 
-    fn act(&mut self, act: impl FnOnce(&mut TransactionShard, &mut Turn<'_>)) {
+    fn with_turn(&mut self, action: impl FnOnce(&mut TransactionShard, &mut Turn<'_>)) {
         let mut effects = Vec::new();
-        act(&mut self.shard, &mut Turn::new(SimTime(NOW_MS * 1_000), 0, &mut NoIds, &mut effects));
+        action(&mut self.shard, &mut Turn::new(SimTime(NOW_MS * 1_000), 0, &mut NoIds, &mut effects));
         for effect in effects {
             match effect {
                 Effect::Append { write, records, .. } => {
                     self.written.extend(records.into_iter().map(|record| (write, record)));
                 }
-                Effect::Respond { response, .. } => self.answers.push(response),
+                Effect::Respond { response, .. } => self.responses.push(response),
                 Effect::Event(_) => {}
             }
         }
@@ -91,27 +91,27 @@ impl Lab {
     /// Acknowledges the last write.
     fn commit(&mut self) {
         if let Some(write) = self.written.last().map(|(write, _)| *write) {
-            self.act(|shard, turn| shard.committed(turn, write));
+            self.with_turn(|shard, turn| shard.committed(turn, write));
         }
     }
 
-    fn initialise(&mut self, timeout_ms: i32, (id, epoch): (i64, i16)) {
+    fn init_producer_id(&mut self, timeout_ms: i32, (id, epoch): (i64, i16)) {
         let request = InitProducerIdRequest::default()
             .with_transactional_id(Some(TransactionalId(ID)))
             .with_transaction_timeout_ms(timeout_ms)
             .with_producer_id(id.into())
             .with_producer_epoch(epoch);
         let new_id = self.shard.needs_producer_id(&request).then_some(Ok(NEW_ID));
-        self.act(|shard, turn| shard.init_producer_id(turn, RequestToken(0), &request, new_id));
+        self.with_turn(|shard, turn| shard.init_producer_id(turn, RequestToken(0), &request, new_id));
     }
 
-    fn add(&mut self, (producer_id, epoch): (i64, i16), partition: i32) {
+    fn add_partition(&mut self, (producer_id, epoch): (i64, i16), partition: i32) {
         let writer = Writer { id: self.id.clone(), producer_id, epoch, version: 0 };
         let partitions = [TopicPartition::new("t", partition)];
-        self.act(|shard, turn| shard.add_partitions(turn, RequestToken(0), &writer, &partitions));
+        self.with_turn(|shard, turn| shard.add_partitions(turn, RequestToken(0), &writer, &partitions));
     }
 
-    fn end(&mut self, version: i64, (id, epoch): (i64, i16), is_commit: bool) {
+    fn end_transaction(&mut self, version: i64, (id, epoch): (i64, i16), is_commit: bool) {
         let request = EndTxnRequest::default()
             .with_transactional_id(TransactionalId(self.id.clone()))
             .with_producer_id(id.into())
@@ -119,12 +119,12 @@ impl Lab {
             .with_committed(is_commit);
         let api_version = if version >= 2 { 5 } else { 4 };
         let new_id = self.shard.end_needs_producer_id(&request, api_version).then_some(Ok(NEW_ID));
-        self.act(|shard, turn| shard.end_transaction(turn, RequestToken(0), (&request, api_version), new_id));
+        self.with_turn(|shard, turn| shard.end_transaction(turn, RequestToken(0), (&request, api_version), new_id));
     }
 
     /// Returns the result of the last request.
-    fn answer(&self) -> Result<(i64, i16), ErrorCode> {
-        match self.answers.last().expect("it is answered when the log has what it writes") {
+    fn last_result(&self) -> Result<(i64, i16), ErrorCode> {
+        match self.responses.last().expect("it is answered when the log has what it writes") {
             TxnShardResponse::Initialised(result) | TxnShardResponse::Ended(result) => *result,
             TxnShardResponse::Added(ErrorCode::NONE) => Ok(NO_PRODUCER),
             TxnShardResponse::Added(error) => Err(*error),
@@ -132,11 +132,11 @@ impl Lab {
     }
 
     fn state(&self) -> &'static str {
-        self.shard.transaction(&ID).map_or("none", |is| is.state.name())
+        self.shard.transaction(&ID).map_or("none", |transaction| transaction.state.name())
     }
 
     /// Returns the last state written to the log.
-    fn becomes(&self) -> Option<TransactionState> {
+    fn last_written_state(&self) -> Option<TransactionState> {
         let (_, record) = self.written.last()?;
         record
             .value
@@ -146,7 +146,7 @@ impl Lab {
 }
 
 /// Builds the log value for a transactional ID in `state`.
-fn stored(state: &str, (producer_id, producer_epoch): (i64, i16)) -> TransactionLogValue {
+fn log_value(state: &str, (producer_id, producer_epoch): (i64, i16)) -> TransactionLogValue {
     let state = TransactionState::of_name(state).unwrap_or_else(|| panic!("no state is called {state}"));
     let partitions = vec![PartitionsSchema { topic: StrBytes::from_static_str("t"), partition_ids: vec![0] }];
     TransactionLogValue {
@@ -154,7 +154,7 @@ fn stored(state: &str, (producer_id, producer_epoch): (i64, i16)) -> Transaction
         producer_epoch,
         transaction_timeout_ms: TIMEOUT_MS,
         transaction_status: state.number(),
-        transaction_partitions: (!state.is_at_rest()).then_some(partitions),
+        transaction_partitions: (!state.is_idle()).then_some(partitions),
         ..Default::default()
     }
 }
@@ -162,19 +162,19 @@ fn stored(state: &str, (producer_id, producer_epoch): (i64, i16)) -> Transaction
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     match input["op"].as_str() {
-        None => previous_states(text(&input["target_state"]), &expected["valid_previous_states"]),
-        Some("InitProducerId") if input.get("transactional_id").is_some() => init_on_broker(input, expected),
-        Some("InitProducerId") => initialise(input, expected),
-        Some("AddPartitionsToTxn") => add(input, expected),
-        Some("EndTxn") => end(input, expected),
-        Some("timeout") => time_out(input, expected),
+        None => check_previous_states(text(&input["target_state"]), &expected["valid_previous_states"]),
+        Some("InitProducerId") if input.get("transactional_id").is_some() => check_init_on_broker(input, expected),
+        Some("InitProducerId") => check_init_producer_id(input, expected),
+        Some("AddPartitionsToTxn") => check_add_partitions(input, expected),
+        Some("EndTxn") => check_end_txn(input, expected),
+        Some("timeout") => check_timeout(input, expected),
         Some(other) => Err(format!("no such operation: {other}")),
     }
 }
 
-/// Reads a producer ID and epoch from the named fields, falling back to `usual`.
-fn producer(input: &Value, id: &str, epoch: &str, usual: (i64, i16)) -> (i64, i16) {
-    (input[id].as_i64().unwrap_or(usual.0), input[epoch].as_i64().map_or(usual.1, |epoch| epoch as i16))
+/// Reads a producer ID and epoch from the named fields, falling back to `fallback`.
+fn producer(input: &Value, id: &str, epoch: &str, fallback: (i64, i16)) -> (i64, i16) {
+    (input[id].as_i64().unwrap_or(fallback.0), input[epoch].as_i64().map_or(fallback.1, |epoch| epoch as i16))
 }
 
 fn transactional_id(input: &Value) -> StrBytes {
@@ -182,7 +182,7 @@ fn transactional_id(input: &Value) -> StrBytes {
 }
 
 /// Sends InitProducerId with a null or empty transactional ID, which a broker handles without a coordinator.
-fn init_on_broker(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_init_on_broker(input: &Value, expected: &Value) -> Result<(), String> {
     let mut world = World::new(ClusterSpec::single(), 1);
     world.boot(SimTime(10_000_000));
     let conn = world.external_connect(1).map_err(|error| error.to_string())?;
@@ -204,74 +204,74 @@ fn init_on_broker(input: &Value, expected: &Value) -> Result<(), String> {
     send();
     let single = vec![json!([expected["producer_id"], expected["producer_epoch"]])];
     let results = expected["results"].as_array().unwrap_or(&single);
-    results.iter().try_for_each(|result| same("response", send(), (text(&expected["error"]), result.clone())))
+    results.iter().try_for_each(|result| check_eq("response", send(), (text(&expected["error"]), result.clone())))
 }
 
-fn known(input: &Value) -> (i64, i16) {
+fn stored_producer(input: &Value) -> (i64, i16) {
     producer(input, "producer_id", "producer_epoch", (10, 5))
 }
 
 /// Reads the producer ID and epoch that a request claims.
 fn expected_producer(value: &Value) -> (i64, i16) {
-    value.as_array().map_or(NO_PRODUCER, |both| (int(&both[0]), int(&both[1]) as i16))
+    value.as_array().map_or(NO_PRODUCER, |pair| (int(&pair[0]), int(&pair[1]) as i16))
 }
 
-fn named(result: Result<(i64, i16), ErrorCode>) -> &'static str {
+fn error_name(result: Result<(i64, i16), ErrorCode>) -> &'static str {
     result.err().unwrap_or(ErrorCode::NONE).name()
 }
 
-fn initialise(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_init_producer_id(input: &Value, expected: &Value) -> Result<(), String> {
     let has_state = input["pending_state_transition"] == true || !input["state"].is_null();
-    let state = has_state.then(|| stored(input["state"].as_str().unwrap_or("Empty"), known(input)));
+    let state = has_state.then(|| log_value(input["state"].as_str().unwrap_or("Empty"), stored_producer(input)));
     let rotated = input.get("after_rotation_from").map(expected_producer);
-    let mut lab = Lab::new(1, rotated.map(|producer| stored("Empty", producer)).or(state));
+    let mut lab = Lab::new(1, rotated.map(|producer| log_value("Empty", producer)).or(state));
     if let Some(producer) = rotated {
-        lab.initialise(TIMEOUT_MS, producer);
+        lab.init_producer_id(TIMEOUT_MS, producer);
         lab.commit();
     }
     if let Some(times) = input["repeat"].as_u64() {
         let results = (0..times).map(|_| {
-            lab.initialise(TIMEOUT_MS, expected_producer(&input["expected_producer"]));
+            lab.init_producer_id(TIMEOUT_MS, expected_producer(&input["expected_producer"]));
             lab.commit();
-            let (id, epoch) = lab.answer().unwrap_or(NO_PRODUCER);
-            json!([named(lab.answer()), id, epoch])
+            let (id, epoch) = lab.last_result().unwrap_or(NO_PRODUCER);
+            json!([error_name(lab.last_result()), id, epoch])
         });
-        return same("results", &results.collect::<Value>(), &expected["results"]);
+        return check_eq("results", &results.collect::<Value>(), &expected["results"]);
     }
     if input["pending_state_transition"] == true {
-        lab.initialise(TIMEOUT_MS, NO_PRODUCER);
+        lab.init_producer_id(TIMEOUT_MS, NO_PRODUCER);
     }
     for (call, result) in
         input["calls"].as_array().into_iter().flatten().zip(expected["results"].as_array().into_iter().flatten())
     {
-        lab.initialise(TIMEOUT_MS, expected_producer(&call["expected_producer"]));
+        lab.init_producer_id(TIMEOUT_MS, expected_producer(&call["expected_producer"]));
         lab.commit();
-        let said =
-            lab.answer().map_or_else(|error| error.name().to_owned(), |(_, epoch)| format!("NONE epoch {epoch}"));
-        same("result", said.as_str(), text(result))?;
+        let actual =
+            lab.last_result().map_or_else(|error| error.name().to_owned(), |(_, epoch)| format!("NONE epoch {epoch}"));
+        check_eq("result", actual.as_str(), text(result))?;
     }
     if !input["calls"].is_null() {
         return Ok(());
     }
     let timeout_ms = input["transaction_timeout_ms"].as_i64().map_or(TIMEOUT_MS, |timeout| timeout as i32);
-    lab.initialise(timeout_ms, expected_producer(&input["expected_producer"]));
+    lab.init_producer_id(timeout_ms, expected_producer(&input["expected_producer"]));
     if input["pending_state_transition"] != true {
         lab.commit();
     }
-    same("error", named(lab.answer()), text(&expected["error"]))?;
+    check_eq("error", error_name(lab.last_result()), text(&expected["error"]))?;
     if !expected["side_effect"].is_null() {
-        let is = lab.shard.transaction(&ID).expect("it is known");
-        same("the fence", (is.state.name(), is.epoch), ("PrepareAbort", known(input).1.saturating_add(1)))?;
+        let transaction = lab.shard.transaction(&ID).expect("it is known");
+        check_eq("the fence", (transaction.state.name(), transaction.epoch), ("PrepareAbort", stored_producer(input).1.saturating_add(1)))?;
         let Some((_, retried)) = text(&expected["side_effect"]).split_once("then gets epoch ") else { return Ok(()) };
-        lab.act(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)]));
+        lab.with_turn(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)]));
         lab.commit();
-        lab.initialise(TIMEOUT_MS, NO_PRODUCER);
+        lab.init_producer_id(TIMEOUT_MS, NO_PRODUCER);
         lab.commit();
-        return same("epoch of the retry", lab.answer().ok().map(|(_, epoch)| epoch), retried.parse().ok());
+        return check_eq("epoch of the retry", lab.last_result().ok().map(|(_, epoch)| epoch), retried.parse().ok());
     }
-    let Ok((id, epoch)) = lab.answer() else { return Ok(()) };
-    same("epoch", i64::from(epoch), int(&expected["producer_epoch"]))?;
-    same(
+    let Ok((id, epoch)) = lab.last_result() else { return Ok(()) };
+    check_eq("epoch", i64::from(epoch), int(&expected["producer_epoch"]))?;
+    check_eq(
         "id",
         id,
         expected["producer_id"].as_i64().unwrap_or(if has_state && expected["producer_id"] != "new" {
@@ -280,80 +280,80 @@ fn initialise(input: &Value, expected: &Value) -> Result<(), String> {
             NEW_ID
         }),
     )?;
-    same("state", lab.state(), expected["state"].as_str().unwrap_or("Empty"))
+    check_eq("state", lab.state(), expected["state"].as_str().unwrap_or("Empty"))
 }
 
-fn add(input: &Value, expected: &Value) -> Result<(), String> {
-    let known = known(input);
-    let mut lab = Lab::new(1, input["state"].as_str().map(|state| stored(state, known)));
-    let asking = producer(input, "request_producer_id", "request_epoch", known);
+fn check_add_partitions(input: &Value, expected: &Value) -> Result<(), String> {
+    let current = stored_producer(input);
+    let mut lab = Lab::new(1, input["state"].as_str().map(|state| log_value(state, current)));
+    let requester = producer(input, "request_producer_id", "request_epoch", current);
     lab.id = transactional_id(input);
     if input["verify_only"] == true {
-        let writer = Writer { id: ID, producer_id: asking.0, epoch: asking.1, version: 0 };
+        let writer = Writer { id: ID, producer_id: requester.0, epoch: requester.1, version: 0 };
         let errors = lab
             .shard
             .verify_partitions(&writer, &[TopicPartition::new("t", i32::from(input["partition_in_txn"] == false))]);
         // The entry has what an old client sees. Kafka's coordinator returns this, and the leader converts it.
-        let kafkas = text(&expected["error"]).replace("INVALID_TXN_STATE", "TRANSACTION_ABORTABLE");
-        return same("error", errors.map_or_else(|error| error, |errors| errors[0]).name(), kafkas.as_str());
+        let expected_error = text(&expected["error"]).replace("INVALID_TXN_STATE", "TRANSACTION_ABORTABLE");
+        return check_eq("error", errors.map_or_else(|error| error, |errors| errors[0]).name(), expected_error.as_str());
     }
-    lab.add(asking, if input["new_partitions"] == true { 1 } else { 0 });
-    same(
+    lab.add_partition(requester, if input["new_partitions"] == true { 1 } else { 0 });
+    check_eq(
         "whether it writes",
         !lab.written.is_empty(),
         expected["log_append"].as_bool().unwrap_or(expected["state"].is_string()),
     )?;
     lab.commit();
-    same("error", named(lab.answer()), text(&expected["error"]))?;
-    expected["state"].as_str().map_or(Ok(()), |state| same("state", lab.state(), state))
+    check_eq("error", error_name(lab.last_result()), text(&expected["error"]))?;
+    expected["state"].as_str().map_or(Ok(()), |state| check_eq("state", lab.state(), state))
 }
 
-fn end(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_end_txn(input: &Value, expected: &Value) -> Result<(), String> {
     let version = input["transaction_version"].as_i64().unwrap_or(1);
     let is_commit = input["result"] != "ABORT";
-    if let Some(all) = input["stored"].as_array() {
-        let asking = expected_producer(&input["request"]);
-        return all.iter().enumerate().try_for_each(|(at, stored)| {
-            let mut lab = Lab::new(2, Some(with_ids(text(stored))));
-            lab.end(version, asking, is_commit);
-            ended(&lab, expected, at)
+    if let Some(descriptions) = input["stored"].as_array() {
+        let requester = expected_producer(&input["request"]);
+        return descriptions.iter().enumerate().try_for_each(|(index, stored)| {
+            let mut lab = Lab::new(2, Some(parse_log_value(text(stored))));
+            lab.end_transaction(version, requester, is_commit);
+            check_end_result(&lab, expected, index)
         });
     }
-    let known = producer(input, "producer_id", "stored_epoch", known(input));
-    let asking = producer(input, "request_producer_id", "request_epoch", known);
-    let one = [input["state"].clone()];
-    let states = input["states"].as_array().map_or(&one[..], Vec::as_slice);
-    states.iter().enumerate().try_for_each(|(at, state)| {
-        let mut lab = Lab::new(version as i16, state.as_str().map(|state| stored(state, known)));
+    let current = producer(input, "producer_id", "stored_epoch", stored_producer(input));
+    let requester = producer(input, "request_producer_id", "request_epoch", current);
+    let single_state = [input["state"].clone()];
+    let states = input["states"].as_array().map_or(&single_state[..], Vec::as_slice);
+    states.iter().enumerate().try_for_each(|(index, state)| {
+        let mut lab = Lab::new(version as i16, state.as_str().map(|state| log_value(state, current)));
         lab.id = transactional_id(input);
-        lab.end(version, asking, is_commit);
+        lab.end_transaction(version, requester, is_commit);
         lab.commit();
-        ended(&lab, expected, at)
+        check_end_result(&lab, expected, index)
     })
 }
 
-fn ended(lab: &Lab, expected: &Value, at: usize) -> Result<(), String> {
-    let error = if expected["errors"].is_null() { &expected["error"] } else { &expected["errors"][at] };
-    same("error", named(lab.answer()), text(error))?;
-    let Ok((id, epoch)) = lab.answer() else { return Ok(()) };
+fn check_end_result(lab: &Lab, expected: &Value, index: usize) -> Result<(), String> {
+    let error = if expected["errors"].is_null() { &expected["error"] } else { &expected["errors"][index] };
+    check_eq("error", error_name(lab.last_result()), text(error))?;
+    let Ok((id, epoch)) = lab.last_result() else { return Ok(()) };
     if !expected["returned"].is_null() {
-        same("what it goes on with", (id, epoch), expected_producer(&expected["returned"]))?;
+        check_eq("what it goes on with", (id, epoch), expected_producer(&expected["returned"]))?;
     }
     if let Some(returned) = expected["returned_epoch"].as_i64() {
-        same("the epoch it goes on with", i64::from(epoch), returned)?;
+        check_eq("the epoch it goes on with", i64::from(epoch), returned)?;
     }
-    expected["state"].as_str().map_or(Ok(()), |state| same("state", lab.state(), state))
+    expected["state"].as_str().map_or(Ok(()), |state| check_eq("state", lab.state(), state))
 }
 
 /// Parses an entry's description of a transactional ID, such as `CompleteCommit: pid 11 prev 10 epoch 0`.
-fn with_ids(words: &str) -> TransactionLogValue {
-    let (state, rest) = words.split_once(": ").expect("a state and its fields");
+fn parse_log_value(description: &str) -> TransactionLogValue {
+    let (state, rest) = description.split_once(": ").expect("a state and its fields");
     let rest = rest.replace("next pid", "next");
     let field = |name: &str| {
         let after = rest.split(' ').skip_while(|word| *word != name).nth(1);
         after.map_or(-1, |number| number.parse::<i64>().expect("a number"))
     };
-    let value = stored(state, (field("pid"), field("epoch") as i16));
+    let value = log_value(state, (field("pid"), field("epoch") as i16));
     TransactionLogValue {
         previous_producer_id: field("prev"),
         next_producer_id: field("next"),
@@ -362,65 +362,65 @@ fn with_ids(words: &str) -> TransactionLogValue {
     }
 }
 
-fn time_out(input: &Value, expected: &Value) -> Result<(), String> {
-    let known = known(input);
-    let mut lab = Lab::new(1, Some(stored(text(&input["state"]), known)));
+fn check_timeout(input: &Value, expected: &Value) -> Result<(), String> {
+    let current = stored_producer(input);
+    let mut lab = Lab::new(1, Some(log_value(text(&input["state"]), current)));
     if !input["pending_state_transition"].is_null() {
-        lab.end(1, known, true);
-        lab.act(TransactionShard::poll);
-        same("writes", lab.written.len(), 1)?;
-        return same("state", lab.state(), text(&expected["state"]));
+        lab.end_transaction(1, current, true);
+        lab.with_turn(TransactionShard::poll);
+        check_eq("writes", lab.written.len(), 1)?;
+        return check_eq("state", lab.state(), text(&expected["state"]));
     }
-    lab.act(TransactionShard::poll);
+    lab.with_turn(TransactionShard::poll);
     let epoch = |lab: &Lab| i64::from(lab.shard.transaction(&ID).expect("it is known").epoch);
     if !input["append_error"].is_null() {
         let write = lab.written.last().expect("it writes").0;
-        lab.act(|shard, turn| shard.failed(turn, write, ErrorCode::NOT_ENOUGH_REPLICAS));
-        same("epoch in memory", epoch(&lab), int(&expected["producer_epoch_in_memory"]))?;
+        lab.with_turn(|shard, turn| shard.failed(turn, write, ErrorCode::NOT_ENOUGH_REPLICAS));
+        check_eq("epoch in memory", epoch(&lab), int(&expected["producer_epoch_in_memory"]))?;
         // The retry uses the same epoch.
-        lab.initialise(TIMEOUT_MS, NO_PRODUCER);
+        lab.init_producer_id(TIMEOUT_MS, NO_PRODUCER);
         lab.commit();
-        return same("epoch of the next try", epoch(&lab), int(&expected["producer_epoch_in_memory"]));
+        return check_eq("epoch of the next try", epoch(&lab), int(&expected["producer_epoch_in_memory"]));
     }
     lab.commit();
-    same("state", lab.state(), text(&expected["state"]))?;
-    same("epoch", epoch(&lab), int(&expected["producer_epoch"]))
+    check_eq("state", lab.state(), text(&expected["state"]))?;
+    check_eq("epoch", epoch(&lab), int(&expected["producer_epoch"]))
 }
 
 /// Checks which states can transition to `target`.
-fn previous_states(target: &str, expected: &Value) -> Result<(), String> {
+fn check_previous_states(target: &str, expected: &Value) -> Result<(), String> {
     let in_log = ["Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"];
-    let leads_there = |from: &&str| {
-        let known = (10, 5);
-        let mut lab = Lab::new(1, Some(stored(from, known)));
+    let reaches_target = |from: &&str| {
+        let current = (10, 5);
+        let mut lab = Lab::new(1, Some(log_value(from, current)));
         match target {
-            "Empty" | "PrepareEpochFence" => lab.initialise(TIMEOUT_MS, NO_PRODUCER),
-            "Ongoing" => lab.add(known, 1),
-            "PrepareCommit" | "PrepareAbort" => lab.end(1, known, target == "PrepareCommit"),
+            "Empty" | "PrepareEpochFence" => lab.init_producer_id(TIMEOUT_MS, NO_PRODUCER),
+            "Ongoing" => lab.add_partition(current, 1),
+            "PrepareCommit" | "PrepareAbort" => lab.end_transaction(1, current, target == "PrepareCommit"),
             "Dead" => {
-                lab.shard = forgetful(from);
-                lab.act(TransactionShard::poll);
+                lab.shard = expiring_shard(from);
+                lab.with_turn(TransactionShard::poll);
             }
-            _ => lab.act(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)])),
+            _ => lab.with_turn(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)])),
         }
         // PrepareEpochFence is only ever a pending state. The log gets PrepareAbort.
         let written = if target == "PrepareEpochFence" { "PrepareAbort" } else { target };
-        lab.becomes().is_some_and(|state| state.name() == written)
+        lab.last_written_state().is_some_and(|state| state.name() == written)
     };
-    let ours: Vec<&str> = in_log.into_iter().filter(leads_there).collect();
-    let mut kafkas: Vec<&str> = expected.as_array().into_iter().flatten().map(text).collect();
-    kafkas.retain(|state| *state != "PrepareEpochFence");
-    kafkas.sort_by_key(|state| in_log.iter().position(|known| known == state));
-    same("states before", ours, kafkas)
+    let actual: Vec<&str> = in_log.into_iter().filter(reaches_target).collect();
+    let mut recorded: Vec<&str> = expected.as_array().into_iter().flatten().map(text).collect();
+    recorded.retain(|state| *state != "PrepareEpochFence");
+    recorded.sort_by_key(|state| in_log.iter().position(|known| known == state));
+    check_eq("states before", actual, recorded)
 }
 
 /// Creates a coordinator that expires transactional IDs immediately.
-fn forgetful(state: &str) -> TransactionShard {
-    let set =
+fn expiring_shard(state: &str) -> TransactionShard {
+    let configs =
         [("transactional.id.expiration.ms", "1"), ("transaction.remove.expired.transaction.cleanup.interval.ms", "1")];
-    let file: ConfigMap = set.map(|(name, value)| (name.into(), value.into())).into_iter().collect();
+    let file: ConfigMap = configs.map(|(name, value)| (name.into(), value.into())).into_iter().collect();
     let mut shard = TransactionShard::new(TransactionConfig::new(&ConfigLayers::file(&file)), 1, 7, SimTime::ZERO);
-    let value = Some(stored(state, (10, 5)));
+    let value = Some(log_value(state, (10, 5)));
     shard.replay(&TransactionRecord { transactional_id: ID, value, version: 1 });
     shard
 }

@@ -12,7 +12,7 @@ use wasm_bindgen_cli_support::Bindgen;
 
 /// What the output depends on besides the input: this file's settings and the wasm-opt version. The wasm-bindgen version
 /// is already in the input.
-const RECIPE: [&str; 2] = [include_str!("bindgen.rs"), include_str!("../../package.json")];
+const CACHE_INPUTS: [&str; 2] = [include_str!("bindgen.rs"), include_str!("../../package.json")];
 
 /// The environment that loads the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub enum BindgenTarget {
 }
 
 impl BindgenTarget {
-    fn word(self) -> &'static str {
+    fn name(self) -> &'static str {
         match self {
             Self::Browser => "web",
             Self::OneFile => "one-file",
@@ -43,9 +43,8 @@ pub struct Job<'a> {
     pub wasm: PathBuf,
     pub target: BindgenTarget,
     /// wasm-opt's arguments for a release. If the list is empty, wasm-opt is skipped.
-    pub optimise: Option<&'a [String]>,
-    /// Whether to keep function names.
-    pub names: bool,
+    pub wasm_opt_args: Option<&'a [String]>,
+    pub keep_names: bool,
 }
 
 impl Job<'_> {
@@ -53,26 +52,26 @@ impl Job<'_> {
     pub fn run(&self, project: &Project) -> Result<PathBuf> {
         let input = fs::read(&self.wasm).with_context(|| format!("reading {}", self.wasm.display()))?;
         let stamp = self.stamp(&input);
-        let kind = self.target.word();
-        let how = if self.optimise.is_some() { "release" } else { "dev" };
-        let names = if self.names { "-names" } else { "" };
-        let folder = project.target.join("bindgen").join(format!("{}-{kind}-{how}{names}", self.bin));
+        let kind = self.target.name();
+        let profile = if self.wasm_opt_args.is_some() { "release" } else { "dev" };
+        let names = if self.keep_names { "-names" } else { "" };
+        let folder = project.target.join("bindgen").join(format!("{}-{kind}-{profile}{names}", self.bin));
         let stamp_file = folder.with_extension("stamp");
-        if fs::read_to_string(&stamp_file).is_ok_and(|made_from| made_from == stamp) {
+        if fs::read_to_string(&stamp_file).is_ok_and(|saved_stamp| saved_stamp == stamp) {
             return Ok(folder);
         }
         if folder.exists() {
             fs::remove_dir_all(&folder).with_context(|| format!("removing {}", folder.display()))?;
         }
-        self.make(project, input, &folder)?;
+        self.generate(project, input, &folder)?;
         fs::write(&stamp_file, stamp).with_context(|| format!("writing {}", stamp_file.display()))?;
         Ok(folder)
     }
 
-    fn make(&self, project: &Project, input: Vec<u8>, folder: &Path) -> Result<()> {
+    fn generate(&self, project: &Project, input: Vec<u8>, folder: &Path) -> Result<()> {
         let mut bindgen = Bindgen::new();
         // wasm-opt sorts the functions by name, and then removes the names itself.
-        let keeps_names = self.names || matches!(self.optimise, Some([_, ..]));
+        let keeps_names = self.keep_names || matches!(self.wasm_opt_args, Some([_, ..]));
         bindgen.input_bytes(self.bin, input).typescript(false).remove_name_section(!keeps_names);
         match self.target {
             // The worker initializes its module without a wasm path, so keep the default of looking next to the script.
@@ -81,18 +80,18 @@ impl Job<'_> {
             BindgenTarget::Node => bindgen.nodejs(true)?,
         };
         bindgen.generate(folder).with_context(|| format!("wasm-bindgen on {}", self.bin))?;
-        if let Some(arguments @ [_, ..]) = self.optimise {
-            self.optimise(project, folder, arguments)?;
+        if let Some(arguments @ [_, ..]) = self.wasm_opt_args {
+            self.run_wasm_opt(project, folder, arguments)?;
         }
         Ok(())
     }
 
-    fn optimise(&self, project: &Project, folder: &Path, arguments: &[String]) -> Result<()> {
+    fn run_wasm_opt(&self, project: &Project, folder: &Path, arguments: &[String]) -> Result<()> {
         let wasm = folder.join(format!("{}_bg.wasm", self.bin));
         let mut command = project.command("node");
         command.arg("node_modules/binaryen/bin/wasm-opt").args(arguments);
         // wasm-opt detects the allowed WebAssembly features from the file, where rustc lists the ones it used.
-        command.args(self.names.then_some("-g")).arg("--strip-producers").arg(&wasm).arg("-o").arg(&wasm);
+        command.args(self.keep_names.then_some("-g")).arg("--strip-producers").arg(&wasm).arg("-o").arg(&wasm);
         run(&mut command)
     }
 
@@ -100,7 +99,7 @@ impl Job<'_> {
     fn stamp(&self, input: &[u8]) -> String {
         let mut hasher = DefaultHasher::new();
         hasher.write(input);
-        (self.optimise, RECIPE).hash(&mut hasher);
+        (self.wasm_opt_args, CACHE_INPUTS).hash(&mut hasher);
         format!("{:016x}", hasher.finish())
     }
 }

@@ -1,6 +1,6 @@
 //! Runs the page's tests in a real browser.
 
-use crate::pack::{self, Cargo, Site};
+use crate::pack::{self, CargoOutput, Site};
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::server::{self, LiveSite};
@@ -19,7 +19,7 @@ use std::{iter, thread};
 const FOLDER: &str = "tests/browser";
 
 /// Benchmarks the page's worker against the native binary.
-const BESIDE_NATIVE: &str = "tests/browser/beside-native.mjs";
+const WASM_BENCHMARK: &str = "tests/browser/beside-native.mjs";
 
 /// The executable names of Chromium and related browsers. The headless shell has no browser UI, so it takes less CPU time.
 const BROWSERS: [&str; 6] =
@@ -31,7 +31,7 @@ pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME
 const CONCURRENCY: usize = 3;
 
 /// The files that take the longest, which start first.
-const LONGEST: [&str; 2] = ["lessons.test.mjs", "walk.test.mjs"];
+const SLOWEST_TESTS: [&str; 2] = ["lessons.test.mjs", "walk.test.mjs"];
 
 /// Returns the time limit for each test file, so that a test that hangs fails instead of blocking the whole run.
 fn timeout(tier: Tier) -> String {
@@ -39,31 +39,31 @@ fn timeout(tier: Tier) -> String {
 }
 
 /// Serves the page on a free port and runs the tier's tests against it.
-pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
     run_files(project, tier, tests(project)?)
 }
 
 /// Submits every right and wrong program to its open task.
-pub fn tasks(project: &Project) -> Result<Outcome> {
+pub fn test_task_solutions(project: &Project) -> Result<Outcome> {
     run_files(project, Tier::Full, vec![project.root.join(FOLDER).join("task-solutions.mjs")])
 }
 
 fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outcome> {
-    if let Some(skipped) = test::node_is_missing(project) {
+    if let Some(skipped) = test::skip_without_node(project) {
         return Ok(skipped);
     }
-    let Some(browser) = browser() else {
+    let Some(browser) = find_browser() else {
         return Ok(Outcome::Skipped(NO_BROWSER.into()));
     };
     setup::npm_packages(project)?;
     setup::MDBOOK.install(project)?;
-    let site = pack::pack(project, pack::Kind::default(), Cargo::Inherit)?;
+    let site = pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?;
     // Also build the page as it's deployed, with offline support. The tests serve this one themselves.
-    let mut for_hosts = site.clone();
-    offline::add(&mut for_hosts);
+    let mut deployed_site = site.clone();
+    offline::add(&mut deployed_site);
     let built = project.target.join("page-for-hosts");
-    pack::write(&for_hosts, &built)?;
-    let page = one_file::make(project, &site, pack::Kind::default())?;
+    pack::write(&deployed_site, &built)?;
+    let page = one_file::build(project, &site, pack::BuildOptions::default())?;
     fs::write(built.join(one_file::NAME), &page)?;
     pack::write(&scorm::files(project, &page)?, &built.join("scorm"))?;
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
@@ -94,21 +94,21 @@ fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outco
 }
 
 /// Runs the same scenarios in the release page's worker, in a browser, and in the native binary.
-pub fn beside_native(project: &Project, site: Site) -> Result<()> {
-    let Some(browser) = browser() else { bail!("{NO_BROWSER}") };
+pub fn bench_against_native(project: &Project, site: Site) -> Result<()> {
+    let Some(browser) = find_browser() else { bail!("{NO_BROWSER}") };
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
     run(&mut project.cargo(&["build", "--release", "--bin=terrarium"]))?;
     let mut node = project.command("node");
-    node.arg(BESIDE_NATIVE).env("TERRARIUM_URL", address);
+    node.arg(WASM_BENCHMARK).env("TERRARIUM_URL", address);
     node.env("TERRARIUM_BIN", project.terrarium("release")).env("CHROME_PATH", browser);
     run(&mut node)
 }
 
 /// Retakes the manual's screenshots.
 pub fn screenshots(project: &Project) -> Result<()> {
-    let Some(browser) = browser() else { bail!("{NO_BROWSER}") };
+    let Some(browser) = find_browser() else { bail!("{NO_BROWSER}") };
     setup::npm_packages(project)?;
-    let site = pack::pack(project, pack::Kind::default(), Cargo::Inherit)?;
+    let site = pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?;
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
     let mut node = project.command("node");
     node.args(["tests/browser/screenshots.mjs", "docs/images"]);
@@ -120,7 +120,7 @@ fn tests(project: &Project) -> Result<Vec<PathBuf>> {
     let paths = folder.map(|entry| entry.map(|entry| entry.path())).collect::<Result<Vec<_>, _>>()?;
     let is_test = |path: &PathBuf| path.to_string_lossy().ends_with(".test.mjs");
     let mut tests: Vec<_> = paths.into_iter().filter(is_test).collect();
-    tests.sort_by_key(|path| (!LONGEST.iter().any(|name| path.ends_with(name)), path.clone()));
+    tests.sort_by_key(|path| (!SLOWEST_TESTS.iter().any(|name| path.ends_with(name)), path.clone()));
     if tests.is_empty() {
         bail!("missing tests in {FOLDER}");
     }
@@ -128,10 +128,10 @@ fn tests(project: &Project) -> Result<Vec<PathBuf>> {
 }
 
 /// Finds a browser: CHROME_PATH, or else the first one on the PATH, or else Chrome's macOS location.
-pub fn browser() -> Option<PathBuf> {
-    let named = env::var_os("CHROME_PATH").map(PathBuf::from);
+pub fn find_browser() -> Option<PathBuf> {
+    let from_env = env::var_os("CHROME_PATH").map(PathBuf::from);
     let path = env::var_os("PATH").unwrap_or_default();
     let on_path = BROWSERS.into_iter().flat_map(|name| env::split_paths(&path).map(move |folder| folder.join(name)));
     let application = PathBuf::from("/Applications/Google Chrome.app/Contents/MacOS/Google Chrome");
-    named.into_iter().chain(on_path).chain([application]).find(|path| path.is_file())
+    from_env.into_iter().chain(on_path).chain([application]).find(|path| path.is_file())
 }

@@ -4,20 +4,20 @@
 use std::collections::BTreeSet;
 
 /// Minifies a stylesheet. Quoted strings are left unchanged.
-pub fn pack(sheet: &str) -> String {
+pub fn minify(sheet: &str) -> String {
     let mut out = String::with_capacity(sheet.len());
     let mut rest = sheet;
     while let Some(first) = rest.chars().next() {
         if let Some(comment) = rest.strip_prefix("/*") {
             rest = comment.split_once("*/").map_or("", |(_, after)| after);
         } else if first == '"' || first == '\'' {
-            let end = end_of_text(rest, first);
+            let end = end_of_string(rest, first);
             out += &rest[..end];
             rest = &rest[end..];
         } else if first.is_whitespace() {
             rest = rest.trim_start();
-            let needs_none = |c: char| matches!(c, '{' | '}' | ';' | ',' | '>' | ' ');
-            let is_needed = !out.ends_with(needs_none) && !rest.starts_with(needs_none) && !rest.is_empty();
+            let needs_no_space = |c: char| matches!(c, '{' | '}' | ';' | ',' | '>' | ' ');
+            let is_needed = !out.ends_with(needs_no_space) && !rest.starts_with(needs_no_space) && !rest.is_empty();
             out.extend((is_needed && !out.is_empty() && !out.ends_with(':')).then_some(' '));
         } else {
             if first == '}' && out.ends_with(';') {
@@ -54,7 +54,7 @@ fn first_rule(sheet: &str) -> Option<(&str, &str, &str)> {
     let (mut at, mut depth) = (0, 0);
     loop {
         match *rest.as_bytes().get(at)? {
-            quote @ (b'"' | b'\'') => at += end_of_text(&rest[at..], quote.into()) - 1,
+            quote @ (b'"' | b'\'') => at += end_of_string(&rest[at..], quote.into()) - 1,
             b'{' => depth += 1,
             b'}' if depth == 0 => return Some((prelude, &rest[..at], &rest[at + 1..])),
             b'}' => depth -= 1,
@@ -83,7 +83,7 @@ fn may_match(selectors: &str, classes: &BTreeSet<&str>) -> bool {
 }
 
 /// Returns the end of the quoted string that `text` starts with.
-fn end_of_text(text: &str, quote: char) -> usize {
+fn end_of_string(text: &str, quote: char) -> usize {
     let mut is_escaped = false;
     for (at, c) in text.char_indices().skip(1) {
         match c {
@@ -128,11 +128,11 @@ mod tests {
     fn removes_only_comments_and_unneeded_whitespace() {
         let sheet = "/* A sheet. */\n.a > b :hover,\n.c {\n  margin: 0 calc(1px + 2px);  /* why */\n  content: \"a  /* b */ \\\" {\";\n}\n\n\
                      @media (min-width: 1px) and (hover) {\n  .d { color: red }\n}\n";
-        let packed = ".a>b :hover,.c{margin:0 calc(1px + 2px);content:\"a  /* b */ \\\" {\"}\
+        let minified = ".a>b :hover,.c{margin:0 calc(1px + 2px);content:\"a  /* b */ \\\" {\"}\
                       @media (min-width:1px) and (hover){.d{color:red}}";
-        assert_eq!(pack(sheet), packed);
-        assert_eq!(pack(packed), packed);
-        assert_eq!(pack("a { b: 'c"), "a{b:'c");
-        assert_eq!(pack("a /* b"), "a ");
+        assert_eq!(minify(sheet), minified);
+        assert_eq!(minify(minified), minified);
+        assert_eq!(minify("a { b: 'c"), "a{b:'c");
+        assert_eq!(minify("a /* b"), "a ");
     }
 }

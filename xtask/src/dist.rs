@@ -4,7 +4,7 @@
 pub mod paths;
 
 use crate::offline;
-use crate::pack::{self, Cargo, Site};
+use crate::pack::{self, CargoOutput, Site};
 use crate::packages;
 use crate::project::{ENGINE_BIN, GATEWAY_BIN, PAGE_BIN, Project};
 use crate::steps::run;
@@ -35,7 +35,7 @@ pub struct Archives {
 
 /// Builds the release files and prints their paths and sizes.
 pub fn run_all(project: &Project) -> Result<()> {
-    let Archives { site, binary } = build(project, &page(project)?)?;
+    let Archives { site, binary } = build(project, &build_page(project)?)?;
     let packages = packages::Packages::find(&folder(project))?;
     for path in [site, binary, packages.npm, packages.wheel] {
         println!("{} ({:.1} MB)", path.display(), fs::metadata(&path)?.len() as f64 / 1e6);
@@ -44,8 +44,8 @@ pub fn run_all(project: &Project) -> Result<()> {
 }
 
 /// Builds the release page, including the code lab and the service worker.
-pub fn page(project: &Project) -> Result<Site> {
-    let mut site = pack::pack(project, pack::Kind { release: true, ..pack::Kind::default() }, Cargo::Inherit)?;
+pub fn build_page(project: &Project) -> Result<Site> {
+    let mut site = pack::build_site(project, pack::BuildOptions { release: true, ..pack::BuildOptions::default() }, CargoOutput::Inherit)?;
     offline::add(&mut site);
     Ok(site)
 }
@@ -64,9 +64,9 @@ pub fn build(project: &Project, page: &Site) -> Result<Archives> {
         pack::write(page, &page_folder)?;
     }
     // Building the wheel compiles the binary, and the archive reuses it.
-    let (packages, program) = packages::release(project, &page_folder)?;
+    let (packages, program) = packages::build_release(project, &page_folder)?;
     for bin in [PAGE_BIN, ENGINE_BIN, GATEWAY_BIN] {
-        paths::check(&pack::compiled(project, true).join(format!("{bin}.wasm")))?;
+        paths::check(&pack::wasm_dir(project, true).join(format!("{bin}.wasm")))?;
     }
     paths::check(&program)?;
     let out = folder(project);

@@ -23,7 +23,7 @@ pub enum Directive {
 /// An opening HTML tag.
 pub struct Tag<'a> {
     /// Its byte range in the HTML.
-    pub place: Range<usize>,
+    pub range: Range<usize>,
     pub name: &'a str,
     pub attributes: BTreeMap<&'a str, &'a str>,
 }
@@ -43,7 +43,7 @@ pub fn tags(html: &str) -> Result<Vec<Tag<'_>>> {
         let tag = &html[start + 1..at - 1];
         let (name, rest) = tag.split_at(tag.find(is_space).unwrap_or(tag.len()));
         if !name.is_empty() && !name.starts_with('!') {
-            found.push(Tag { place: start..at, name, attributes: attributes(rest) });
+            found.push(Tag { range: start..at, name, attributes: attributes(rest) });
         }
     }
     Ok(found)
@@ -53,8 +53,8 @@ pub fn tags(html: &str) -> Result<Vec<Tag<'_>>> {
 pub fn directives(html: &str) -> Result<Vec<(Range<usize>, Directive)>> {
     let is_directive = |tag: &Tag<'_>| tag.name == "link" && tag.attributes.contains_key("data-trunk");
     let read = |tag: Tag<'_>| {
-        let directive = directive(&tag.attributes).with_context(|| html[tag.place.clone()].to_owned())?;
-        Ok((tag.place, directive))
+        let directive = directive(&tag.attributes).with_context(|| html[tag.range.clone()].to_owned())?;
+        Ok((tag.range, directive))
     };
     tags(html)?.into_iter().filter(is_directive).map(read).collect()
 }
@@ -64,12 +64,12 @@ pub fn directives(html: &str) -> Result<Vec<(Range<usize>, Directive)>> {
 pub fn transform(html: &str, site: &Site) -> Result<String> {
     let mut page = String::with_capacity(html.len());
     let mut at = 0;
-    for (place, directive) in directives(html)? {
-        page.push_str(&html[at..place.start]);
+    for (range, directive) in directives(html)? {
+        page.push_str(&html[at..range.start]);
         if matches!(directive, Directive::Rust { bin, .. } if bin == PAGE_BIN) {
             page.push_str(&start_script(site)?);
         }
-        at = place.end;
+        at = range.end;
     }
     page.push_str(&html[at..]);
     Ok(page)

@@ -1,7 +1,7 @@
 //! Checks each way of installing the project: `cargo install --git` and the two release archives.
 
 use crate::dist::{self, Archives};
-use crate::pack::{self, Cargo, Site};
+use crate::pack::{self, CargoOutput, Site};
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::server::{self, LiveSite};
@@ -18,17 +18,17 @@ use std::{env, fs};
 /// Profile overrides for our own packages. The installed program only serves a few files, so it needs no optimization.
 /// The unusual number of codegen units keeps cargo from confusing this build with the working copy's, which shares the
 /// target folder.
-const FAST: &str = "{ opt-level = 0, codegen-units = 255 }";
+const FAST_BUILD_PROFILE: &str = "{ opt-level = 0, codegen-units = 255 }";
 
 /// Installs the project each way and loads the page.
-pub fn part(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = test::node_is_missing(project) {
+pub fn test_part(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = test::skip_without_node(project) {
         return Ok(skipped);
     }
-    let page = dist::page(project)?;
+    let page = dist::build_page(project)?;
     let archives = dist::build(project, &page)?;
     step("checking the archives", || check_archives(&archives, &page))?;
-    step("installing from git", || from_git(project))?;
+    step("installing from git", || check_git_install(project))?;
     Ok(test::passed())
 }
 
@@ -44,7 +44,7 @@ fn check_archives(archives: &Archives, page: &Site) -> Result<()> {
         fetch_all(&url, page, |_| true).context("the site archive")?;
         let program = unpack(&archives.binary, &folder, dist::BINARY_README)?
             .join(format!("terrarium{}", env::consts::EXE_SUFFIX));
-        shows_its_page(&program, page, |_| true).context("the binary archive")
+        check_served_page(&program, page, |_| true).context("the binary archive")
     };
     let checked = check();
     fs::remove_dir_all(&folder)?;
@@ -64,19 +64,19 @@ fn unpack(archive: &Path, parent: &Path, readme: &str) -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// Returns a cargo config file that applies [`FAST`] to every package in the workspace.
+/// Returns a cargo config file that applies [`FAST_BUILD_PROFILE`] to every package in the workspace.
 fn fast_profile(project: &Project) -> Result<String> {
     let metadata = output(&mut project.cargo(&["metadata", "--no-deps", "--format-version=1"]))?;
     let metadata: Value = serde_json::from_str(&metadata)?;
     let packages = metadata["packages"].as_array().context("missing package list in `cargo metadata`")?;
     let names = packages.iter().filter_map(|package| package["name"].as_str());
-    let lines: Vec<String> = names.map(|name| format!("{name} = {FAST}\n")).collect();
+    let lines: Vec<String> = names.map(|name| format!("{name} = {FAST_BUILD_PROFILE}\n")).collect();
     Ok(format!("[profile.dev.package]\n{}", lines.concat()))
 }
 
 /// Copies the working tree's tracked and unignored files. Skips `.cargo`, because its settings already apply inside the
 /// target directory and would be applied twice.
-fn copy(project: &Project, checkout: &Path) -> Result<()> {
+fn copy_working_tree(project: &Project, checkout: &Path) -> Result<()> {
     let list = output(project.command("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]))?;
     for name in list.split_terminator('\0') {
         let (from, to) = (project.root.join(name), checkout.join(name));
@@ -89,47 +89,47 @@ fn copy(project: &Project, checkout: &Path) -> Result<()> {
 }
 
 /// Installs from a checkout like the one that `cargo install --git` makes, in the dev profile to save time.
-fn from_git(project: &Project) -> Result<()> {
+fn check_git_install(project: &Project) -> Result<()> {
     let folder = project.target.join("install");
     if folder.exists() {
         fs::remove_dir_all(&folder)?;
     }
     fs::create_dir_all(folder.join(".cargo"))?;
     fs::write(folder.join(".cargo/config.toml"), fast_profile(project)?)?;
-    let mut site = pack::pack(project, pack::Kind::default(), Cargo::Inherit)?;
+    let mut site = pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?;
     offline::add(&mut site);
     let checkout = &folder.join("checkout");
-    copy(project, checkout)?;
+    copy_working_tree(project, checkout)?;
     // The build uses this file to detect a checkout made by `cargo install --git`.
     fs::write(checkout.join(".cargo-ok"), "")?;
     // The page's build is nested inside the binary's build, which holds the lock on the target directory.
     let target = checkout.with_file_name("target");
     for built in ["debug", "wasm32-unknown-unknown/debug"] {
         for part in ["deps", "build", ".fingerprint"] {
-            copy_built(&project.target.join(built).join(part), &target.join(built).join(part))?;
+            copy_artifacts(&project.target.join(built).join(part), &target.join(built).join(part))?;
         }
     }
     let program = install(project, checkout, &target)?;
     // The wasm is recompiled, which also changes the version in other files, so only compare the static ones.
-    let is_same = |name: &str| name.starts_with("www/");
+    let must_match = |name: &str| name.starts_with("www/");
     // That build doesn't use Node.js, so it has no code lab.
     site.retain(|name, _| !name.starts_with(lab::FOLDER));
-    shows_its_page(&program, &site, is_same)?;
+    check_served_page(&program, &site, must_match)?;
     fs::remove_dir_all(folder).context("cannot remove the test installation")
 }
 
 /// Copies the build artifacts of third-party packages. Preserves their mtimes, so cargo sees them as up to date.
-fn copy_built(from: &Path, to: &Path) -> Result<()> {
+fn copy_artifacts(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from).with_context(|| format!("reading {}", from.display()))? {
         let (entry, name) = entry.map(|entry| (entry.path(), entry.file_name()))?;
         let text = name.to_string_lossy();
-        if ["terrarium", "xtask"].iter().any(|ours| text.contains(ours)) || text == "incremental" {
+        if ["terrarium", "xtask"].iter().any(|own_package| text.contains(own_package)) || text == "incremental" {
             continue;
         }
         let to = to.join(&name);
         if entry.is_dir() {
-            copy_built(&entry, &to)?;
+            copy_artifacts(&entry, &to)?;
         } else {
             fs::copy(&entry, &to)?;
             fs::File::options().write(true).open(&to)?.set_modified(fs::metadata(&entry)?.modified()?)?;
@@ -149,37 +149,37 @@ fn install(project: &Project, sources: &Path, page_target: &Path) -> Result<Path
     Ok(root.join("bin").join(format!("terrarium{}", env::consts::EXE_SUFFIX)))
 }
 
-/// Starts `terrarium serve` and fetches every file of the page. Files that match `is_same` must be identical to the
+/// Starts `terrarium serve` and fetches every file of the page. Files that match `must_match` must be identical to the
 /// ones in `site`.
-fn shows_its_page(program: &Path, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
+fn check_served_page(program: &Path, site: &Site, must_match: impl Fn(&str) -> bool) -> Result<()> {
     let mut serve = Command::new(program);
     serve.args(["serve", "--port", "0"]).current_dir(program.parent().context("missing program folder")?);
     let mut server = serve.stdout(Stdio::piped()).spawn()?;
-    let compared = compare(&mut server, site, is_same);
+    let compared = compare(&mut server, site, must_match);
     server.kill().context("stopping the server")?;
     server.wait()?;
     compared
 }
 
-fn compare(server: &mut Child, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
+fn compare(server: &mut Child, site: &Site, must_match: impl Fn(&str) -> bool) -> Result<()> {
     let mut line = String::new();
     BufReader::new(server.stdout.take().context("cannot read the server's stdout")?).read_line(&mut line)?;
-    fetch_all(&line, site, is_same)
+    fetch_all(&line, site, must_match)
 }
 
 /// Fetches every file of `site` from the server whose URL appears in `text`.
-fn fetch_all(text: &str, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
+fn fetch_all(text: &str, site: &Site, must_match: impl Fn(&str) -> bool) -> Result<()> {
     let address = text.split("http://").nth(1).and_then(|rest| rest.split('/').next());
     let address = address.with_context(|| format!("expected the server's URL, found {text:?}"))?;
     for (name, expected) in site {
         let mut stream = TcpStream::connect(address)?;
         write!(stream, "GET /{name} HTTP/1.1\r\nHost: {address}\r\n\r\n")?;
-        let mut answer = Vec::new();
-        stream.read_to_end(&mut answer)?;
-        let head = String::from_utf8_lossy(&answer[..answer.len().min(300)]).into_owned();
-        let kind = format!("Content-Type: {}\r\n", http::media_type(name));
-        let is_there = head.starts_with("HTTP/1.1 200") && head.contains(&kind);
-        if !is_there || is_same(name) && !answer.ends_with(expected) {
+        let mut response = Vec::new();
+        stream.read_to_end(&mut response)?;
+        let head = String::from_utf8_lossy(&response[..response.len().min(300)]).into_owned();
+        let content_type = format!("Content-Type: {}\r\n", http::media_type(name));
+        let is_served = head.starts_with("HTTP/1.1 200") && head.contains(&content_type);
+        if !is_served || must_match(name) && !response.ends_with(expected) {
             bail!("{name} is missing from the served page or differs from the build");
         }
     }

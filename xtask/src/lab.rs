@@ -3,7 +3,7 @@
 use crate::pack::{Site, add_folder};
 use crate::project::Project;
 use crate::report::Outcome;
-use crate::steps::{is_there, run, run_keeping_errors, step};
+use crate::steps::{succeeds, run, run_capturing_stderr, step};
 use crate::{setup, test};
 use anyhow::{Context, Result};
 use std::fs;
@@ -13,7 +13,7 @@ pub const FOLDER: &str = "lab/";
 
 /// Adds the lab to a page and marks that in its head. Without npm, the page has no lab, and tells its users that.
 pub fn add(project: &Project, site: &mut Site) -> Result<()> {
-    if !is_there(&mut project.npm(&["--version"])) {
+    if !succeeds(&mut project.npm(&["--version"])) {
         println!("   npm is not on the PATH, so the page won't include the code lab");
         return Ok(());
     }
@@ -23,7 +23,7 @@ pub fn add(project: &Project, site: &mut Site) -> Result<()> {
         if out.exists() {
             fs::remove_dir_all(&out)?;
         }
-        run_keeping_errors(project.command("node").arg("lab/build.mjs").arg(&out))?;
+        run_capturing_stderr(project.command("node").arg("lab/build.mjs").arg(&out))?;
         add_folder(site, &out, FOLDER)
     })?;
     let html = site.get_mut("index.html").context("missing index.html in the page")?;
@@ -32,8 +32,8 @@ pub fn add(project: &Project, site: &mut Site) -> Result<()> {
 }
 
 /// Checks the types, lints, and formatting of the lab's sources.
-pub fn part(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = test::node_is_missing(project) {
+pub fn test_part(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = test::skip_without_node(project) {
         return Ok(skipped);
     }
     setup::npm_packages_in(project, "lab")?;

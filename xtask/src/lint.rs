@@ -15,8 +15,8 @@ use std::process::Command;
 const PYTHON_TOOLS: [&str; 3] = ["ruff==0.17.8", "ty==1.5.0", "pytest==8.4.2"];
 
 /// Runs all four tools even if one fails, so that a single run shows every finding.
-pub fn part(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = test::node_is_missing(project) {
+pub fn test_part(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = test::skip_without_node(project) {
         return Ok(skipped);
     }
     if python().is_err() {

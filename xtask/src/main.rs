@@ -2,7 +2,7 @@
 //! installed by hand, plus Node.js for the code lab, release builds, and browser tests.
 //!
 //! `main` parses the command line and dispatches to one module per command. The other modules are helpers: `steps`
-//! prints progress and timings, `setup` installs missing tools, and `pack` assembles the page's files.
+//! prints progress and timings, `setup` installs missing tools, and `build_site` assembles the page's files.
 
 #![expect(
     clippy::disallowed_methods,
@@ -84,7 +84,7 @@ Usage: cargo xtask COMMAND
 ";
 
 fn main() -> ExitCode {
-    match command() {
+    match run_command() {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -95,7 +95,7 @@ fn main() -> ExitCode {
 }
 
 /// Runs the command given on the command line. Returns `false` if it ran to completion but its checks failed.
-fn command() -> Result<bool> {
+fn run_command() -> Result<bool> {
     let mut arguments = lexopt::Parser::from_env();
     let name = match arguments.next()? {
         Some(Value(name)) => name.string()?,
@@ -103,18 +103,18 @@ fn command() -> Result<bool> {
         Some(other) => return Err(other.unexpected().into()),
     };
     match name.as_str() {
-        "serve" => serve::run(&Project::find()?, serve::Options::read(&mut arguments)?).map(|()| true),
+        "serve" => serve::run(&Project::find()?, serve::Options::parse(&mut arguments)?).map(|()| true),
         "build" => build(&Project::find()?, &mut arguments).map(|()| true),
         "dist" => {
-            no_more(&mut arguments)?;
+            expect_no_arguments(&mut arguments)?;
             dist::run_all(&Project::find()?).map(|()| true)
         }
         "packages" => packages::run_all(&Project::find()?, &mut arguments).map(|()| true),
-        "test" => Ok(test::run_all(&Project::find()?, &test::Options::read(&mut arguments)?)),
-        "swarm" => swarm::run_all(&Project::find()?, &swarm::Options::read(&mut arguments)?),
-        "clients" => clients::run_all(&Project::find()?, &clients::Options::read(&mut arguments)?),
+        "test" => Ok(test::run_all(&Project::find()?, &test::Options::parse(&mut arguments)?)),
+        "swarm" => swarm::run_all(&Project::find()?, &swarm::Options::parse(&mut arguments)?),
+        "clients" => clients::run_all(&Project::find()?, &clients::Options::parse(&mut arguments)?),
         "bench" => {
-            no_more(&mut arguments)?;
+            expect_no_arguments(&mut arguments)?;
             bench::run_all(&Project::find()?).map(|()| true)
         }
         "sheets" => {
@@ -122,16 +122,16 @@ fn command() -> Result<bool> {
             steps::run(command.args(arguments.raw_args()?)).map(|()| true)
         }
         "manual" => {
-            no_more(&mut arguments)?;
+            expect_no_arguments(&mut arguments)?;
             println!("open {}", manual::build(&Project::find()?)?.join("index.html").display());
             Ok(true)
         }
         "screenshots" => {
-            no_more(&mut arguments)?;
+            expect_no_arguments(&mut arguments)?;
             browser::screenshots(&Project::find()?).map(|()| true)
         }
         "records" => {
-            no_more(&mut arguments)?;
+            expect_no_arguments(&mut arguments)?;
             records::write(&Project::find()?).map(|()| true)
         }
         "help" => {
@@ -143,14 +143,14 @@ fn command() -> Result<bool> {
 }
 
 fn build(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
-    let (mut kind, mut folder, mut extras) = (pack::Kind::default(), project.root.join("dist"), Extras::default());
+    let (mut options, mut folder, mut extras) = (pack::BuildOptions::default(), project.root.join("dist"), Extras::default());
     let mut url = None;
     while let Some(argument) = arguments.next()? {
         match argument {
-            Long("release") => kind.release = true,
-            Long("gallery") => kind.gallery = true,
-            Long("names") => kind.names = true,
-            Long("without-node") => kind.without_node = true,
+            Long("release") => options.release = true,
+            Long("gallery") => options.gallery = true,
+            Long("names") => options.keep_names = true,
+            Long("without-node") => options.without_node = true,
             Long("one-file") => extras.one_file = true,
             Long("scorm") => extras.scorm = true,
             Long("url") => url = Some(arguments.value()?.string()?),
@@ -161,11 +161,11 @@ fn build(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
     if let Some(url) = url.as_ref().filter(|url| !url.starts_with("https://") && !url.starts_with("http://")) {
         bail!("invalid URL `{url}`: expected one such as https://example.com/kafka");
     }
-    let mut site = pack::pack(project, kind, pack::Cargo::Inherit)?;
+    let mut site = pack::build_site(project, options, pack::CargoOutput::Inherit)?;
     if let Some(url) = url {
         prerender::add_sitemap(&mut site, &url);
     }
-    let extras = extras.make(project, &mut site, kind)?;
+    let extras = extras.build(project, &mut site, options)?;
     offline::add(&mut site);
     pack::write(&site, &folder).with_context(|| format!("writing {}", folder.display()))?;
     println!("{}: {} files", folder.display(), site.len());
@@ -176,8 +176,8 @@ fn build(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
     }
     // Node.js computes the compressed sizes that a host would send. Skip that for development builds, where compressing
     // takes longer than building.
-    match kind.release && !kind.without_node {
-        true => sizes::print(&site, !kind.gallery && !kind.names),
+    match options.release && !options.without_node {
+        true => sizes::print(&site, !options.gallery && !options.keep_names),
         false => Ok(()),
     }
 }
@@ -193,23 +193,23 @@ struct Extras {
 
 impl Extras {
     /// Builds the extra files, and links the page to the single-file version.
-    fn make(self, project: &Project, site: &mut pack::Site, kind: pack::Kind) -> Result<pack::Site> {
-        let mut made = pack::Site::new();
+    fn build(self, project: &Project, site: &mut pack::Site, options: pack::BuildOptions) -> Result<pack::Site> {
+        let mut files = pack::Site::new();
         if !self.one_file && !self.scorm {
-            return Ok(made);
+            return Ok(files);
         }
-        let page = one_file::make(project, site, kind)?;
+        let page = one_file::build(project, site, options)?;
         if self.scorm {
-            made.insert(scorm::NAME.to_owned(), scorm::zip(&scorm::files(project, &page)?)?);
+            files.insert(scorm::NAME.to_owned(), scorm::zip(&scorm::files(project, &page)?)?);
         }
         if self.one_file {
-            one_file::offer(site);
-            made.insert(one_file::NAME.to_owned(), page);
+            one_file::add_link(site);
+            files.insert(one_file::NAME.to_owned(), page);
         }
-        Ok(made)
+        Ok(files)
     }
 }
 
-fn no_more(arguments: &mut lexopt::Parser) -> Result<()> {
+fn expect_no_arguments(arguments: &mut lexopt::Parser) -> Result<()> {
     arguments.next()?.map_or(Ok(()), |argument| Err(argument.unexpected().into()))
 }

@@ -78,8 +78,8 @@ mod tests {
             "{worker}"
         );
         assert!(worker.contains("[\"./offline.js\","), "{worker}");
-        let version_is_there = |name: &str| text(&site, name).contains(&format!("\"{before:016x}\""));
-        assert!(version_is_there("sw.js") && version_is_there("index.html"));
+        let has_version = |name: &str| text(&site, name).contains(&format!("\"{before:016x}\""));
+        assert!(has_version("sw.js") && has_version("index.html"));
         for address in ["./page.js", "www/a.css"] {
             assert!(text(&site, "index.html").contains(&format!("\"{address}?v={before:016x}\"")));
         }

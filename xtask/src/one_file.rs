@@ -5,7 +5,7 @@
 
 use crate::bindgen::{BindgenTarget, Job};
 use crate::html::{self, Tag};
-use crate::pack::{ERRORS, INCIDENTS, Kind, RESULTS, Site, compiled};
+use crate::pack::{ERRORS, INCIDENTS, BuildOptions, RESULTS, Site, wasm_dir};
 use crate::project::{ENGINE_BIN, PAGE_BIN, Project};
 use crate::steps::step;
 use anyhow::{Context, Result};
@@ -22,17 +22,17 @@ pub const NAME: &str = "kafka-terrarium.html";
 const START: &str = include_str!("one-file.js");
 
 /// Builds the file from a complete site.
-pub fn make(project: &Project, site: &Site, kind: Kind) -> Result<Vec<u8>> {
+pub fn build(project: &Project, site: &Site, options: BuildOptions) -> Result<Vec<u8>> {
     step("building the single-file page", || {
         // Only the scripts come from here. The wasm files are the same as in the site, where they are already optimized.
         let script = |bin: &str| -> Result<String> {
-            let wasm = compiled(project, kind.release).join(format!("{bin}.wasm"));
+            let wasm = wasm_dir(project, options.release).join(format!("{bin}.wasm"));
             let job = Job {
                 bin,
                 wasm,
                 target: BindgenTarget::OneFile,
-                optimise: kind.release.then_some(&[]),
-                names: kind.names,
+                wasm_opt_args: options.release.then_some(&[]),
+                keep_names: options.keep_names,
             };
             let script = job.run(project)?.join(format!("{bin}.js"));
             fs::read_to_string(&script).with_context(|| format!("reading {}", script.display()))
@@ -43,7 +43,7 @@ pub fn make(project: &Project, site: &Site, kind: Kind) -> Result<Vec<u8>> {
 }
 
 /// Adds a link to the single-file version to the page's head.
-pub fn offer(site: &mut Site) {
+pub fn add_link(site: &mut Site) {
     let html = site.get("index.html").map(|html| String::from_utf8_lossy(html).into_owned()).unwrap_or_default();
     let link = format!("  <link rel=\"alternate\" type=\"text/html\" href=\"{NAME}\">\n  </head>");
     site.insert("index.html".to_owned(), html.replacen("</head>", &link, 1).into_bytes());
@@ -57,15 +57,15 @@ fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) ->
     let mut page = String::new();
     let mut at = 0;
     for tag in html::tags(html)? {
-        let Some(instead) = inside(&tag, &text)? else { continue };
-        page.push_str(&html[at..tag.place.start]);
-        page.push_str(&instead);
-        at = tag.place.end;
+        let Some(replacement) = inline_replacement(&tag, &text)? else { continue };
+        page.push_str(&html[at..tag.range.start]);
+        page.push_str(&replacement);
+        at = tag.range.end;
     }
     page.push_str(&html[at..]);
     let wasm = |bin: &str| -> Result<String> {
         let wasm = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?;
-        Ok(format!("<script type=\"text/plain\" id=\"{bin}-wasm\">{}</script>", STANDARD.encode(packed(wasm)?)))
+        Ok(format!("<script type=\"text/plain\" id=\"{bin}-wasm\">{}</script>", STANDARD.encode(gzip(wasm)?)))
     };
     // Each file's name and text, separated by NUL characters.
     let lessons = site.iter().filter(|(name, _)| name.starts_with("www/lessons/") || *name == "www/thumbnails.json");
@@ -82,11 +82,11 @@ fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) ->
         "<div id=\"icons\" hidden>{}</div>\n<script type=\"text/plain\" id=\"lessons\">{}</script>\n{}\n{}\n<script type=\"text/plain\" id=\"engine-script\">{}</script>\n\
          <script>{}</script>\n<script>\n{START}</script>\n</body>",
         text("www/icons.svg")?,
-        STANDARD.encode(packed(&lessons)?),
+        STANDARD.encode(gzip(&lessons)?),
         wasm(PAGE_BIN)?,
         wasm(ENGINE_BIN)?,
-        closed(engine_script),
-        closed(page_script)
+        escape_script(engine_script),
+        escape_script(page_script)
     );
     let end = page.rfind("</body>").context("missing </body> in index.html")?;
     page.replace_range(end..end + "</body>".len(), &parts);
@@ -94,7 +94,7 @@ fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) ->
 }
 
 /// Returns the inline replacement for a tag that refers to another file, or `None` to keep the tag.
-fn inside(tag: &Tag<'_>, text: &impl Fn(&str) -> Result<String>) -> Result<Option<String>> {
+fn inline_replacement(tag: &Tag<'_>, text: &impl Fn(&str) -> Result<String>) -> Result<Option<String>> {
     let get = |name: &str| tag.attributes.get(name).copied();
     Ok(match (tag.name, get("rel"), get("href").or_else(|| get("src"))) {
         ("link", Some("stylesheet"), Some(name)) => Some(format!("<style>\n{}</style>", text(name)?)),
@@ -104,21 +104,21 @@ fn inside(tag: &Tag<'_>, text: &impl Fn(&str) -> Result<String>) -> Result<Optio
         }
         ("link", ..) => Some(String::new()),
         // The original closing tag stays in place.
-        ("script", _, Some(name)) => Some(format!("<script>\n{}", closed(&text(name)?))),
+        ("script", _, Some(name)) => Some(format!("<script>\n{}", escape_script(&text(name)?))),
         ("use", _, Some(name)) => Some(format!("<use href=\"{}\"/>", name.trim_start_matches("www/icons.svg"))),
         _ => None,
     })
 }
 
 /// Escapes a script so that it can't close its own element.
-fn closed(script: &str) -> String {
+fn escape_script(script: &str) -> String {
     script.replace("</script", "<\\/script")
 }
 
-fn packed(program: &[u8]) -> Result<Vec<u8>> {
-    let mut packer = GzEncoder::new(Vec::new(), Compression::best());
-    packer.write_all(program)?;
-    Ok(packer.finish()?)
+fn gzip(bytes: &[u8]) -> Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes)?;
+    Ok(encoder.finish()?)
 }
 
 #[cfg(test)]
@@ -139,12 +139,12 @@ mod tests {
             ("engine_bg.wasm", "wasm"),
         ];
         let site: Site = files.map(|(name, text)| (name.to_owned(), text.into())).into();
-        let one = assemble(page, &site, ["let wasm_bindgen;"; 2]).unwrap();
-        assert!(!one.contains("www/"), "{one}");
+        let html = assemble(page, &site, ["let wasm_bindgen;"; 2]).unwrap();
+        assert!(!html.contains("www/"), "{html}");
         for part in
             ["<style>\na{}</style>", "<script>\na('<\\/script>')</script>", "<use href=\"#i-logo\"/>", "id=\"all\""]
         {
-            assert!(one.contains(part), "{part} in {one}");
+            assert!(html.contains(part), "{part} in {html}");
         }
         assert!(assemble(page, &Site::new(), [""; 2]).is_err(), "a file that is missing is an error");
     }

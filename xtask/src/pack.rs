@@ -9,7 +9,7 @@ use crate::manual;
 use crate::prerender;
 use crate::project::{ENGINE_BIN, PAGE_BIN, Project, WASM_PACKAGES, WASM_TARGET};
 use crate::setup;
-use crate::steps::{run, run_keeping_errors, step};
+use crate::steps::{run, run_capturing_stderr, step};
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
 use std::fs;
@@ -32,11 +32,11 @@ pub const INCIDENTS: &str = "www/incidents/";
 
 /// Where cargo's messages go.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Cargo {
+pub enum CargoOutput {
     /// To the terminal.
     Inherit,
     /// To the terminal, and also into the error if the build fails.
-    Keep,
+    Capture,
 }
 
 /// Makes the stack frames of the page's release even smaller than `.cargo/config.toml` does. The engine needs the speed
@@ -48,50 +48,50 @@ const SMALL_IN_PAGE: [&str; 5] = ["terrarium-base", "terrarium-errors", "bytes",
 
 /// Build options for the page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Kind {
+pub struct BuildOptions {
     /// Optimize for distribution.
     pub release: bool,
     /// Include the handmade scenes, which can be selected in the URL.
     pub gallery: bool,
     /// Keep function names, for profiling.
-    pub names: bool,
+    pub keep_names: bool,
     /// Skip everything that needs Node.js: the code lab, and wasm-opt. A release without wasm-opt is larger and a
     /// little slower.
     pub without_node: bool,
 }
 
 /// Builds the page.
-pub fn pack(project: &Project, kind: Kind, cargo: Cargo) -> Result<Site> {
-    let release = kind.release;
+pub fn build_site(project: &Project, options: BuildOptions, cargo: CargoOutput) -> Result<Site> {
+    let release = options.release;
     setup::wasm_target(project)?;
-    if release && !kind.without_node {
+    if release && !options.without_node {
         setup::npm_packages(project)?;
     }
-    let built = compile(project, kind, cargo)?;
+    let built = compile(project, options, cargo)?;
     let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
-    let mut site = step("assembling the page", || assemble(project, &html, &built, kind))?;
-    if !kind.without_node {
+    let mut site = step("assembling the page", || assemble(project, &html, &built, options))?;
+    if !options.without_node {
         lab::add(project, &mut site)?;
     }
     // Installing mdBook takes minutes, so only a full release insists on the manual.
-    if release && !kind.without_node || setup::MDBOOK.find(project).is_some() {
+    if release && !options.without_node || setup::MDBOOK.find(project).is_some() {
         manual::add(project, &mut site)?;
     }
     Ok(site)
 }
 
 /// Compiles the page and the engine, and returns their output directory.
-pub fn compile(project: &Project, kind: Kind, cargo: Cargo) -> Result<PathBuf> {
-    if kind.release {
-        compile_bins(project, kind, cargo, &[PAGE_BIN])?;
-        return compile_bins(project, kind, cargo, &[ENGINE_BIN]);
+pub fn compile(project: &Project, options: BuildOptions, cargo: CargoOutput) -> Result<PathBuf> {
+    if options.release {
+        compile_bins(project, options, cargo, &[PAGE_BIN])?;
+        return compile_bins(project, options, cargo, &[ENGINE_BIN]);
     }
-    compile_bins(project, kind, cargo, &[PAGE_BIN, ENGINE_BIN])
+    compile_bins(project, options, cargo, &[PAGE_BIN, ENGINE_BIN])
 }
 
 /// Compiles some of the wasm binaries, and returns their output directory.
-pub fn compile_bins(project: &Project, kind: Kind, cargo: Cargo, bins: &[&str]) -> Result<PathBuf> {
-    let Kind { release, gallery, .. } = kind;
+pub fn compile_bins(project: &Project, options: BuildOptions, cargo: CargoOutput, bins: &[&str]) -> Result<PathBuf> {
+    let BuildOptions { release, gallery, .. } = options;
     // The native tests run the engine's debug assertions. In wasm, they would only add megabytes.
     let engine = ["base", "protocol", "server", "clients", "tools", "sim", "import", "watch"];
     let unchecked = engine.map(|name| format!("--config=profile.dev.package.terrarium-{name}.debug-assertions=false"));
@@ -110,26 +110,26 @@ pub fn compile_bins(project: &Project, kind: Kind, cargo: Cargo, bins: &[&str]) 
             build.args(SMALL_IN_PAGE.map(|name| format!("--config=profile.web.package.{name}.opt-level='z'")));
         }
         match cargo {
-            Cargo::Inherit => run(&mut build),
-            Cargo::Keep => run_keeping_errors(&mut build),
+            CargoOutput::Inherit => run(&mut build),
+            CargoOutput::Capture => run_capturing_stderr(&mut build),
         }
     })?;
-    Ok(compiled(project, release))
+    Ok(wasm_dir(project, release))
 }
 
 /// Returns the directory of the compiled wasm files.
-pub fn compiled(project: &Project, release: bool) -> PathBuf {
+pub fn wasm_dir(project: &Project, release: bool) -> PathBuf {
     project.target.join(WASM_TARGET).join(if release { "web" } else { "debug" })
 }
 
-fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<Site> {
+fn assemble(project: &Project, html: &str, built: &Path, options: BuildOptions) -> Result<Site> {
     let mut site = Site::new();
     for (_, directive) in html::directives(html)? {
         match directive {
             Directive::Rust { bin, wasm_opt } => {
                 let wasm = built.join(format!("{bin}.wasm"));
-                let optimise = kind.release.then_some(if kind.without_node { &[][..] } else { &wasm_opt });
-                let job = Job { bin: &bin, wasm, target: BindgenTarget::Browser, optimise, names: kind.names };
+                let wasm_opt_args = options.release.then_some(if options.without_node { &[][..] } else { &wasm_opt });
+                let job = Job { bin: &bin, wasm, target: BindgenTarget::Browser, wasm_opt_args, keep_names: options.keep_names };
                 add_folder(&mut site, &job.run(project)?, "")?;
             }
             Directive::CopyDir(folder) => add_folder(&mut site, &project.root.join(&folder), &format!("{folder}/"))?,
@@ -141,7 +141,7 @@ fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<S
     }
     for (name, bytes) in site.iter_mut().filter(|(name, _)| name.ends_with(".css")) {
         let sheet = std::str::from_utf8(bytes).with_context(|| format!("invalid UTF-8 in {name}"))?;
-        *bytes = css::pack(sheet).into_bytes();
+        *bytes = css::minify(sheet).into_bytes();
     }
     let template = html::transform(html, &site)?;
     prerender::add(&mut site, &template, &prerender::lessons(project)?)?;
@@ -182,14 +182,14 @@ pub fn write(site: &Site, folder: &Path) -> Result<()> {
 }
 
 /// Builds the engine for Node.js from the same wasm file as the browser's, and returns the module's path.
-pub fn for_node(project: &Project, built: &Path) -> Result<PathBuf> {
+pub fn build_for_node(project: &Project, built: &Path) -> Result<PathBuf> {
     step("building the Node.js module", || {
         let job = Job {
             bin: ENGINE_BIN,
             wasm: built.join(format!("{ENGINE_BIN}.wasm")),
             target: BindgenTarget::Node,
-            optimise: None,
-            names: false,
+            wasm_opt_args: None,
+            keep_names: false,
         };
         Ok(job.run(project)?.join(format!("{ENGINE_BIN}.js")))
     })

@@ -9,7 +9,7 @@ mod errors;
 mod home;
 mod lesson;
 
-use crate::outline::{Outline, retired_in};
+use crate::outline::{Outline, parse_retired};
 use crate::pack::Site;
 use crate::project::Project;
 use crate::{css, html};
@@ -41,20 +41,20 @@ pub fn is_page(name: &str) -> bool {
 
 /// The lessons, in the order of the course.
 pub fn lessons(project: &Project) -> Result<Vec<Outline>> {
-    let mut all = Vec::new();
+    let mut outlines = Vec::new();
     for entry in fs::read_dir(project.root.join("www/lessons")).context("reading www/lessons")? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "lesson") {
             let text = fs::read_to_string(&path).with_context(|| format!("reading {}", path.display()))?;
-            all.push(
+            outlines.push(
                 Outline::read(&text)
                     .with_context(|| format!("missing or invalid `lesson` line in {}", path.display()))?,
             );
         }
     }
-    all.retain(|lesson| lesson.place().is_some());
-    all.sort_by_key(Outline::place);
-    Ok(all)
+    outlines.retain(|lesson| lesson.place().is_some());
+    outlines.sort_by_key(Outline::place);
+    Ok(outlines)
 }
 
 /// Adds the static pages and the lessons' pictures to a site that has all of `www`, with its stylesheets minified.
@@ -71,7 +71,7 @@ pub fn add(site: &mut Site, template: &str, lessons: &[Outline]) -> Result<()> {
         site.insert(format!("{PICTURES}{id}.svg"), file.into_bytes());
     }
     // A merged lesson gets a copy of its replacement's page.
-    let retired = retired_in(text(site, "www/lessons/retired.txt")?);
+    let retired = parse_retired(text(site, "www/lessons/retired.txt")?);
     for merged in &retired {
         let replacement = views.iter().find(|(id, ..)| merged.see.as_ref() == Some(id)).cloned();
         views.extend(replacement.map(|(_, lesson, view)| (&merged.id, lesson, view)));
@@ -111,13 +111,13 @@ pub fn add(site: &mut Site, template: &str, lessons: &[Outline]) -> Result<()> {
     let error_pages = errors::pages(site)?;
     let styles = styles_for(&error_pages.iter().map(|it| it.view.as_str()).collect::<Vec<_>>());
     for errors::Page { file, head, view } in error_pages {
-        site.insert(file, in_on_call(&page(head + &styles, &view)?).into_bytes());
+        site.insert(file, mark_on_call_tab(&page(head + &styles, &view)?).into_bytes());
     }
     Ok(())
 }
 
 /// Marks On call in the top bar, and makes the bar's links leave the static page.
-fn in_on_call(page: &str) -> String {
+fn mark_on_call_tab(page: &str) -> String {
     page.replace(r#""?course" aria-current="page""#, r#""?course""#)
         .replace(r#""?oncall">"#, r#""?oncall" aria-current="page">"#)
         .replace("disabled>Learn<", "disabled>On call<")
@@ -134,7 +134,7 @@ pub fn add_sitemap(site: &mut Site, url: &str) {
             .is_none_or(|rest| site.contains_key(&format!("{PICTURES}{}", rest.replace(".html", ".svg"))))
     };
     for name in site.keys().filter(|name| is_page(name) && has_text(name)) {
-        xml += &format!("<url><loc>{}/{name}</loc></url>\n", escaped(url.trim_end_matches('/')));
+        xml += &format!("<url><loc>{}/{name}</loc></url>\n", escape_html(url.trim_end_matches('/')));
     }
     site.insert("sitemap.xml".into(), (xml + "</urlset>\n").into_bytes());
 }
@@ -154,7 +154,7 @@ fn without_blocking_files(template: &str, site: &Site) -> Result<(String, String
             ("script", _, Some(name)) => format!("<script>{}", html::without_comments(text(site, name)?)),
             _ => continue,
         };
-        page = page.replacen(&template[tag.place], &replacement, 1);
+        page = page.replacen(&template[tag.range], &replacement, 1);
     }
     Ok((page, sheets))
 }
@@ -197,7 +197,7 @@ fn fill(html: &str, name: &str, content: &str) -> Result<String> {
 }
 
 fn head(title: &str, description: &str) -> String {
-    let (title, description) = (escaped(title), escaped(description));
+    let (title, description) = (escape_html(title), escape_html(description));
     format!(
         r#"<title>{title}</title>
     <meta name="description" content="{description}">
@@ -224,21 +224,21 @@ fn icon(name: &str, size: u32) -> String {
 
 /// Lesson text as HTML. Names go between backticks, and new terms between asterisks.
 fn prose(text: &str) -> String {
-    marked_up(text, '`', "code", |words| marked_up(words, '*', "em", escaped))
+    marked_up(text, '`', "code", |text| marked_up(text, '*', "em", escape_html))
         .replace("<code>", r#"<code translate="no">"#)
 }
 
-/// Puts what's between each pair of delimiters into a `tag` element, and renders the rest with `outside`.
-fn marked_up(text: &str, delimiter: char, tag: &str, outside: fn(&str) -> String) -> String {
+/// Puts what's between each pair of delimiters into a `tag` element, and renders the rest with `render_rest`.
+fn marked_up(text: &str, delimiter: char, tag: &str, render_rest: fn(&str) -> String) -> String {
     if text.matches(delimiter).count() % 2 == 1 {
-        return outside(text);
+        return render_rest(text);
     }
-    let piece = |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escaped(piece)) } else { outside(piece) };
+    let piece = |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escape_html(piece)) } else { render_rest(piece) };
     text.split(delimiter).enumerate().map(piece).collect()
 }
 
 /// Escapes text for HTML or XML, including attribute values.
-pub fn escaped(text: &str) -> String {
+pub fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 

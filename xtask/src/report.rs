@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 /// Notes are truncated to this width to keep the table readable.
-const WIDEST_NOTE: usize = 100;
+const MAX_NOTE_WIDTH: usize = 100;
 
 /// The result of one part.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ pub struct Row {
 }
 
 /// Returns `true` if the whole run passed.
-pub fn is_well(rows: &[Row], require_all: bool) -> bool {
+pub fn is_success(rows: &[Row], require_all: bool) -> bool {
     let (_, failed, skipped) = counts(rows);
     failed == 0 && !(require_all && skipped > 0)
 }
@@ -33,14 +33,14 @@ pub fn is_well(rows: &[Row], require_all: bool) -> bool {
 pub fn table(rows: &[Row]) -> String {
     let mut text = format!("\n{:<13}{:<9}{:>8}  {}\n", "part", "result", "seconds", "notes");
     for Row { part, outcome, seconds } in rows {
-        let (word, note) = match outcome {
+        let (status, note) = match outcome {
             Outcome::Passed(note) => ("ok", note),
-            Outcome::Skipped(why) => ("skipped", why),
-            Outcome::Failed(why) => ("FAILED", why),
+            Outcome::Skipped(reason) => ("skipped", reason),
+            Outcome::Failed(reason) => ("FAILED", reason),
         };
         // The full error is in the part's own output.
-        let note: String = note.lines().next().unwrap_or_default().chars().take(WIDEST_NOTE).collect();
-        let line = format!("{part:<13}{word:<9}{seconds:>8.1}  {note}");
+        let note: String = note.lines().next().unwrap_or_default().chars().take(MAX_NOTE_WIDTH).collect();
+        let line = format!("{part:<13}{status:<9}{seconds:>8.1}  {note}");
         writeln!(text, "{}", line.trim_end()).expect("writing to a `String` can't fail");
     }
     let (passed, failed, skipped) = counts(rows);
@@ -49,7 +49,7 @@ pub fn table(rows: &[Row]) -> String {
 }
 
 fn counts(rows: &[Row]) -> (usize, usize, usize) {
-    let count = |is: fn(&Outcome) -> bool| rows.iter().filter(|row| is(&row.outcome)).count();
+    let count = |predicate: fn(&Outcome) -> bool| rows.iter().filter(|row| predicate(&row.outcome)).count();
     (
         count(|outcome| matches!(outcome, Outcome::Passed(_))),
         count(|outcome| matches!(outcome, Outcome::Failed(_))),
@@ -80,7 +80,7 @@ mod tests {
     #[test]
     fn a_skip_fails_only_with_require_all() {
         let skipped = rows(vec![Outcome::Passed(String::new()), Outcome::Skipped("why".into())]);
-        assert!(is_well(&skipped, false) && !is_well(&skipped, true));
-        assert!(!is_well(&rows(vec![Outcome::Failed("why".into())]), false));
+        assert!(is_success(&skipped, false) && !is_success(&skipped, true));
+        assert!(!is_success(&rows(vec![Outcome::Failed("why".into())]), false));
     }
 }

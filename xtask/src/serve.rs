@@ -1,7 +1,7 @@
 //! `cargo xtask serve`: serves the page locally, and rebuilds and reloads it whenever its sources change.
 
 use crate::http;
-use crate::pack::{self, Cargo, Kind, Site};
+use crate::pack::{self, CargoOutput, BuildOptions, Site};
 use crate::project::Project;
 use crate::server::{self, LiveSite};
 use crate::watch::Sources;
@@ -14,19 +14,19 @@ const SERVICE_WORKER: &str = "sw.js";
 
 pub struct Options {
     open: bool,
-    kind: Kind,
+    build: BuildOptions,
     port: u16,
 }
 
 impl Options {
-    pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
-        let mut options = Self { open: false, kind: Kind::default(), port: 8080 };
+    pub fn parse(arguments: &mut lexopt::Parser) -> Result<Self> {
+        let mut options = Self { open: false, build: BuildOptions::default(), port: 8080 };
         while let Some(argument) = arguments.next()? {
             match argument {
                 Long("open") => options.open = true,
-                Long("release") => options.kind.release = true,
-                Long("gallery") => options.kind.gallery = true,
-                Long("names") => options.kind.names = true,
+                Long("release") => options.build.release = true,
+                Long("gallery") => options.build.gallery = true,
+                Long("names") => options.build.keep_names = true,
                 Long("port") => options.port = read_port(&arguments.value()?.string()?)?,
                 other => return Err(other.unexpected().into()),
             }
@@ -46,7 +46,7 @@ pub fn run(project: &Project, options: Options) -> Result<()> {
     let start = Instant::now();
     let listener = server::listen(options.port)?;
     let sources = Sources::watch(&project.root)?;
-    let (site, failure) = match build(project, options.kind) {
+    let (site, failure) = match build(project, options.build) {
         Ok(site) => (site, None),
         Err(error) => (placeholder(), Some(error)),
     };
@@ -62,7 +62,7 @@ pub fn run(project: &Project, options: Options) -> Result<()> {
         }
     }
     if options.open
-        && let Err(message) = http::open(&address)
+        && let Err(message) = http::open_browser(&address)
     {
         eprintln!("{message}");
     }
@@ -70,15 +70,15 @@ pub fn run(project: &Project, options: Options) -> Result<()> {
         sources.wait()?;
         println!("=> sources changed");
         let start = Instant::now();
-        let built = build(project, options.kind);
-        let word = if built.is_ok() { "rebuilt" } else { "build failed" };
+        let built = build(project, options.build);
+        let status = if built.is_ok() { "rebuilt" } else { "build failed" };
         report(&live, built);
-        println!("{word} after {:.1} s; serving on {address}", start.elapsed().as_secs_f64());
+        println!("{status} after {:.1} s; serving on {address}", start.elapsed().as_secs_f64());
     }
 }
 
-fn build(project: &Project, kind: Kind) -> Result<Site> {
-    let mut site = pack::pack(project, kind, Cargo::Keep)?;
+fn build(project: &Project, options: BuildOptions) -> Result<Site> {
+    let mut site = pack::build_site(project, options, CargoOutput::Capture)?;
     site.remove(SERVICE_WORKER);
     Ok(site)
 }

@@ -1,7 +1,7 @@
 //! Serves a page that can be rebuilt, using the same web server as the native binary.
 
 use crate::html;
-use crate::http::{self, Reply};
+use crate::http::{self, HttpResponse};
 use crate::pack::Site;
 use anyhow::{Error, Result};
 use std::net::TcpListener;
@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 const CHANGED: &str = "/-/changed";
 
 /// How long a poll waits before the page has to poll again.
-const PATIENCE: Duration = Duration::from_secs(25);
+const POLL_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// What's currently being served.
 struct State {
@@ -57,29 +57,29 @@ impl LiveSite {
 
     /// Returns the response to `CHANGED`: the version on the first line, followed by any build error. Waits until the
     /// version is different from `seen`, or until the poll times out.
-    fn news(&self, seen: &str) -> String {
+    fn wait_for_change(&self, seen: &str) -> String {
         let state = self.state();
-        let waited = self.changed.wait_timeout_while(state, PATIENCE, |state| state.version.to_string() == seen);
+        let waited = self.changed.wait_timeout_while(state, POLL_TIMEOUT, |state| state.version.to_string() == seen);
         let (state, _) = waited.unwrap_or_else(PoisonError::into_inner);
         format!("{}\n{}", state.version, state.error)
     }
 
     /// Responds to a request. Only the site's files can be served, whatever the path contains.
-    fn answer(&self, url: &str) -> Reply {
+    fn respond(&self, url: &str) -> HttpResponse {
         if let Some(seen) = url.strip_prefix(CHANGED).and_then(|query| query.strip_prefix("?seen="))
             && self.reload
         {
-            return Reply::file("news.txt", self.news(seen).into_bytes());
+            return HttpResponse::file("news.txt", self.wait_for_change(seen).into_bytes());
         }
         let state = self.state();
         let Some((name, bytes)) = http::file_name(url).and_then(|name| state.site.get_key_value(&name)) else {
-            return Reply::not_found();
+            return HttpResponse::not_found();
         };
         if name != "index.html" || !self.reload {
-            return Reply::file(name, bytes.clone());
+            return HttpResponse::file(name, bytes.clone());
         }
         let script = include_str!("reload.js").replace("VERSION", &state.version.to_string());
-        Reply::file(name, html::append_script(&String::from_utf8_lossy(bytes), &script).into_bytes())
+        HttpResponse::file(name, html::append_script(&String::from_utf8_lossy(bytes), &script).into_bytes())
     }
 }
 
@@ -90,7 +90,7 @@ pub fn listen(port: u16) -> Result<TcpListener> {
 
 /// Starts serving, and returns the page's URL.
 pub fn start(listener: TcpListener, live: Arc<LiveSite>) -> Result<String> {
-    Ok(http::start(listener, Arc::new(move |url: &str| live.answer(url)))?)
+    Ok(http::start(listener, Arc::new(move |url: &str| live.respond(url)))?)
 }
 
 #[cfg(test)]
@@ -105,15 +105,15 @@ mod tests {
     #[test]
     fn serves_only_the_sites_files() {
         let live = LiveSite::new(site(), false);
-        assert_eq!(live.answer("/www/app.css?v=2").body, b"a{}");
+        assert_eq!(live.respond("/www/app.css?v=2").body, b"a{}");
         for outside in ["/../Cargo.toml", "/www/../Cargo.toml", "/%2e%2e/Cargo.toml", "//etc/passwd", "/www", ""] {
-            assert!(live.answer(outside).status.starts_with("404"), "{outside}");
+            assert!(live.respond(outside).status.starts_with("404"), "{outside}");
         }
     }
 
     #[test]
     fn adds_the_reload_script_only_if_enabled() {
-        let text = |reload| String::from_utf8(LiveSite::new(site(), reload).answer("/").body).unwrap();
+        let text = |reload| String::from_utf8(LiveSite::new(site(), reload).respond("/").body).unwrap();
         assert!(text(true).contains(CHANGED));
         assert_eq!(text(false), "<body></body>");
     }
@@ -122,10 +122,10 @@ mod tests {
     fn a_failed_build_keeps_the_page_and_reports_the_error() {
         let live = LiveSite::new(site(), true);
         live.replace(Err(Error::msg("no such type")));
-        assert!(live.news("0").ends_with("\nno such type"));
-        assert_eq!(live.answer("/www/app.css").body, b"a{}");
+        assert!(live.wait_for_change("0").ends_with("\nno such type"));
+        assert_eq!(live.respond("/www/app.css").body, b"a{}");
         live.replace(Ok(Site::new()));
-        assert!(live.news("0").ends_with('\n'));
-        assert!(live.answer("/www/app.css").status.starts_with("404"));
+        assert!(live.wait_for_change("0").ends_with('\n'));
+        assert!(live.respond("/www/app.css").status.starts_with("404"));
     }
 }

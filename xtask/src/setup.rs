@@ -1,8 +1,8 @@
 //! Installs the tools that a step needs, on demand and only if they're missing.
 
-use crate::clients::{once, python, python_of};
+use crate::clients::{install_once, python, venv_python};
 use crate::project::{Project, WASM_TARGET};
-use crate::steps::{is_there, output, run, step};
+use crate::steps::{succeeds, output, run, step};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ pub fn wasm_target(project: &Project) -> Result<()> {
     if Path::new(folder.trim()).is_dir() {
         return Ok(());
     }
-    if !is_there(project.command("rustup").arg("--version")) {
+    if !succeeds(project.command("rustup").arg("--version")) {
         bail!("missing Rust standard library for wasm32-unknown-unknown: install it, or install rustup");
     }
     step("rustup target add wasm32-unknown-unknown", || {
@@ -42,7 +42,7 @@ pub fn npm_packages_in(project: &Project, folder: &str) -> Result<()> {
     if fs::read(&stamp).is_ok_and(|installed| installed == lock) {
         return Ok(());
     }
-    if !is_there(project.npm(&["--version"]).env_remove("npm_config_cache")) {
+    if !succeeds(project.npm(&["--version"]).env_remove("npm_config_cache")) {
         bail!("npm is not on the PATH: install Node.js 20 or later (Debian: nodejs and npm)");
     }
     step("npm ci", || run(project.npm(&["ci", "--no-audit", "--no-fund"]).current_dir(&folder)))?;
@@ -52,15 +52,15 @@ pub fn npm_packages_in(project: &Project, folder: &str) -> Result<()> {
 /// Installs Python packages in their own virtual environment in the target directory, and returns its interpreter.
 pub fn python_tools(project: &Project, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let venv = project.target.join("tools").join(name);
-    once(&venv, &packages.join(" "), || run(pip_install(&new_venv(&venv)?).args(packages)))?;
-    Ok(python_of(&venv))
+    install_once(&venv, &packages.join(" "), || run(pip_install(&new_venv(&venv)?).args(packages)))?;
+    Ok(venv_python(&venv))
 }
 
 /// Creates an empty Python virtual environment, and returns its interpreter.
 pub fn new_venv(folder: &Path) -> Result<PathBuf> {
     run(Command::new(python()?).args(["-m", "venv", "--clear"]).arg(folder))
         .context("cannot create a Python virtual environment (Debian: python3-venv)")?;
-    Ok(python_of(folder))
+    Ok(venv_python(folder))
 }
 
 /// Returns a `pip install` command that never compiles anything.

@@ -15,23 +15,23 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 
 /// The budget for all of a release's files except the code lab, the lessons, the error pages, the incidents, the
 /// stored results, and the manual, as brotli.
-const RELEASE: usize = 3_900_000;
+const RELEASE_BUDGET: usize = 3_900_000;
 
 /// The code lab's budget as brotli, and the file that it excludes because only Avro programs load it.
-const LAB: (usize, &str) = (450_000, "lab/avro.js");
+const LAB_BUDGET: (usize, &str) = (450_000, "lab/avro.js");
 
 /// The budget for one lesson file, uncompressed. The page downloads each one when it opens.
-const LESSON: (&str, usize) = ("www/lessons/", 16_000);
+const LESSON_BUDGET: (&str, usize) = ("www/lessons/", 16_000);
 
 /// The budget for the page's wasm in a release, as brotli.
-const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 1_060_000);
+const PAGE_WASM_BUDGET: (&str, usize) = ("page_bg.wasm", 1_060_000);
 
 /// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
 /// doesn't build a release, so this is where it notices growth. It's the release budget times 6.05, the ratio of the two builds.
-const DEVELOPMENT: usize = 23_600_000;
+const DEVELOPMENT_BUDGET: usize = 23_600_000;
 
 /// The same budget when `.ci/rustc` wraps the compiler, which makes the ratio 5.03.
-const DEVELOPMENT_IN_CI: usize = 19_600_000;
+const DEVELOPMENT_BUDGET_IN_CI: usize = 19_600_000;
 
 /// Prints the raw, gzip, and brotli sizes of each wasm and JavaScript file, plus totals for the page and the code lab.
 ///
@@ -43,7 +43,7 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
     let mut page_wasm = 0;
     // A visitor loads only one of the HTML pages, and the page never loads the manual.
     let separate = [
-        LESSON.0,
+        LESSON_BUDGET.0,
         crate::pack::RESULTS,
         crate::pack::ERRORS,
         crate::pack::INCIDENTS,
@@ -54,26 +54,26 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
     let is_separate = |name: &str| separate.iter().any(|folder| name.starts_with(folder));
     let is_loaded = |name: &str| name == "index.html" || !prerender::is_page(name) && !is_separate(name);
     for (name, bytes) in site.iter().filter(|(name, _)| is_loaded(name)) {
-        let (gzip, brotli) = compressed(bytes)?;
+        let (gzip, brotli) = compressed_sizes(bytes)?;
         let sizes = [bytes.len(), gzip, brotli];
-        if name == PAGE_WASM.0 {
+        if name == PAGE_WASM_BUDGET.0 {
             page_wasm = brotli;
         }
-        if name != LAB.1 {
-            let all = if name.starts_with(lab::FOLDER) { &mut lab } else { &mut page };
-            all.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
+        if name != LAB_BUDGET.1 {
+            let totals = if name.starts_with(lab::FOLDER) { &mut lab } else { &mut page };
+            totals.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
         }
         if name.ends_with(".wasm") || name.ends_with(".js") {
-            line(name, sizes);
+            print_row(name, sizes);
         }
     }
-    line("the page", page);
-    line("the lab, without Avro", lab);
-    for (what, size, most) in
-        [("page's wasm", page_wasm, PAGE_WASM.1), ("page", page[2], RELEASE), ("code lab", lab[2], LAB.0)]
+    print_row("the page", page);
+    print_row("the lab, without Avro", lab);
+    for (label, size, budget) in
+        [("page's wasm", page_wasm, PAGE_WASM_BUDGET.1), ("page", page[2], RELEASE_BUDGET), ("code lab", lab[2], LAB_BUDGET.0)]
     {
-        if release && size > most {
-            bail!("the {what} is {size} bytes as brotli, but its budget is {most} (xtask/src/sizes.rs)");
+        if release && size > budget {
+            bail!("the {label} is {size} bytes as brotli, but its budget is {budget} (xtask/src/sizes.rs)");
         }
     }
     Ok(())
@@ -83,9 +83,9 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
 ///
 /// # Errors
 /// Reports what's over budget, with its size and the limit.
-pub fn hold(site: &Site) -> Result<()> {
+pub fn check_development(site: &Site) -> Result<()> {
     let is_ci = std::env::var("RUSTC_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with(".ci/rustc"));
-    check(site, if is_ci { DEVELOPMENT_IN_CI } else { DEVELOPMENT })
+    check(site, if is_ci { DEVELOPMENT_BUDGET_IN_CI } else { DEVELOPMENT_BUDGET })
 }
 
 fn check(site: &Site, budget: usize) -> Result<()> {
@@ -94,18 +94,18 @@ fn check(site: &Site, budget: usize) -> Result<()> {
     if !(1..=budget).contains(&size) {
         bail!("the development wasm files are {size} bytes, but their budget is {budget} (xtask/src/sizes.rs)");
     }
-    if let Some((name, bytes)) = site.iter().find(|(name, bytes)| name.starts_with(LESSON.0) && bytes.len() > LESSON.1)
+    if let Some((name, bytes)) = site.iter().find(|(name, bytes)| name.starts_with(LESSON_BUDGET.0) && bytes.len() > LESSON_BUDGET.1)
     {
-        bail!("{name} is {} bytes, but its budget is {} (xtask/src/sizes.rs)", bytes.len(), LESSON.1);
+        bail!("{name} is {} bytes, but its budget is {} (xtask/src/sizes.rs)", bytes.len(), LESSON_BUDGET.1);
     }
     Ok(())
 }
 
-fn line(name: &str, [raw, gzip, brotli]: [usize; 3]) {
+fn print_row(name: &str, [raw, gzip, brotli]: [usize; 3]) {
     println!("{name:<24} {raw:>10} {gzip:>10} {brotli:>10}");
 }
 
-fn compressed(bytes: &[u8]) -> Result<(usize, usize)> {
+fn compressed_sizes(bytes: &[u8]) -> Result<(usize, usize)> {
     let mut node = Command::new("node")
         .args(["-e", COMPRESS])
         .stdin(Stdio::piped())
@@ -128,11 +128,11 @@ mod tests {
 
     #[test]
     fn reports_the_size_when_over_budget() {
-        let of =
+        let site_of_size =
             |size| Site::from([("page_bg.wasm".to_owned(), vec![0; 10]), ("engine_bg.wasm".to_owned(), vec![0; size])]);
-        assert!(check(&of(90), 100).is_ok());
-        let error = check(&of(91), 100).unwrap_err().to_string();
+        assert!(check(&site_of_size(90), 100).is_ok());
+        let error = check(&site_of_size(91), 100).unwrap_err().to_string();
         assert!(error.contains("101 bytes"), "{error}");
-        assert!(hold(&Site::new()).is_err());
+        assert!(check_development(&Site::new()).is_err());
     }
 }

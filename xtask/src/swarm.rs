@@ -15,7 +15,7 @@ use std::sync::Mutex;
 const PROFILE: &str = "swarm";
 
 /// Seeds per process. It's small so that failures show up quickly.
-const SEEDS_AT_ONCE: u64 = 20;
+const SEEDS_PER_PROCESS: u64 = 20;
 
 pub struct Options {
     seeds: u64,
@@ -24,7 +24,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
+    pub fn parse(arguments: &mut lexopt::Parser) -> Result<Self> {
         let mut options = Self::new(100);
         while let Some(argument) = arguments.next()? {
             match argument {
@@ -77,7 +77,7 @@ fn explore_all(project: &Project, terrarium: &Path, options: &Options) -> Result
 
 /// Runs the swarm as part of `cargo xtask test`. It reuses the debug binary from the other parts, which checks more
 /// assertions. Building a faster one would take longer than running all these seeds.
-pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
     let seeds = tier.pick(40, 200);
     run(&mut project.build_terrarium())?;
     if !explore_all(project, &project.terrarium("debug"), &Options::new(seeds))? {
@@ -95,19 +95,19 @@ fn explore(terrarium: &Path, from: u64, seeds: u64) -> Result<bool> {
     let mut command = Command::new(terrarium);
     command.arg("explore").arg("--seeds").arg(seeds.to_string()).arg("--from").arg(from.to_string());
     // Panics are reported on stdout, along with the script that caused them.
-    let done = command.stderr(Stdio::null()).output().context("cannot start terrarium")?;
-    print!("{}", String::from_utf8_lossy(&done.stdout));
-    match done.status.code() {
+    let result = command.stderr(Stdio::null()).output().context("cannot start terrarium")?;
+    print!("{}", String::from_utf8_lossy(&result.stdout));
+    match result.status.code() {
         Some(0) => Ok(true),
         Some(1) => Ok(false),
-        _ => bail!("terrarium explore --from {from} --seeds {seeds} failed ({})", done.status),
+        _ => bail!("terrarium explore --from {from} --seeds {seeds} failed ({})", result.status),
     }
 }
 
 /// Returns each process's first seed and number of seeds.
 fn ranges(from: u64, seeds: u64) -> Vec<(u64, u64)> {
-    let starts = (0..seeds).step_by(SEEDS_AT_ONCE as usize);
-    starts.map(|start| (from + start, SEEDS_AT_ONCE.min(seeds - start))).collect()
+    let starts = (0..seeds).step_by(SEEDS_PER_PROCESS as usize);
+    starts.map(|start| (from + start, SEEDS_PER_PROCESS.min(seeds - start))).collect()
 }
 
 #[cfg(test)]

@@ -10,13 +10,13 @@ use crate::firefox;
 use crate::install;
 use crate::lab;
 use crate::lint;
-use crate::pack::{self, Cargo};
+use crate::pack::{self, CargoOutput};
 use crate::packages;
 use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
 use crate::setup;
 use crate::sizes;
-use crate::steps::{is_there, output, run};
+use crate::steps::{succeeds, output, run};
 use crate::swarm;
 use crate::webkit;
 use anyhow::{Context, Result, bail};
@@ -53,21 +53,21 @@ const PARTS: [Part; 20] = [
     ("clippy", |project, _| clippy(project)),
     ("clippy-wasm", |project, _| clippy_wasm(project)),
     ("core", core),
-    ("lab", |project, _| lab::part(project)),
-    ("lint", |project, _| lint::part(project)),
+    ("lab", |project, _| lab::test_part(project)),
+    ("lint", |project, _| lint::test_part(project)),
     ("rust", rust),
-    ("swarm", swarm::part),
+    ("swarm", swarm::test_part),
     ("docs", |project, _| docs(project)),
     ("wasm", |project, _| wasm(project)),
     ("determinism", determinism),
-    ("clients", clients::part),
-    ("browser", browser::part),
-    ("tasks", |project, _| browser::tasks(project)),
-    ("firefox", |project, _| firefox::part(project)),
-    ("webkit", |project, _| webkit::part(project)),
+    ("clients", clients::test_part),
+    ("browser", browser::test_part),
+    ("tasks", |project, _| browser::test_task_solutions(project)),
+    ("firefox", |project, _| firefox::test_part(project)),
+    ("webkit", |project, _| webkit::test_part(project)),
     ("release", |project, _| release(project)),
-    ("install", |project, _| install::part(project)),
-    ("packages", packages::part),
+    ("install", |project, _| install::test_part(project)),
+    ("packages", packages::test_part),
     ("deny", |project, _| deny(project)),
 ];
 
@@ -79,7 +79,7 @@ const FULL_TIER_ONLY: [&str; 6] = ["docs", "tasks", "firefox", "webkit", "releas
 const IN_BACKGROUND: [&str; 5] = ["clippy", "clippy-wasm", "core", "docs", "deny"];
 
 /// A fixture with one line for each item that the core must not use.
-const OUTSIDE: &str = "xtask/fixtures/outside.rs";
+const FORBIDDEN_FIXTURE: &str = "xtask/fixtures/outside.rs";
 
 /// The only direct dependencies allowed for the library without features. None may be web-only or native-only.
 const CORE_DEPENDENCIES: [&str; 20] = [
@@ -106,7 +106,7 @@ const CORE_DEPENDENCIES: [&str; 20] = [
 ];
 
 /// Crates that must not be transitive dependencies either: the DOM, async runtimes, and system entropy and clocks.
-const NOT_IN_THE_CORE: [&str; 10] =
+const BANNED_IN_CORE: [&str; 10] =
     ["chrono", "getrandom", "gloo", "js-sys", "mio", "time", "tokio", "wasm-bindgen", "web-sys", "yew"];
 
 /// The only crates of ours that the page may depend on.
@@ -121,7 +121,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
+    pub fn parse(arguments: &mut lexopt::Parser) -> Result<Self> {
         let mut options = Self { require_all: false, tier: Tier::Default, full: Vec::new(), only: None };
         while let Some(argument) = arguments.next()? {
             match argument {
@@ -159,14 +159,14 @@ pub fn run_all(project: &Project, options: &Options) -> bool {
         parts.into_iter().map(|(name, part)| run_part(project, options.tier_of(name), name, part)).collect()
     };
     let mut rows = std::thread::scope(|scope| {
-        let beside = scope.spawn(|| run_each(&project.in_background(), background));
+        let background_thread = scope.spawn(|| run_each(&project.in_background(), background));
         let mut rows = run_each(project, others);
-        rows.extend(beside.join().expect("a background part panicked"));
+        rows.extend(background_thread.join().expect("a background part panicked"));
         rows
     });
     rows.sort_by_key(|row| PARTS.iter().position(|(name, _)| *name == row.part));
     print!("{}", report::table(&rows));
-    report::is_well(&rows, options.require_all)
+    report::is_success(&rows, options.require_all)
 }
 
 fn run_part(project: &Project, tier: Tier, part: &'static str, check: Check) -> Row {
@@ -186,19 +186,19 @@ pub fn passed() -> Outcome {
 }
 
 /// Returns a skip with installation instructions if Node.js is missing.
-pub fn node_is_missing(project: &Project) -> Option<Outcome> {
-    let missing = !is_there(project.command("node").arg("--version"));
+pub fn skip_without_node(project: &Project) -> Option<Outcome> {
+    let missing = !succeeds(project.command("node").arg("--version"));
     missing.then(|| Outcome::Skipped("install Node.js 20 or later (Debian: nodejs and npm)".into()))
 }
 
 /// Returns a skip with installation instructions if a rustup component is missing.
-fn component_is_missing(project: &Project, component: &str) -> Option<Outcome> {
-    let missing = !is_there(&mut project.cargo(&[component.trim_start_matches("rust"), "--version"]));
+fn skip_without_component(project: &Project, component: &str) -> Option<Outcome> {
+    let missing = !succeeds(&mut project.cargo(&[component.trim_start_matches("rust"), "--version"]));
     missing.then(|| Outcome::Skipped(format!("rustup component add {component}")))
 }
 
 fn format(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = component_is_missing(project, "rustfmt") {
+    if let Some(skipped) = skip_without_component(project, "rustfmt") {
         return Ok(skipped);
     }
     run(&mut project.cargo(&["fmt", "--all", "--check"]))?;
@@ -206,25 +206,25 @@ fn format(project: &Project) -> Result<Outcome> {
 }
 
 fn clippy(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = component_is_missing(project, "clippy") {
+    if let Some(skipped) = skip_without_component(project, "clippy") {
         return Ok(skipped);
     }
     run(&mut project.cargo(&["clippy", "--all-targets", "--", "-Dwarnings"]))?;
-    the_outside_is_forbidden(project)?;
+    check_forbidden_apis(project)?;
     Ok(passed())
 }
 
 /// Checks that clippy.toml catches what it lists: exactly the marked lines of the fixture must be errors.
-fn the_outside_is_forbidden(project: &Project) -> Result<()> {
-    let fixture = fs::read_to_string(project.root.join(OUTSIDE)).with_context(|| format!("reading {OUTSIDE}"))?;
+fn check_forbidden_apis(project: &Project) -> Result<()> {
+    let fixture = fs::read_to_string(project.root.join(FORBIDDEN_FIXTURE)).with_context(|| format!("reading {FORBIDDEN_FIXTURE}"))?;
     let mut clippy = project.command("clippy-driver");
-    clippy.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--error-format=short", OUTSIDE]);
+    clippy.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--error-format=short", FORBIDDEN_FIXTURE]);
     clippy.args(["-Dclippy::disallowed_methods", "-Dclippy::disallowed_types", "--out-dir"]).arg(&project.target);
     let errors = clippy.env("CLIPPY_CONF_DIR", &project.root).output().context("cannot start clippy-driver")?.stderr;
     let (marked, found) = (marked_lines(&fixture), error_lines(&String::from_utf8_lossy(&errors)));
     if marked != found {
         let difference: Vec<_> = marked.symmetric_difference(&found).collect();
-        bail!("{OUTSIDE}: clippy and the marks disagree about lines {difference:?}");
+        bail!("{FORBIDDEN_FIXTURE}: clippy and the marks disagree about lines {difference:?}");
     }
     Ok(())
 }
@@ -243,7 +243,7 @@ fn error_lines(errors: &str) -> BTreeSet<usize> {
 }
 
 fn clippy_wasm(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = component_is_missing(project, "clippy") {
+    if let Some(skipped) = skip_without_component(project, "clippy") {
         return Ok(skipped);
     }
     setup::wasm_target(project)?;
@@ -259,10 +259,10 @@ fn core(project: &Project, tier: Tier) -> Result<Outcome> {
         output(tree.args(["--prefix=none", "--depth", depth])).map(|tree| package_names(&tree))
     };
     let all = tree("kafka-terrarium", "99")?;
-    let ours: BTreeSet<&str> = all.iter().map(String::as_str).filter(|name| name.starts_with("terrarium-")).collect();
-    for package in ours.into_iter().chain(["kafka-terrarium"]) {
+    let own_crates: BTreeSet<&str> = all.iter().map(String::as_str).filter(|name| name.starts_with("terrarium-")).collect();
+    for package in own_crates.into_iter().chain(["kafka-terrarium"]) {
         let direct = tree(package, "1")?.into_iter().filter(|name| !name.starts_with("terrarium-"));
-        core_dependencies(&direct.collect::<Vec<_>>(), &all)?;
+        check_core_dependencies(&direct.collect::<Vec<_>>(), &all)?;
     }
     let is_engine = |name: &String| name.starts_with("terrarium-") && !PAGE_CRATES.contains(&name.as_str());
     if let Some(name) = tree("terrarium-page", "99")?.into_iter().find(is_engine) {
@@ -285,11 +285,11 @@ fn package_names(tree: &str) -> Vec<String> {
     tree.lines().skip(1).map(name).filter(|name| !name.is_empty()).collect()
 }
 
-fn core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
+fn check_core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
     if let Some(name) = direct.iter().find(|name| !CORE_DEPENDENCIES.contains(&name.as_str())) {
         bail!("the library without features depends on {name}, which CORE_DEPENDENCIES in xtask does not list");
     }
-    if let Some(name) = all.iter().find(|name| NOT_IN_THE_CORE.contains(&name.as_str())) {
+    if let Some(name) = all.iter().find(|name| BANNED_IN_CORE.contains(&name.as_str())) {
         bail!("the library without features depends on {name} through another package (see `cargo tree -i {name}`)");
     }
     Ok(())
@@ -308,26 +308,26 @@ fn docs(project: &Project) -> Result<Outcome> {
 }
 
 fn wasm(project: &Project) -> Result<Outcome> {
-    sizes::hold(&pack::pack(project, pack::Kind::default(), Cargo::Inherit)?)?;
+    sizes::check_development(&pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
     Ok(passed())
 }
 
 /// Checks the release page against its size budget. The `install` part reuses the compiled and optimized wasm files.
 fn release(project: &Project) -> Result<Outcome> {
-    if let Some(skipped) = node_is_missing(project) {
+    if let Some(skipped) = skip_without_node(project) {
         return Ok(skipped);
     }
-    sizes::print(&dist::page(project)?, true)?;
+    sizes::print(&dist::build_page(project)?, true)?;
     Ok(passed())
 }
 
 /// Checks that every golden scenario has the same trace hash natively and in WebAssembly under Node.js.
 fn determinism(project: &Project, tier: Tier) -> Result<Outcome> {
-    if let Some(skipped) = node_is_missing(project) {
+    if let Some(skipped) = skip_without_node(project) {
         return Ok(skipped);
     }
     setup::wasm_target(project)?;
-    let module = pack::for_node(project, &pack::compile(project, pack::Kind::default(), Cargo::Inherit)?)?;
+    let module = pack::build_for_node(project, &pack::compile(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
     run(&mut project.build_terrarium())?;
     let terrarium = project.terrarium("debug");
     let seeds: &[&str] = tier.pick(&["1"], &["1", "7"]);
@@ -347,7 +347,7 @@ fn deny(project: &Project) -> Result<Outcome> {
         deny
     };
     run(&mut deny(&["check", "--hide-inclusion-graph", "bans", "licenses", "sources"]))?;
-    if !is_there(&mut deny(&["fetch", "db"])) {
+    if !succeeds(&mut deny(&["fetch", "db"])) {
         return Ok(Outcome::Passed("advisories skipped: the RustSec database cannot be reached".into()));
     }
     run(&mut deny(&["check", "--disable-fetch", "advisories"]))?;
@@ -363,7 +363,7 @@ mod tests {
     #[test]
     fn one_part_can_run_in_the_full_tier() {
         let tiers = |arguments: &[&str]| {
-            let options = Options::read(&mut lexopt::Parser::from_args(arguments)).ok()?;
+            let options = Options::parse(&mut lexopt::Parser::from_args(arguments)).ok()?;
             Some(["browser", "rust"].map(|part| options.tier_of(part)))
         };
         assert_eq!(tiers(&["--full=browser"]), Some([Tier::Full, Tier::Default]));
@@ -386,10 +386,10 @@ mod tests {
     #[test]
     fn reports_an_unlisted_dependency() {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
-        assert!(core_dependencies(&names(&["bytes", "rand_xoshiro"]), &names(&["bytes"])).is_ok());
-        let direct = core_dependencies(&names(&["bytes", "itoa"]), &[]).unwrap_err();
+        assert!(check_core_dependencies(&names(&["bytes", "rand_xoshiro"]), &names(&["bytes"])).is_ok());
+        let direct = check_core_dependencies(&names(&["bytes", "itoa"]), &[]).unwrap_err();
         assert!(direct.to_string().contains("itoa"));
-        let behind = core_dependencies(&[], &names(&["bytes", "js-sys"])).unwrap_err();
-        assert!(behind.to_string().contains("js-sys"));
+        let transitive = check_core_dependencies(&[], &names(&["bytes", "js-sys"])).unwrap_err();
+        assert!(transitive.to_string().contains("js-sys"));
     }
 }

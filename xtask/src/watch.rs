@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 /// How long to wait for more changes. Editors save a file in several steps, and switching branches writes many files.
-const QUIET: Duration = Duration::from_millis(150);
+const DEBOUNCE: Duration = Duration::from_millis(150);
 
 /// The directories that the page is built from.
 const FOLDERS: [&str; 7] = ["crates", "src", "www", "lab/examples", "lab/host", "lab/panel", "lab/realm"];
@@ -28,7 +28,7 @@ impl Sources {
         let mut watcher = notify::recommended_watcher(move |event: notify::Result<Event>| {
             if event.is_ok_and(|event| is_change(&event, &top)) {
                 // The receiver is only dropped when the process exits.
-                let _ended = sender.send(());
+                let _ignored = sender.send(());
             }
         })?;
         for folder in FOLDERS {
@@ -44,19 +44,19 @@ impl Sources {
     /// Waits for a change, and then for things to settle. Changes since the previous call count too.
     pub fn wait(&self) -> Result<()> {
         self.changes.recv().context("the file watcher stopped")?;
-        while self.changes.recv_timeout(QUIET).is_ok() {}
+        while self.changes.recv_timeout(DEBOUNCE).is_ok() {}
         Ok(())
     }
 }
 
 /// Ignores reads, and the files that a build writes next to the sources.
 fn is_change(event: &Event, root: &Path) -> bool {
-    let ours = |path: &Path| {
+    let is_source = |path: &Path| {
         path.strip_prefix(root).is_ok_and(|path| {
             FOLDERS.iter().any(|folder| path.starts_with(folder)) || FILES.iter().any(|file| path == Path::new(file))
         })
     };
-    !matches!(event.kind, EventKind::Access(_)) && event.paths.iter().any(|path| ours(path))
+    !matches!(event.kind, EventKind::Access(_)) && event.paths.iter().any(|path| is_source(path))
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ mod tests {
         let (backoff, max) = (SimDuration::from_millis(100), SimDuration::from_secs(1));
         let mut bounds = |failures| {
             let draws = (0..2_000).map(|_| exponential_backoff(failures, backoff, max, &mut rng).as_millis());
-            draws.fold((u64::MAX, 0), |(least, most), draw| (least.min(draw), most.max(draw)))
+            draws.fold((u64::MAX, 0), |(lowest, highest), draw| (lowest.min(draw), highest.max(draw)))
         };
         assert_eq!((bounds(1), bounds(3), bounds(9)), ((80, 119), (320, 479), (800, 1_000)));
         assert_eq!(exponential_backoff(3, max, max, &mut rng), max);

@@ -4,7 +4,7 @@
 //! give `Trial` a method, so the method calls [`Moved`], and the `kafka-terrarium` crate implements the trait. Don't use these
 //! methods inside the workspace, and don't add more.
 
-use crate::reports::{Judgement, Rebalancing, Trial, TrialResult};
+use crate::reports::{HistoryAnalysis, Rebalancing, Trial, TrialResult};
 
 /// The body of a method. `N` tells a type's methods apart. `Engine` is a private type of the implementing crate, which the orphan
 /// rule requires and the compiler infers.
@@ -34,7 +34,7 @@ impl Trial {
     }
 }
 
-impl Judgement {
+impl HistoryAnalysis {
     /// Same as `check::jepsen::judge`.
     pub fn of<'a, Op, F: Fn(i64) -> String, E>(
         history: &'a [Op],

@@ -13,7 +13,7 @@ pub struct TraceHasher {
 }
 
 /// How many bytes to buffer before hashing them.
-const TOGETHER: usize = 1_024;
+const BUFFER_SIZE: usize = 1_024;
 
 impl TraceHasher {
     pub fn new() -> Self {
@@ -22,8 +22,8 @@ impl TraceHasher {
 
     /// Adds the next event to the hash.
     pub fn update(&mut self, event: &impl Serialize) {
-        let Ok(()) = event.serialize(&mut Bytes(&mut self.buffer));
-        if self.buffer.len() >= TOGETHER {
+        let Ok(()) = event.serialize(&mut PostcardWriter(&mut self.buffer));
+        if self.buffer.len() >= BUFFER_SIZE {
             self.hash.update(&self.buffer);
             self.buffer.clear();
         }
@@ -52,10 +52,10 @@ impl fmt::Debug for TraceHasher {
 /// Serializes in postcard's format: varints with seven bits per byte, zigzag encoding for signed numbers, length
 /// prefixes, and no field names. Events are mostly small numbers, which postcard itself takes three times as long to
 /// write.
-struct Bytes<'a>(&'a mut Vec<u8>);
+struct PostcardWriter<'a>(&'a mut Vec<u8>);
 
-impl Bytes<'_> {
-    fn number(&mut self, mut value: u64) -> Result<(), Never> {
+impl PostcardWriter<'_> {
+    fn write_varint(&mut self, mut value: u64) -> Result<(), Never> {
         while value >= 0x80 {
             self.0.push(value as u8 | 0x80);
             value >>= 7;
@@ -86,12 +86,12 @@ impl ser::Error for Never {
 macro_rules! numbers {
     ($($method:ident($type:ty) $value:ident => $number:expr;)*) => {
         $(fn $method(self, $value: $type) -> Result<(), Never> {
-            self.number($number)
+            self.write_varint($number)
         })*
     };
 }
 
-impl ser::Serializer for &mut Bytes<'_> {
+impl ser::Serializer for &mut PostcardWriter<'_> {
     type Ok = ();
     type Error = Never;
     type SerializeSeq = Self;
@@ -143,7 +143,7 @@ impl ser::Serializer for &mut Bytes<'_> {
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Result<(), Never> {
-        self.number(value.len() as u64)?;
+        self.write_varint(value.len() as u64)?;
         self.0.extend_from_slice(value);
         Ok(())
     }
@@ -166,7 +166,7 @@ impl ser::Serializer for &mut Bytes<'_> {
     }
 
     fn serialize_unit_variant(self, _: &'static str, variant: u32, _: &'static str) -> Result<(), Never> {
-        self.number(variant.into())
+        self.write_varint(variant.into())
     }
 
     fn serialize_newtype_struct<T: ?Sized + Serialize>(self, _: &'static str, value: &T) -> Result<(), Never> {
@@ -180,12 +180,12 @@ impl ser::Serializer for &mut Bytes<'_> {
         _: &'static str,
         value: &T,
     ) -> Result<(), Never> {
-        self.number(variant.into())?;
+        self.write_varint(variant.into())?;
         value.serialize(self)
     }
 
     fn serialize_seq(self, len: Option<usize>) -> Result<Self, Never> {
-        self.number(len.expect("sequences have a known length") as u64)?;
+        self.write_varint(len.expect("sequences have a known length") as u64)?;
         Ok(self)
     }
 
@@ -198,7 +198,7 @@ impl ser::Serializer for &mut Bytes<'_> {
     }
 
     fn serialize_tuple_variant(self, _: &'static str, variant: u32, _: &'static str, _: usize) -> Result<Self, Never> {
-        self.number(variant.into())?;
+        self.write_varint(variant.into())?;
         Ok(self)
     }
 
@@ -211,7 +211,7 @@ impl ser::Serializer for &mut Bytes<'_> {
     }
 
     fn serialize_struct_variant(self, _: &'static str, variant: u32, _: &'static str, _: usize) -> Result<Self, Never> {
-        self.number(variant.into())?;
+        self.write_varint(variant.into())?;
         Ok(self)
     }
 
@@ -223,7 +223,7 @@ impl ser::Serializer for &mut Bytes<'_> {
 /// Implements the compound serializers, which write their elements one after another.
 macro_rules! parts {
     ($($of:ident: $($part:ident($($name:ident)?))+;)*) => {
-        $(impl ser::$of for &mut Bytes<'_> {
+        $(impl ser::$of for &mut PostcardWriter<'_> {
             type Ok = ();
             type Error = Never;
 
@@ -279,19 +279,19 @@ mod tests {
         }
         for sample in &samples {
             let mut bytes = Vec::new();
-            let Ok(()) = sample.serialize(&mut Bytes(&mut bytes));
+            let Ok(()) = sample.serialize(&mut PostcardWriter(&mut bytes));
             assert_eq!(bytes, postcard::to_stdvec(sample).expect("plain data"));
         }
     }
 
     #[test]
     fn buffering_does_not_change_the_hash() {
-        let (mut hasher, mut all) = (TraceHasher::new(), Xxh3::new());
+        let (mut hasher, mut unbuffered) = (TraceHasher::new(), Xxh3::new());
         for n in 0..3_000_u64 {
             hasher.update(&(n, "event"));
-            all.update(&postcard::to_stdvec(&(n, "event")).expect("plain data"));
+            unbuffered.update(&postcard::to_stdvec(&(n, "event")).expect("plain data"));
             if n % 100 == 0 {
-                assert_eq!(hasher.value(), all.digest());
+                assert_eq!(hasher.value(), unbuffered.digest());
             }
         }
     }

@@ -42,8 +42,8 @@ pub fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) ->
 impl Ord for TopicPartition {
     /// Compares by topic, then by index. Equal names usually share an allocation, which saves comparing their bytes.
     fn cmp(&self, other: &Self) -> Ordering {
-        let same = Arc::ptr_eq(&self.topic, &other.topic);
-        let by_name = if same { Ordering::Equal } else { self.topic.cmp(&other.topic) };
+        let is_same_allocation = Arc::ptr_eq(&self.topic, &other.topic);
+        let by_name = if is_same_allocation { Ordering::Equal } else { self.topic.cmp(&other.topic) };
         by_name.then_with(|| self.partition.cmp(&other.partition))
     }
 }

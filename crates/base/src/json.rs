@@ -22,10 +22,10 @@ impl Json {
     /// # Errors
     /// Returns the first syntax error.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let mut reader = Reader { text, at: 0, depth: 0 };
+        let mut reader = Reader { text, position: 0, depth: 0 };
         let value = reader.value()?;
-        reader.blanks();
-        if reader.at < text.len() { Err(reader.unexpected()) } else { Ok(value) }
+        reader.skip_whitespace();
+        if reader.position < text.len() { Err(reader.unexpected()) } else { Ok(value) }
     }
 
     /// Parses a sequence of values, such as a file with one value per line.
@@ -33,8 +33,8 @@ impl Json {
     /// # Errors
     /// Returns the first syntax error.
     pub fn parse_all(text: &str) -> Result<Vec<Self>, String> {
-        let (mut reader, mut values) = (Reader { text, at: 0, depth: 0 }, Vec::new());
-        while !text[reader.at..].trim_start().is_empty() {
+        let (mut reader, mut values) = (Reader { text, position: 0, depth: 0 }, Vec::new());
+        while !text[reader.position..].trim_start().is_empty() {
             values.push(reader.value()?);
         }
         Ok(values)
@@ -84,7 +84,7 @@ impl Json {
                 let field = |(name, value): &(String, Self)| format!("{}: {}", Self::from(&**name), value.pretty());
                 ('{', '}', fields.iter().map(field).collect())
             }
-            plain => return plain.to_string(),
+            other => return other.to_string(),
         };
         format!("{open}\n  {}\n{close}", parts.join(",\n").replace('\n', "\n  "))
     }
@@ -150,7 +150,7 @@ impl fmt::Display for Json {
             Self::Bool(value) => write!(f, "{value}"),
             Self::Number(value) => write!(f, "{value}"),
             Self::Decimal(text) => f.write_str(text),
-            Self::Text(text) => quoted(text, f),
+            Self::Text(text) => write_quoted(text, f),
             Self::Array(elements) => {
                 f.write_str("[")?;
                 for (n, element) in elements.iter().enumerate() {
@@ -162,7 +162,7 @@ impl fmt::Display for Json {
                 f.write_str("{")?;
                 for (n, (name, value)) in fields.iter().enumerate() {
                     f.write_str(if n == 0 { "" } else { "," })?;
-                    quoted(name, f)?;
+                    write_quoted(name, f)?;
                     write!(f, ":{value}")?;
                 }
                 f.write_str("}")
@@ -171,7 +171,7 @@ impl fmt::Display for Json {
     }
 }
 
-fn quoted(text: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_quoted(text: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     f.write_str("\"")?;
     for c in text.chars() {
         match c {
@@ -192,43 +192,43 @@ const MAX_DEPTH: usize = 100;
 
 struct Reader<'a> {
     text: &'a str,
-    at: usize,
+    position: usize,
     depth: usize,
 }
 
 impl Reader<'_> {
     fn unexpected(&self) -> String {
-        match self.text[self.at..].chars().next() {
-            Some(c) => format!("Unexpected character ('{c}') at {}", self.at),
+        match self.text[self.position..].chars().next() {
+            Some(c) => format!("Unexpected character ('{c}') at {}", self.position),
             None => "Unexpected end-of-input".to_owned(),
         }
     }
 
-    fn blanks(&mut self) {
-        self.at += self.text[self.at..].len() - self.text[self.at..].trim_start().len();
+    fn skip_whitespace(&mut self) {
+        self.position += self.text[self.position..].len() - self.text[self.position..].trim_start().len();
     }
 
-    fn take(&mut self, token: &str) -> bool {
-        self.blanks();
-        let taken = self.text[self.at..].starts_with(token);
-        if taken {
-            self.at += token.len();
+    fn consume(&mut self, token: &str) -> bool {
+        self.skip_whitespace();
+        let is_match = self.text[self.position..].starts_with(token);
+        if is_match {
+            self.position += token.len();
         }
-        taken
+        is_match
     }
 
     fn expect(&mut self, token: &str) -> Result<(), String> {
-        if self.take(token) { Ok(()) } else { Err(self.unexpected()) }
+        if self.consume(token) { Ok(()) } else { Err(self.unexpected()) }
     }
 
     fn value(&mut self) -> Result<Json, String> {
-        self.blanks();
+        self.skip_whitespace();
         for (word, value) in [("null", Json::Null), ("true", Json::Bool(true)), ("false", Json::Bool(false))] {
-            if self.take(word) {
+            if self.consume(word) {
                 return Ok(value);
             }
         }
-        match self.text[self.at..].chars().next() {
+        match self.text[self.position..].chars().next() {
             Some('"') => self.string().map(Json::Text),
             Some('[') => self.nested(Self::array),
             Some('{') => self.nested(Self::object),
@@ -249,12 +249,12 @@ impl Reader<'_> {
     fn array(&mut self) -> Result<Json, String> {
         self.expect("[")?;
         let mut elements = Vec::new();
-        if self.take("]") {
+        if self.consume("]") {
             return Ok(Json::Array(elements));
         }
         loop {
             elements.push(self.value()?);
-            if !self.take(",") {
+            if !self.consume(",") {
                 break;
             }
         }
@@ -264,15 +264,15 @@ impl Reader<'_> {
     fn object(&mut self) -> Result<Json, String> {
         self.expect("{")?;
         let mut fields = Vec::new();
-        if self.take("}") {
+        if self.consume("}") {
             return Ok(Json::Object(fields));
         }
         loop {
-            self.blanks();
+            self.skip_whitespace();
             let name = self.string()?;
             self.expect(":")?;
             fields.push((name, self.value()?));
-            if !self.take(",") {
+            if !self.consume(",") {
                 break;
             }
         }
@@ -280,7 +280,7 @@ impl Reader<'_> {
     }
 
     fn number(&mut self) -> Result<Json, String> {
-        let rest = &self.text[self.at..];
+        let rest = &self.text[self.position..];
         let length = rest.find(|c: char| !c.is_ascii_digit() && !"+-.eE".contains(c)).unwrap_or(rest.len());
         let text = &rest[..length];
         // Unlike JSON, Rust accepts a leading `+` and a leading or trailing decimal point.
@@ -290,18 +290,18 @@ impl Reader<'_> {
             Err(_) if text.parse::<f64>().is_ok() => Json::Decimal(text.to_owned()),
             Err(_) => return Err(self.unexpected()),
         };
-        self.at += length;
+        self.position += length;
         if is_number { Ok(number) } else { Err(self.unexpected()) }
     }
 
     fn string(&mut self) -> Result<String, String> {
         self.expect("\"")?;
         let mut text = String::new();
-        let mut chars = self.text[self.at..].char_indices();
+        let mut chars = self.text[self.position..].char_indices();
         while let Some((at, c)) = chars.next() {
             match c {
                 '"' => {
-                    self.at += at + 1;
+                    self.position += at + 1;
                     return Ok(text);
                 }
                 '\\' => match chars.next().map(|(_, c)| c) {
@@ -311,11 +311,11 @@ impl Reader<'_> {
                     Some('b') => text.push('\u{8}'),
                     Some('f') => text.push('\u{c}'),
                     Some('u') => {
-                        let mut units = vec![unit(&mut chars)?];
+                        let mut units = vec![parse_utf16_unit(&mut chars)?];
                         // Characters outside the Basic Multilingual Plane are written as surrogate pairs.
                         if (0xd800..0xdc00).contains(&units[0]) && chars.as_str().starts_with("\\u") {
                             chars.nth(1);
-                            units.push(unit(&mut chars)?);
+                            units.push(parse_utf16_unit(&mut chars)?);
                         }
                         text += &String::from_utf16_lossy(&units);
                     }
@@ -329,8 +329,7 @@ impl Reader<'_> {
     }
 }
 
-/// Parses the four hex digits after `\u`.
-fn unit(chars: &mut std::str::CharIndices<'_>) -> Result<u16, String> {
+fn parse_utf16_unit(chars: &mut std::str::CharIndices<'_>) -> Result<u16, String> {
     let digits: String = chars.take(4).map(|(_, c)| c).collect();
     u16::from_str_radix(&digits, 16).map_err(|_| format!("Unexpected escape sequence (\\u{digits})"))
 }
@@ -352,8 +351,8 @@ mod tests {
 
     #[test]
     fn rejects_invalid_json() {
-        for wrong in ["", "+1", ".5", "1.", "1-2", "{", "[1,]", "{\"a\"}", "tru", "\"open", "1 2", &"[".repeat(1_000)] {
-            assert!(Json::parse(wrong).is_err(), "{wrong}");
+        for invalid in ["", "+1", ".5", "1.", "1-2", "{", "[1,]", "{\"a\"}", "tru", "\"open", "1 2", &"[".repeat(1_000)] {
+            assert!(Json::parse(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -11,10 +11,11 @@ mod backoff;
 #[doc(hidden)]
 pub mod compat;
 mod files;
+pub mod format;
 mod hash;
 mod id;
 mod json;
-mod kept_once;
+mod interner;
 pub mod link;
 pub mod logs;
 pub mod member_name;
@@ -31,14 +32,12 @@ pub mod syntax;
 mod time;
 mod uuid;
 
-#[deprecated(note = "renamed to `Interner`")]
-pub use self::Interner as KeptOnce;
 pub use backoff::exponential_backoff;
 pub use files::Files;
 pub use hash::TraceHasher;
 pub use id::{ConnId, Endpoint, EventId, HostId, TopicPartition, by_topic};
 pub use json::Json;
-pub use kept_once::Interner;
+pub use interner::Interner;
 pub use murmur2::{murmur2, partition_for_key};
 pub use nearest::nearest;
 pub use persistent::{OrdMap, OrdSet, Slots, Vector};

@@ -34,29 +34,29 @@ impl fmt::Display for UnpackError {
 }
 
 /// The longest link that email clients, chat apps, and learning platforms pass on intact.
-pub const LONGEST_LINK: usize = 8_000;
+pub const MAX_LINK_LEN: usize = 8_000;
 
 const VERSION: char = '1';
 
 /// Guards against decompression bombs. No legitimate link unpacks to more than this.
-const LARGEST_SAVE: u64 = 16 << 20;
+const MAX_UNPACKED_BYTES: u64 = 16 << 20;
 
 /// Compresses and encodes bytes for use in a link.
 pub fn packed(bytes: &[u8]) -> String {
-    let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
-    packed.write_all(bytes).expect("compressing to memory cannot fail");
-    let packed = packed.finish().expect("compressing to memory cannot fail");
+    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::best());
+    encoder.write_all(bytes).expect("compressing to memory cannot fail");
+    let packed = encoder.finish().expect("compressing to memory cannot fail");
     format!("{VERSION}{}", URL_SAFE_NO_PAD.encode(packed))
 }
 
 /// Returns the session in a URL such as `https://…/#session=1…`, if there is one.
-pub fn link_in(address: &str) -> Option<&str> {
-    part_of(address, "#session")
+pub fn link_in(url: &str) -> Option<&str> {
+    part_of(url, "#session")
 }
 
 /// Returns the value that follows `name` in a URL, as in `#lesson=…`.
-pub fn part_of<'a>(address: &'a str, name: &str) -> Option<&'a str> {
-    let part = address.split_once(name)?.1;
+pub fn part_of<'a>(url: &'a str, name: &str) -> Option<&'a str> {
+    let part = url.split_once(name)?.1;
     // A URL that ends right after the name has a truncated link, which is different from having no link.
     if part.is_empty() { Some(part) } else { part.strip_prefix('=') }
 }
@@ -76,6 +76,6 @@ pub fn unpacked(link: &str) -> Result<Vec<u8>, UnpackError> {
     }
     let packed = URL_SAFE_NO_PAD.decode(&text[1..]).map_err(|_| UnpackError::Damaged)?;
     let mut bytes = Vec::new();
-    let read = DeflateDecoder::new(&packed[..]).take(LARGEST_SAVE).read_to_end(&mut bytes);
+    let read = DeflateDecoder::new(&packed[..]).take(MAX_UNPACKED_BYTES).read_to_end(&mut bytes);
     read.map_or(Err(UnpackError::Damaged), |_| Ok(bytes))
 }

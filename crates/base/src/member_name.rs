@@ -42,10 +42,10 @@ mod tests {
     fn a_member_name_is_a_client_id_and_a_uuid() {
         let classic = "c1-14a348ac-1c16-437f-aabb-fccd23c53267";
         assert_eq!((of("c1", classic), split(classic)), (classic.into(), ("c1", Some(&classic[3..]))));
-        let own = "4AjxQIRkRdm5tZE18a67IQ";
-        assert_eq!(of("c1", own), format!("c1-{own}"));
-        assert_eq!(split(&of("c1", own)), ("c1", Some(own)));
-        assert_eq!((split(own), of("", own)), (("", Some(own)), own.into()));
+        let client_generated = "4AjxQIRkRdm5tZE18a67IQ";
+        assert_eq!(of("c1", client_generated), format!("c1-{client_generated}"));
+        assert_eq!(split(&of("c1", client_generated)), ("c1", Some(client_generated)));
+        assert_eq!((split(client_generated), of("", client_generated)), (("", Some(client_generated)), client_generated.into()));
         for other in ["i1", "", "a-static-member-of-some-service", &"ü".repeat(40)] {
             assert_eq!(split(other), (other, None));
         }

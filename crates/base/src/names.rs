@@ -19,17 +19,17 @@ pub const MAX_NAME_LENGTH: usize = 249;
 
 /// Returns Kafka's error message if `name` isn't a valid topic name.
 pub fn topic_name_error(name: &str) -> Option<String> {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-    let what = match name {
+    let is_legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+    let reason = match name {
         "" => "the empty string is not allowed".to_string(),
         "." | ".." => format!("'{name}' is not allowed"),
         _ if name.len() > MAX_NAME_LENGTH => {
             format!("the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}")
         }
-        _ if !name.chars().all(legal) => {
+        _ if !name.chars().all(is_legal) => {
             format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
         }
         _ => return None,
     };
-    Some(format!("Topic name is invalid: {what}"))
+    Some(format!("Topic name is invalid: {reason}"))
 }

@@ -3,30 +3,30 @@
 /// Returns the known word closest to `word`, if it's close enough to be a plausible typo.
 pub fn nearest<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
     let word: Vec<char> = word.chars().take(64).collect();
-    let reach = (word.len() / 3).clamp(1, 3);
+    let max_distance = (word.len() / 3).clamp(1, 3);
     let (distance, name) =
-        known.iter().map(|name| (edits(&word, name), *name)).min_by_key(|(distance, _)| *distance)?;
-    (distance <= reach).then_some(name)
+        known.iter().map(|name| (edit_distance(&word, name), *name)).min_by_key(|(distance, _)| *distance)?;
+    (distance <= max_distance).then_some(name)
 }
 
 /// Returns the edit distance between two words, counting insertions, deletions, substitutions, and adjacent swaps.
-fn edits(a: &[char], b: &str) -> usize {
+fn edit_distance(a: &[char], b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
-    let mut before: Vec<usize> = Vec::new();
-    let mut last: Vec<usize> = (0..=b.len()).collect();
+    let mut two_rows_back: Vec<usize> = Vec::new();
+    let mut previous_row: Vec<usize> = (0..=b.len()).collect();
     for i in 1..=a.len() {
         let mut row = vec![i];
         for j in 1..=b.len() {
-            let replaced = last[j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut best = replaced.min(last[j] + 1).min(row[j - 1] + 1);
+            let replaced = previous_row[j - 1] + usize::from(a[i - 1] != b[j - 1]);
+            let mut best = replaced.min(previous_row[j] + 1).min(row[j - 1] + 1);
             if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                best = best.min(before[j - 2] + 1);
+                best = best.min(two_rows_back[j - 2] + 1);
             }
             row.push(best);
         }
-        before = std::mem::replace(&mut last, row);
+        two_rows_back = std::mem::replace(&mut previous_row, row);
     }
-    last[b.len()]
+    previous_row[b.len()]
 }
 
 #[cfg(test)]

@@ -7,13 +7,13 @@ use regex_lite::Regex;
 /// # Errors
 /// Returns RE2's error message if the pattern is invalid.
 pub fn re2(pattern: &str) -> Result<Regex, String> {
-    Regex::new(pattern).map_err(|error| reason(&error))
+    Regex::new(pattern).map_err(|error| to_re2_message(&error))
 }
 
 /// Translates an error into RE2's wording. Errors with no RE2 equivalent keep their original text.
-fn reason(error: &regex_lite::Error) -> String {
+fn to_re2_message(error: &regex_lite::Error) -> String {
     let text = error.to_string();
-    let known = [
+    let translations = [
         ("no closing bracket", "missing closing ]"),
         ("unclosed character class", "missing closing ]"),
         ("open group without closing", "missing closing )"),
@@ -27,7 +27,7 @@ fn reason(error: &regex_lite::Error) -> String {
         ("look-around", "invalid or unsupported Perl syntax"),
         ("a min bigger than its max", "invalid repeat count"),
     ];
-    let found = known.iter().find(|(ours, _)| text.contains(ours)).map(|(_, theirs)| (*theirs).to_owned());
+    let found = translations.iter().find(|(fragment, _)| text.contains(fragment)).map(|(_, re2_message)| (*re2_message).to_owned());
     found.unwrap_or_else(|| text.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned())
 }
 
@@ -36,7 +36,7 @@ mod tests {
     #[test]
     fn invalid_patterns_get_re2_error_messages() {
         assert!(super::re2("a.*").is_ok_and(|regex| regex.is_match("ab")));
-        let wrong = [
+        let cases = [
             ("[", "missing closing ]"),
             ("[a-", "missing closing ]"),
             ("(a", "missing closing )"),
@@ -48,8 +48,8 @@ mod tests {
             ("(?=a)", "invalid or unsupported Perl syntax"),
             ("a{2,1}", "invalid repeat count"),
         ];
-        for (pattern, why) in wrong {
-            assert_eq!(super::re2(pattern).unwrap_err(), why, "{pattern}");
+        for (pattern, message) in cases {
+            assert_eq!(super::re2(pattern).unwrap_err(), message, "{pattern}");
         }
     }
 }

@@ -27,7 +27,7 @@ pub trait Sort<T> {
 
 impl<T> Sort<T> for [T] {
     fn order_by(&mut self, mut compare: impl FnMut(&T, &T) -> Ordering) {
-        for (a, b) in swaps(self.len(), &mut |a, b| compare(&self[a], &self[b])) {
+        for (a, b) in sorting_swaps(self.len(), &mut |a, b| compare(&self[a], &self[b])) {
             self.swap(a, b);
         }
     }
@@ -47,23 +47,23 @@ pub fn natural_order(a: &str, b: &str) -> Ordering {
     parts(a).cmp(parts(b)).then_with(|| a.cmp(b))
 }
 
-/// Returns the sequence of swaps that sorts `items` items. `compare` compares the items at two indexes.
-fn swaps(items: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
+/// Returns the sequence of swaps that sorts `len` items. `compare` compares the items at two indexes.
+fn sorting_swaps(len: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
     let mut swaps = Vec::new();
-    if (1..items).all(|place| compare(place - 1, place).is_le()) {
+    if (1..len).all(|index| compare(index - 1, index).is_le()) {
         return swaps;
     }
-    let mut from: Vec<usize> = (0..items).collect();
-    from.sort_by(|a, b| compare(*a, *b));
-    for first in 0..items {
-        let mut place = first;
-        while from[place] != first {
-            let next = from[place];
-            swaps.push((place, next));
-            from[place] = place;
-            place = next;
+    let mut source: Vec<usize> = (0..len).collect();
+    source.sort_by(|a, b| compare(*a, *b));
+    for first in 0..len {
+        let mut index = first;
+        while source[index] != first {
+            let next = source[index];
+            swaps.push((index, next));
+            source[index] = index;
+            index = next;
         }
-        from[place] = place;
+        source[index] = index;
     }
     swaps
 }
@@ -87,13 +87,13 @@ mod tests {
         let mut rng = Rng::stream(1, "sort");
         for length in (0..40).chain([1_000]) {
             let mut items: Vec<(u64, usize)> = (0..length).map(|n| (rng.below(20), n)).collect();
-            let mut like = items.clone();
-            like.sort_by_key(|(key, _)| *key);
+            let mut expected = items.clone();
+            expected.sort_by_key(|(key, _)| *key);
             items.order_by_key(|(key, _)| *key);
-            assert_eq!(items, like);
-            like.sort_by(|a, b| b.cmp(a));
+            assert_eq!(items, expected);
+            expected.sort_by(|a, b| b.cmp(a));
             items.order_by(|a, b| b.cmp(a));
-            assert_eq!(items, like);
+            assert_eq!(items, expected);
             items.order();
             assert!(items.is_sorted());
         }

@@ -72,18 +72,18 @@ impl SimDuration {
 
     /// Creates a duration from milliseconds, the unit of Kafka's `*.ms` settings.
     pub const fn from_millis(ms: u64) -> Self {
-        Self::of(ms, 1_000)
+        Self::from_units(ms, 1_000)
     }
 
     pub const fn from_secs(s: u64) -> Self {
-        Self::of(s, 1_000_000)
+        Self::from_units(s, 1_000_000)
     }
 
     /// Users set durations to `Long.MAX_VALUE` to mean "never". Capping them at about 36,000 years leaves room for
     /// arithmetic.
-    const fn of(count: u64, unit_us: u64) -> Self {
-        let most = (1 << 60) / unit_us;
-        Self(unit_us * if count < most { count } else { most })
+    const fn from_units(count: u64, unit_us: u64) -> Self {
+        let max_count = (1 << 60) / unit_us;
+        Self(unit_us * if count < max_count { count } else { max_count })
     }
 
     pub const fn as_micros(self) -> u64 {

@@ -37,8 +37,8 @@ pub fn uuid_from_text(text: &str) -> Result<Uuid, String> {
     match digits.len() {
         22 => Ok(Uuid::from_u128(bits)),
         length => {
-            let what = format!("Input string `{text}` decoded as {} bytes", length * 6 / 8);
-            Err(format!("{what}, which is not equal to the expected 16 bytes of a base64-encoded UUID"))
+            let message = format!("Input string `{text}` decoded as {} bytes", length * 6 / 8);
+            Err(format!("{message}, which is not equal to the expected 16 bytes of a base64-encoded UUID"))
         }
     }
 }

@@ -1,8 +1,8 @@
 //! One of a teacher's classes, as it's stored and exported.
 
-use crate::{MOST_ITEMS, Playlist, lesson};
+use crate::{MAX_PLAYLIST_ITEMS, Playlist, lesson};
 use serde::{Deserialize, Serialize};
-use terrarium_model::address::encoded;
+use terrarium_model::url::percent_encode;
 use terrarium_model::route::Route;
 
 /// Starts the name of a text slide among a class's items.
@@ -101,13 +101,12 @@ impl ClassPlan {
         }
     }
 
-    /// Returns whether an option is on.
-    pub fn has(&self, option: &str) -> bool {
+    pub fn is_enabled(&self, option: &str) -> bool {
         self.off.iter().all(|off| off != option)
     }
 
     pub fn toggle(&mut self, option: &str) {
-        match self.has(option) {
+        match self.is_enabled(option) {
             true => self.off.push(option.to_owned()),
             false => self.off.retain(|off| off != option),
         }
@@ -115,7 +114,7 @@ impl ClassPlan {
 
     /// Adds an item, unless the class has it or is full.
     pub fn add(&mut self, item: &str) {
-        if self.items.len() < MOST_ITEMS && self.items.iter().all(|own| own != item) {
+        if self.items.len() < MAX_PLAYLIST_ITEMS && self.items.iter().all(|existing| existing != item) {
             self.items.push(item.to_owned());
         }
     }
@@ -158,32 +157,32 @@ impl ClassPlan {
     }
 
     /// Returns the URL parameter `name` with those of `options` that are off, if any are.
-    pub fn parameter(&self, name: &str, options: &[&str]) -> Option<String> {
-        let off: Vec<&str> = options.iter().copied().filter(|option| !self.has(option)).collect();
+    pub fn disabled_options_parameter(&self, name: &str, options: &[&str]) -> Option<String> {
+        let off: Vec<&str> = options.iter().copied().filter(|option| !self.is_enabled(option)).collect();
         (!off.is_empty()).then(|| format!("{name}={}", off.join(",")))
     }
 
     /// Returns the route that students open. It has neither the slides nor the notes.
     pub fn route(&self, is_homework: bool) -> Route {
         let items = self.items.iter().filter(|item| !item.starts_with(SLIDE_PREFIX)).cloned().collect();
-        let mut route = Playlist { title: String::new(), items }.put_in(&Route::default());
-        route.rest.extend(self.parameter("skip", if is_homework { &["challenges"] } else { &["challenges", "codes"] }));
+        let mut route = Playlist { title: String::new(), items }.apply_to(&Route::default());
+        route.rest.extend(self.disabled_options_parameter("skip", if is_homework { &["challenges"] } else { &["challenges", "codes"] }));
         if is_homework {
             route.rest.insert(0, format!("homework={}", self.id));
         }
         if !self.title.trim().is_empty() {
-            route.rest.push(format!("title={}", encoded(&self.name()).replace("%20", "+")));
+            route.rest.push(format!("title={}", percent_encode(&self.name()).replace("%20", "+")));
         }
         route
     }
 }
 
 fn get<'a>(pairs: &'a [(String, String)], item: &str) -> Option<&'a str> {
-    pairs.iter().find(|(own, _)| own == item).map(|(_, text)| text.as_str())
+    pairs.iter().find(|(key, _)| key == item).map(|(_, text)| text.as_str())
 }
 
 fn set(pairs: &mut Vec<(String, String)>, item: &str, text: &str) {
-    pairs.retain(|(own, _)| own != item);
+    pairs.retain(|(key, _)| key != item);
     pairs.push((item.to_owned(), text.to_owned()));
 }
 
@@ -198,22 +197,22 @@ pub struct Schedule {
 
 impl Schedule {
     /// The minutes for students to join, and again to hand in their results.
-    pub const MARGIN: u32 = 2;
-    pub const BREAK: u32 = 5;
+    pub const MARGIN_MINUTES: u32 = 2;
+    pub const BREAK_MINUTES: u32 = 5;
 
     /// Plans items of these lengths.
-    pub fn of(lengths: &[u32]) -> Self {
-        let (length, mut now) = (lengths.iter().sum::<u32>(), Self::MARGIN);
+    pub fn from_lengths(lengths: &[u32]) -> Self {
+        let (length, mut now) = (lengths.iter().sum::<u32>(), Self::MARGIN_MINUTES);
         let mut schedule = Self::default();
         for minutes in lengths {
             if length > 60 && schedule.break_at.is_none() && now > length / 2 {
                 schedule.break_at = Some(now);
-                now += Self::BREAK;
+                now += Self::BREAK_MINUTES;
             }
             schedule.starts.push(now);
             now += minutes;
         }
-        Self { total: now + Self::MARGIN, ..schedule }
+        Self { total: now + Self::MARGIN_MINUTES, ..schedule }
     }
 }
 
@@ -244,7 +243,7 @@ mod tests {
 
     #[test]
     fn a_long_class_has_a_break_in_the_middle() {
-        assert_eq!(Schedule::of(&[30, 30]), Schedule { starts: vec![2, 32], break_at: None, total: 64 });
-        assert_eq!(Schedule::of(&[35, 30]), Schedule { starts: vec![2, 42], break_at: Some(37), total: 74 });
+        assert_eq!(Schedule::from_lengths(&[30, 30]), Schedule { starts: vec![2, 32], break_at: None, total: 64 });
+        assert_eq!(Schedule::from_lengths(&[35, 30]), Schedule { starts: vec![2, 42], break_at: Some(37), total: 74 });
     }
 }

@@ -8,7 +8,7 @@ use terrarium_base::Rng;
 const VARIANTS: u64 = 18;
 
 /// The full course's questions in attempts that older versions stored. They add up to the same points.
-const EARLIER_FINAL: &str = "1 2 3 4 5 6 7 8 9 10 design";
+const LEGACY_FINAL_ITEMS: &str = "1 2 3 4 5 6 7 8 9 10 design";
 
 fn item_ids(names: &str) -> Vec<String> {
     names.split(' ').map(|name| format!("final-{name}")).collect()
@@ -41,7 +41,7 @@ pub enum ItemKind {
 
 impl ItemKind {
     /// The kind of the question with this ID. `None` if the ID isn't a question's.
-    pub fn of(id: &str) -> Option<Self> {
+    pub fn from_id(id: &str) -> Option<Self> {
         Some(match id.strip_prefix("final-")? {
             "9" | "10" | "15" | "20" => Self::Incident,
             "design" => Self::Design,
@@ -59,17 +59,17 @@ impl ExamKind {
     pub const ALL: [Self; 4] = [Self::Final, Self::Core, Self::Build, Self::Run];
 
     /// The assessment with this keyword. Anything else is the final one.
-    pub fn of(word: &str) -> Self {
-        Self::ALL.into_iter().find(|kind| kind.word() == word).unwrap_or_default()
+    pub fn from_keyword(keyword: &str) -> Self {
+        Self::ALL.into_iter().find(|kind| kind.keyword() == keyword).unwrap_or_default()
     }
 
     /// The path that leads to it.
     pub fn path(self) -> Path {
-        Path::of(Some(self.word()))
+        Path::from_keyword(Some(self.keyword()))
     }
 
     /// Its keyword in a URL.
-    pub fn word(self) -> &'static str {
+    pub fn keyword(self) -> &'static str {
         ["final", "core", "build", "run"][self as usize]
     }
 
@@ -86,15 +86,14 @@ impl ExamKind {
 
     /// The passing score and the maximum score.
     pub fn points(self) -> (u32, u32) {
-        let most: u32 = self.items().iter().filter_map(|id| ItemKind::of(id)).map(ItemKind::points).sum();
+        let max_points: u32 = self.items().iter().filter_map(|id| ItemKind::from_id(id)).map(ItemKind::points).sum();
         // One wrong fix, which is worth two points, never fails a learner on its own.
-        ((most * 4).div_ceil(5).min(most - 2), most)
+        ((max_points * 4).div_ceil(5).min(max_points - 2), max_points)
     }
 }
 
-/// A question that the learner has answered.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answered {
+pub struct AnsweredQuestion {
     /// The question's ID.
     pub id: String,
     /// The position of the chosen option, or of each chosen value in a design.
@@ -114,7 +113,7 @@ pub struct Exam {
     #[serde(default)]
     pub salt: u64,
     /// The answers so far.
-    pub answers: Vec<Answered>,
+    pub answers: Vec<AnsweredQuestion>,
 }
 
 impl Exam {
@@ -124,24 +123,24 @@ impl Exam {
     }
 
     /// The learner's answer to a question.
-    pub fn answer(&self, id: &str) -> Option<&Answered> {
+    pub fn answer(&self, id: &str) -> Option<&AnsweredQuestion> {
         self.answers.iter().find(|answer| answer.id == id)
     }
 
     /// The IDs of this attempt's questions.
     pub fn items(&self) -> Vec<String> {
         let current = self.kind.items();
-        let is_earlier = self.kind == ExamKind::Final && self.answers.iter().any(|it| !current.contains(&it.id));
-        if is_earlier { item_ids(EARLIER_FINAL) } else { current }
+        let is_legacy = self.kind == ExamKind::Final && self.answers.iter().any(|it| !current.contains(&it.id));
+        if is_legacy { item_ids(LEGACY_FINAL_ITEMS) } else { current }
     }
 
     /// The first question that has no answer.
-    pub fn next(&self) -> Option<String> {
+    pub fn next_question(&self) -> Option<String> {
         self.items().into_iter().find(|id| self.answer(id).is_none())
     }
 
     /// Records an answer. The first one counts.
-    pub fn record(&mut self, answer: Answered) {
+    pub fn record(&mut self, answer: AnsweredQuestion) {
         if self.answer(&answer.id).is_none() && self.items().contains(&answer.id) {
             self.answers.push(answer);
         }
@@ -187,9 +186,9 @@ mod tests {
         assert!(ExamKind::Final.items().iter().all(|id| !ExamKind::Core.items().contains(id)));
         let stored = r#"{"kind":"Final","attempt":0,"answers":[{"id":"final-1","picks":[0],"points":1}]}"#;
         let mut exam: Exam = serde_json::from_str(stored).unwrap();
-        assert_eq!(exam.next(), Some("final-2".into()));
-        while let Some(id) = exam.next() {
-            exam.record(Answered { points: ItemKind::of(&id).unwrap().points(), id, picks: vec![0] });
+        assert_eq!(exam.next_question(), Some("final-2".into()));
+        while let Some(id) = exam.next_question() {
+            exam.record(AnsweredQuestion { points: ItemKind::from_id(&id).unwrap().points(), id, picks: vec![0] });
         }
         assert_eq!((exam.answers.len(), exam.points()), (11, ExamKind::Final.points().1));
     }
@@ -198,9 +197,9 @@ mod tests {
     fn only_the_first_answer_to_a_question_counts() {
         let mut exam = Exam { kind: ExamKind::Core, ..Exam::default() };
         for (id, points) in [("final-1", 0), ("final-1", 1), ("final-9", 3), ("final-design", 6)] {
-            exam.record(Answered { id: id.into(), picks: vec![0], points });
+            exam.record(AnsweredQuestion { id: id.into(), picks: vec![0], points });
         }
-        assert_eq!((exam.points(), exam.next()), (3, Some("final-2".into())));
+        assert_eq!((exam.points(), exam.next_question()), (3, Some("final-2".into())));
     }
 
     #[test]

@@ -6,13 +6,13 @@ mod tests;
 
 pub use report::{LessonKey, Report, Tally};
 
-use crate::code::LEARNER_MASK;
+use crate::result_code::LEARNER_MASK;
 use crate::{Answer, Results, ResultsFileError, Submission};
 
 /// Everything that one student has handed in, either in class or as homework.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Student {
-    pub work: Submission,
+    pub submission: Submission,
     /// When their latest results file was saved. It's empty if they only sent codes.
     pub saved: String,
 }
@@ -22,7 +22,7 @@ impl Student {
     ///
     /// # Errors
     /// Returns the end of a sentence that starts with the file's name.
-    pub fn of_file(text: &str) -> Result<Self, &'static str> {
+    pub fn from_file(text: &str) -> Result<Self, &'static str> {
         let Results { learner, name, saved, lessons } =
             Results::read(text.as_bytes()).map_err(|error| match error {
                 ResultsFileError::Foreign => "isn’t a Kafka Terrarium results file.",
@@ -30,34 +30,34 @@ impl Student {
                 ResultsFileError::Damaged => "is damaged or was edited after it was saved. Ask for a new copy.",
             })?;
         let answers = lessons.into_iter().map(|result| Answer::from((result, None))).collect();
-        Ok(Self { work: Submission { learner: learner & LEARNER_MASK, name, homework: None, answers }, saved })
+        Ok(Self { submission: Submission { learner: learner & LEARNER_MASK, name, homework: None, answers }, saved })
     }
 
     pub fn name(&self) -> String {
-        match self.work.name.is_empty() {
-            true => format!("Anonymous {:04X}", self.work.learner & 0xffff),
-            false => self.work.name.clone(),
+        match self.submission.name.is_empty() {
+            true => format!("Anonymous {:04X}", self.submission.learner & 0xffff),
+            false => self.submission.name.clone(),
         }
     }
 
     pub fn answer(&self, lesson: &str) -> Option<&Answer> {
-        self.work.answers.iter().find(|answer| answer.result.id == lesson)
+        self.submission.answers.iter().find(|answer| answer.result.id == lesson)
     }
 
     /// Students who share a browser have the same ID, so different names tell them apart. Homework from one browser is
     /// always the same work, so it gets one row with all its names.
-    fn is_author_of(&self, work: &Submission) -> bool {
-        let own = &self.work;
-        (own.learner, own.homework.is_some()) == (work.learner, work.homework.is_some())
-            && (work.homework.is_some() || own.name == work.name || own.name.is_empty() || work.name.is_empty())
+    fn is_author_of(&self, submission: &Submission) -> bool {
+        let existing = &self.submission;
+        (existing.learner, existing.homework.is_some()) == (submission.learner, submission.homework.is_some())
+            && (submission.homework.is_some() || existing.name == submission.name || existing.name.is_empty() || submission.name.is_empty())
     }
 
     /// Adds a later submission. An earlier code that arrives late must not take anything away.
     fn merge(&mut self, new: Self) {
-        if new.work.name.starts_with(&self.work.name) {
-            self.work.name = new.work.name;
-        } else if !self.work.name.contains(&new.work.name) {
-            self.work.name += &format!(" / {}", new.work.name);
+        if new.submission.name.starts_with(&self.submission.name) {
+            self.submission.name = new.submission.name;
+        } else if !self.submission.name.contains(&new.submission.name) {
+            self.submission.name += &format!(" / {}", new.submission.name);
         }
         if !new.saved.is_empty() {
             if new.saved <= self.saved {
@@ -65,9 +65,9 @@ impl Student {
             }
             self.saved = new.saved;
         }
-        for mut answer in new.work.answers {
-            let Some(old) = self.work.answers.iter_mut().find(|old| old.result.id == answer.result.id) else {
-                self.work.answers.push(answer);
+        for mut answer in new.submission.answers {
+            let Some(old) = self.submission.answers.iter_mut().find(|old| old.result.id == answer.result.id) else {
+                self.submission.answers.push(answer);
                 continue;
             };
             answer.result.solved |= old.result.solved;
@@ -79,8 +79,8 @@ impl Student {
 }
 
 impl From<Submission> for Student {
-    fn from(work: Submission) -> Self {
-        Self { work, saved: String::new() }
+    fn from(submission: Submission) -> Self {
+        Self { submission, saved: String::new() }
     }
 }
 
@@ -99,10 +99,10 @@ pub struct Gradebook {
 
 impl Gradebook {
     /// Reads [`crate::ClassPlan::results`].
-    pub fn of(results: &[(String, String)]) -> Self {
+    pub fn from_results(results: &[(String, String)]) -> Self {
         let mut book = Self::default();
         for (_, text) in results {
-            if let Ok(student) = Submission::read(text).map(Student::from).or_else(|_| Student::of_file(text)) {
+            if let Ok(student) = Submission::read(text).map(Student::from).or_else(|_| Student::from_file(text)) {
                 book.add(student);
             }
         }
@@ -110,7 +110,7 @@ impl Gradebook {
     }
 
     pub fn add(&mut self, new: Student) -> Change {
-        let Some(known) = self.students.iter_mut().find(|known| known.is_author_of(&new.work)) else {
+        let Some(known) = self.students.iter_mut().find(|known| known.is_author_of(&new.submission)) else {
             self.students.push(new);
             return Change::NewStudent;
         };

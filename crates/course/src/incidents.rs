@@ -18,12 +18,12 @@ pub fn incident_id(item: &str) -> Option<&str> {
 }
 
 /// Returns a custom incident's ID. Every edit changes it, because an attempt only fits the version that it was made in.
-pub fn own_incident_id(text: &str) -> String {
-    crate::own_id(crc32c::crc32c(text.as_bytes()))
+pub fn custom_incident_id(text: &str) -> String {
+    crate::custom_lesson_id(crc32c::crc32c(text.as_bytes()))
 }
 
 /// Returns the title of an incident's file, or `None` if the text isn't one.
-pub fn incident_heading(text: &str) -> Option<&str> {
+pub fn incident_title(text: &str) -> Option<&str> {
     let is_heading = |line: &&str| line.starts_with("incident ") || line.starts_with("lesson ");
     let heading = text.lines().map(|line| line.trim_start_matches([' ', '\t', '\u{feff}'])).find(is_heading)?;
     heading.strip_prefix("incident ")?.split('"').nth(1)

@@ -1,6 +1,6 @@
 //! The course's modules and lessons.
 
-use crate::outline::{MODULE_TITLES, Outline, retired_in};
+use crate::outline::{MODULE_TITLES, Outline, parse_retired};
 use std::sync::LazyLock;
 use terrarium_base::Sort;
 
@@ -17,38 +17,38 @@ pub struct Module {
 const TEXTS: &[&str] = include!(concat!(env!("OUT_DIR"), "/texts.rs"));
 
 /// The heading and the options of each file in [`TEXTS`].
-const HEADS: &[&str] = include!(concat!(env!("OUT_DIR"), "/heads.rs"));
+const OUTLINE_TEXTS: &[&str] = include!(concat!(env!("OUT_DIR"), "/heads.rs"));
 
 /// The assessment's questions, and then the lessons in reading order. Each has its index in [`TEXTS`].
-static ALL: LazyLock<(Vec<usize>, Vec<Outline>)> = LazyLock::new(|| {
-    let read = |head: &&str| Outline::read(head).expect("a test checks that every lesson parses");
-    let mut all: Vec<(usize, Outline)> = HEADS.iter().map(read).enumerate().collect();
-    all.order_by_key(|(_, lesson)| lesson.place());
-    all.into_iter().unzip()
+static OUTLINES: LazyLock<(Vec<usize>, Vec<Outline>)> = LazyLock::new(|| {
+    let read = |text: &&str| Outline::read(text).expect("a test checks that every lesson parses");
+    let mut outlines: Vec<(usize, Outline)> = OUTLINE_TEXTS.iter().map(read).enumerate().collect();
+    outlines.order_by_key(|(_, lesson)| lesson.place());
+    outlines.into_iter().unzip()
 });
 
 /// Returns all lessons in reading order. Their outlines have no setup text.
 pub fn lessons() -> &'static [Outline] {
-    &ALL.1[ALL.1.partition_point(|lesson| lesson.place().is_none())..]
+    &OUTLINES.1[OUTLINES.1.partition_point(|lesson| lesson.place().is_none())..]
 }
 
 /// Returns the lesson or assessment question with this ID. A merged lesson's number resolves to its replacement.
 pub fn lesson(id: &str) -> Option<&'static Outline> {
-    let find = |id: &str| ALL.1.iter().find(|lesson| lesson.id == id);
+    let find = |id: &str| OUTLINES.1.iter().find(|lesson| lesson.id == id);
     find(id).or_else(|| find(retired(id)?.see.as_ref()?))
 }
 
 /// Returns the source text of the lesson or assessment question with this ID.
-pub fn text_of(id: &str) -> Option<&'static str> {
+pub fn lesson_source(id: &str) -> Option<&'static str> {
     let id = &lesson(id)?.id;
-    Some(TEXTS[ALL.0[ALL.1.iter().position(|lesson| lesson.id == *id)?]])
+    Some(TEXTS[OUTLINES.0[OUTLINES.1.iter().position(|lesson| lesson.id == *id)?]])
 }
 
 /// Returns a retired outline that stored results can still refer to: a lesson that was merged, or the options that a
 /// lesson no longer has.
 pub fn retired(id: &str) -> Option<&'static Outline> {
-    static ALL: LazyLock<Vec<Outline>> = LazyLock::new(|| retired_in(include_str!("../../../www/lessons/retired.txt")));
-    ALL.iter().find(|lesson| lesson.id == id)
+    static RETIRED: LazyLock<Vec<Outline>> = LazyLock::new(|| parse_retired(include_str!("../../../www/lessons/retired.txt")));
+    RETIRED.iter().find(|lesson| lesson.id == id)
 }
 
 /// Returns the modules that have lessons.
@@ -88,7 +88,7 @@ mod tests {
             ["1.4", "4.8", "7.1", "8.3", "11.3"].map(|id| lesson(id).unwrap().id.as_str()),
             ["1.2", "4.5", "6.4", "8.4", "2.2"]
         );
-        assert!(text_of("1.4").unwrap().starts_with("lesson 1.2 "));
+        assert!(lesson_source("1.4").unwrap().starts_with("lesson 1.2 "));
     }
 
     #[test]
@@ -111,8 +111,8 @@ mod tests {
         for _ in 0..2_000 {
             let mut chars: Vec<char> = TEXTS[rng.below(TEXTS.len() as u64) as usize].chars().take(600).collect();
             for _ in 0..8 {
-                let at = rng.below(chars.len() as u64) as usize;
-                chars[at] = ['"', '{', '}', '\n', '>', ' ', 'é'][rng.below(7) as usize];
+                let index = rng.below(chars.len() as u64) as usize;
+                chars[index] = ['"', '{', '}', '\n', '>', ' ', 'é'][rng.below(7) as usize];
             }
             let text: String = chars.into_iter().collect();
             assert!(Outline::read(&text).is_none_or(|outline| text.contains(&outline.title)));

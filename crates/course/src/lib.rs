@@ -5,10 +5,10 @@
 
 mod class;
 mod class_plan;
-mod code;
+mod result_code;
 mod csv;
 mod exam;
-mod fitting;
+mod fact_matching;
 pub mod gradebook;
 mod incidents;
 mod lessons;
@@ -26,20 +26,20 @@ mod summary;
 
 pub use class::{Class, PredictionTally};
 pub use class_plan::{Assignment, ClassFile, ClassPlan, HandCount, SLIDE_PREFIX, Schedule};
-pub use code::{Answer, CodeError, ResultCode, Submission, SureResult, codes_in};
-pub use exam::{Answered, Exam, ExamKind, ItemKind};
-pub use fitting::{contradicting, fitting};
-pub use incidents::{INCIDENTS, incident_file, incident_heading, incident_id, own_incident_id};
-pub use lessons::{Module, lesson, lessons, modules, retired, text_of};
+pub use result_code::{Answer, CodeError, ResultCode, Submission, ResultWithConfidence, find_codes};
+pub use exam::{AnsweredQuestion, Exam, ExamKind, ItemKind};
+pub use fact_matching::{contradicting_fact, best_matching_facts};
+pub use incidents::{INCIDENTS, incident_file, incident_title, incident_id, custom_incident_id};
+pub use lessons::{Module, lesson, lessons, modules, retired, lesson_source};
 pub use older_flags::with_older_flags;
 pub use outline::Outline;
 pub use path::{CORE_PARTS, Next, Path};
 pub use playlist::{
-    LOCAL_PREFIX, MOST_ITEMS, OWN_PREFIX, Playlist, homework_seed, identity, is_local, is_numeric, lessons_of_link,
-    link_of_lessons, own_id, public_address, short_link,
+    LOCAL_PREFIX, MAX_PLAYLIST_ITEMS, CUSTOM_PREFIX, Playlist, homework_seed, stable_lesson_id, is_local_url, has_ipv4_host, decode_lessons_link,
+    encode_lessons_link, custom_lesson_id, public_address, short_link,
 };
 pub use progress::{Progress, record_check};
-pub use references::{quoted_title, references, with_titles};
+pub use references::{quoted_title, split_at_references, with_titles};
 pub use results::{LessonResult, Results, ResultsFileError};
 pub use spoilers::without_spoilers;
 pub use summary::{Question, Summary, Takeaway};

@@ -1,9 +1,9 @@
 //! Kafka 4.2 renamed some of its tools' flags (KIP-1147). The course's samples use the new names.
 
-use terrarium_model::lesson::commands_in;
+use terrarium_model::lesson::split_commands;
 
 /// A part of a tool's name, one of its flags, and what the flag was called before.
-const RENAMED: [(&str, &str, &str); 7] = [
+const RENAMED_FLAGS: [(&str, &str, &str); 7] = [
     ("console-producer", "--reader-property", "--property"),
     ("console-producer", "--command-property", "--producer-property"),
     ("console-producer", "--command-config", "--producer.config"),
@@ -15,12 +15,12 @@ const RENAMED: [(&str, &str, &str); 7] = [
 
 /// Rewrites shell commands for Kafka 4.1 and earlier.
 pub fn with_older_flags(script: &str) -> String {
-    let command = |command: &String| command.split_inclusive('|').map(rewrite).collect::<String>();
-    commands_in(script).iter().map(command).collect::<Vec<_>>().join("\n")
+    let rewrite_pipeline = |rewrite_pipeline: &String| rewrite_pipeline.split_inclusive('|').map(rewrite).collect::<String>();
+    split_commands(script).iter().map(rewrite_pipeline).collect::<Vec<_>>().join("\n")
 }
 
 fn rewrite(command: &str) -> String {
-    let renamed = RENAMED.iter().filter(|(tool, ..)| command.contains(tool));
+    let renamed = RENAMED_FLAGS.iter().filter(|(tool, ..)| command.contains(tool));
     let command = renamed.fold(command.to_owned(), |text, (_, new, old)| text.replace(new, old));
     let address = command.split("--bootstrap-server ").nth(1).and_then(|rest| rest.split_whitespace().next());
     let Some(address) = address.filter(|_| command.contains("producer-perf-test")) else { return command };
@@ -57,12 +57,12 @@ mod tests {
     #[test]
     fn no_sample_keeps_a_new_flag_or_a_footnote() {
         for lesson in crate::lessons() {
-            let text = crate::text_of(&lesson.id).unwrap();
+            let text = crate::lesson_source(&lesson.id).unwrap();
             let sample = text.split("\nreal sh <<END\n").nth(1).and_then(|rest| rest.split("\nEND\n").next());
             let old = with_older_flags(sample.unwrap_or_default());
-            let is_left =
-                ["--reader-property", "--formatter-property", "--command-property"].map(|it| old.contains(it));
-            assert!(is_left == [false; 3] && !text.contains("Before Kafka 4.2"), "{}: {old}", lesson.id);
+            let has_new_flags =
+                ["--reader-property", "--formatter-property", "--command-property"].map(|flag| old.contains(flag));
+            assert!(has_new_flags == [false; 3] && !text.contains("Before Kafka 4.2"), "{}: {old}", lesson.id);
         }
     }
 }

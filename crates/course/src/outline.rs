@@ -19,7 +19,7 @@ pub(crate) const MODULE_TITLES: [&str; 12] = [
 ];
 
 /// Lessons that are listed right after another one, because they depend on it. Their numbers never change.
-const MOVED: [(&str, &str); 7] = [
+const MOVED_LESSONS: [(&str, &str); 7] = [
     ("3.6", "6.1"),
     ("4.11", "4.7"),
     ("5.7", "5.1"),
@@ -51,24 +51,24 @@ pub struct Outline {
 impl Outline {
     /// Reads a lesson file. Returns `None` if it has no `lesson` line with a number, a title, and `--minutes`.
     pub fn read(text: &str) -> Option<Self> {
-        let after = |keyword: &'static str| text.lines().filter_map(move |line| line.strip_prefix(keyword));
-        let mut heading = after("lesson ").next()?.splitn(3, '"');
+        let lines_with_prefix = |keyword: &'static str| text.lines().filter_map(move |line| line.strip_prefix(keyword));
+        let mut heading = lines_with_prefix("lesson ").next()?.splitn(3, '"');
         let (id, title, flags) = (heading.next()?, heading.next()?, heading.next()?);
         let setup = text.lines().take_while(|line| !line.starts_with("bet ")).filter_map(|line| line.strip_prefix('>'));
         let answer = |(position, rest): (usize, &str)| {
-            let id = flag(rest, "--id").and_then(|id| id.bytes().next()?.checked_sub(b'A'));
-            Some((id.map_or(position, usize::from), without_values(rest.split('"').nth(1)?)))
+            let id = flag_value(rest, "--id").and_then(|id| id.bytes().next()?.checked_sub(b'A'));
+            Some((id.map_or(position, usize::from), elide_expressions(rest.split('"').nth(1)?)))
         };
-        let terms = flag(flags, "--terms").unwrap_or_default().trim_matches('"').split_terminator(',');
+        let terms = flag_value(flags, "--terms").unwrap_or_default().trim_matches('"').split_terminator(',');
         Some(Self {
             id: id.trim().to_owned(),
             title: title.to_owned(),
-            minutes: flag(flags, "--minutes")?.parse().ok()?,
+            minutes: flag_value(flags, "--minutes")?.parse().ok()?,
             terms: terms.map(|term| term.replace('_', " ")).collect(),
-            lab: flag(flags, "--lab").map(str::to_owned),
-            see: flag(flags, "--see").map(str::to_owned),
-            setup: setup.map(|paragraph| without_values(paragraph.trim())).collect(),
-            answers: after("option ").enumerate().filter_map(answer).collect(),
+            lab: flag_value(flags, "--lab").map(str::to_owned),
+            see: flag_value(flags, "--see").map(str::to_owned),
+            setup: setup.map(|paragraph| elide_expressions(paragraph.trim())).collect(),
+            answers: lines_with_prefix("option ").enumerate().filter_map(answer).collect(),
         })
     }
 
@@ -79,23 +79,23 @@ impl Outline {
 
     /// Returns a sort key for the reading order.
     pub fn place(&self) -> Option<(u32, u32, bool)> {
-        let after = MOVED.iter().find(|(moved, _)| *moved == self.id).map(|(_, after)| *after);
+        let after = MOVED_LESSONS.iter().find(|(moved, _)| *moved == self.id).map(|(_, after)| *after);
         let (module, lesson) = after.unwrap_or(&self.id).split_once('.')?;
         Some((module.parse().ok()?, lesson.parse().ok()?, after.is_some()))
     }
 }
 
 /// Reads `retired.txt`, whose entries are separated by blank lines.
-pub(crate) fn retired_in(text: &str) -> Vec<Outline> {
+pub(crate) fn parse_retired(text: &str) -> Vec<Outline> {
     text.split("\n\n").filter_map(Outline::read).collect()
 }
 
-fn flag<'a>(line: &'a str, name: &str) -> Option<&'a str> {
+fn flag_value<'a>(line: &'a str, name: &str) -> Option<&'a str> {
     line.split_whitespace().skip_while(|word| *word != name).nth(1)
 }
 
 /// Replaces each `{expression}` with an ellipsis.
-fn without_values(text: &str) -> String {
+fn elide_expressions(text: &str) -> String {
     let (mut out, mut rest) = (String::new(), text);
     while let Some((before, (_, after))) =
         rest.split_once('{').and_then(|(before, rest)| Some((before, rest.split_once('}')?)))

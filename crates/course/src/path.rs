@@ -36,12 +36,12 @@ pub enum Next {
 
 impl Path {
     /// Returns the path with this keyword, or the full course for anything else.
-    pub fn of(word: Option<&str>) -> Self {
-        [Self::Core, Self::Build, Self::Run].into_iter().find(|path| path.word() == word).unwrap_or_default()
+    pub fn from_keyword(keyword: Option<&str>) -> Self {
+        [Self::Core, Self::Build, Self::Run].into_iter().find(|path| path.keyword() == keyword).unwrap_or_default()
     }
 
     /// Returns the path's URL keyword.
-    pub fn word(self) -> Option<&'static str> {
+    pub fn keyword(self) -> Option<&'static str> {
         [None, Some("core"), Some("build"), Some("run")][self as usize]
     }
 
@@ -65,15 +65,15 @@ impl Path {
     }
 
     /// Returns the title and the lessons of the list that gives a lesson its position: this path, or else its module.
-    pub fn list_of(self, id: &str) -> Option<(&'static str, Vec<&'static Outline>)> {
-        let own = (self != Self::Full).then(|| (self.title(), self.lessons()));
-        let mut lists = own.into_iter().chain(modules().into_iter().map(|module| (module.title, module.lessons)));
+    pub fn containing_list(self, id: &str) -> Option<(&'static str, Vec<&'static Outline>)> {
+        let path_list = (self != Self::Full).then(|| (self.title(), self.lessons()));
+        let mut lists = path_list.into_iter().chain(modules().into_iter().map(|module| (module.title, module.lessons)));
         lists.find(|(_, lessons)| lessons.iter().any(|lesson| lesson.id == id))
     }
 
-    /// Returns a lesson's position in [`Self::list_of`], counted from 1, and the length of that list.
+    /// Returns a lesson's position in [`Self::containing_list`], counted from 1, and the length of that list.
     pub fn position(self, id: &str) -> Option<(usize, usize)> {
-        let (_, lessons) = self.list_of(id)?;
+        let (_, lessons) = self.containing_list(id)?;
         Some((lessons.iter().position(|lesson| lesson.id == id)? + 1, lessons.len()))
     }
 
@@ -84,29 +84,29 @@ impl Path {
 
     /// Returns the assessment at its end.
     pub fn exam(self) -> ExamKind {
-        ExamKind::of(self.word().unwrap_or_default())
+        ExamKind::from_keyword(self.keyword().unwrap_or_default())
     }
 
     /// Returns what follows a lesson. A lesson that isn't on this path continues along the full course.
     pub fn after(self, id: &str) -> Option<Next> {
-        let all = self.lessons();
-        let Some(at) = all.iter().position(|lesson| lesson.id == id) else {
+        let path_lessons = self.lessons();
+        let Some(index) = path_lessons.iter().position(|lesson| lesson.id == id) else {
             return (self != Self::Full).then(|| Self::Full.after(id)).flatten();
         };
-        let (module, next) = (all[at].module()?, all.get(at + 1).copied());
+        let (module, next) = (path_lessons[index].module()?, path_lessons.get(index + 1).copied());
         let members = || lessons().iter().filter(|lesson| lesson.module() == Some(module));
-        let ends_module = members().next_back() == Some(all[at]) && members().all(|lesson| all.contains(&lesson));
-        Some(if ends_module { Next::Summary(module) } else { self.or_exam(next) })
+        let ends_module = members().next_back() == Some(path_lessons[index]) && members().all(|lesson| path_lessons.contains(&lesson));
+        Some(if ends_module { Next::Summary(module) } else { self.lesson_or_exam(next) })
     }
 
     /// Returns what follows a module's open task.
     pub fn after_module(self, module: u32) -> Next {
-        let all = self.lessons();
-        let last = all.iter().rposition(|lesson| lesson.module() == Some(module));
-        last.map_or(Next::Exam(self.exam()), |at| self.or_exam(all.get(at + 1).copied()))
+        let path_lessons = self.lessons();
+        let last = path_lessons.iter().rposition(|lesson| lesson.module() == Some(module));
+        last.map_or(Next::Exam(self.exam()), |index| self.lesson_or_exam(path_lessons.get(index + 1).copied()))
     }
 
-    fn or_exam(self, next: Option<&'static Outline>) -> Next {
+    fn lesson_or_exam(self, next: Option<&'static Outline>) -> Next {
         next.map_or(Next::Exam(self.exam()), Next::Lesson)
     }
 }

@@ -7,30 +7,29 @@
 //! The number before the colon is the item count, which reveals a truncated link. It's optional, so that people can
 //! type a link. The fragment has the text of the teacher's own lessons.
 
-use crate::code::ALPHABET;
+use crate::result_code::ALPHABET;
 use crate::{INCIDENTS, incident_id, lesson};
 use terrarium_base::Rng;
-use terrarium_model::address::encoded;
+use terrarium_model::url::percent_encode;
 use terrarium_model::lesson::{SEEDS, lesson_of_link, link_of_lesson};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 
-/// The maximum number of items in a playlist.
-pub const MOST_ITEMS: usize = 100;
+pub const MAX_PLAYLIST_ITEMS: usize = 100;
 
 /// The maximum displayed length of a title, in characters.
-const LONGEST_TITLE: usize = 80;
+const MAX_TITLE_CHARS: usize = 80;
 
 /// The maximum size of the lesson text in a link, in bytes.
-const LARGEST_LESSONS: usize = 1 << 18;
+const MAX_LINK_LESSON_BYTES: usize = 1 << 18;
 
 /// The prefix of the ID that a teacher's lesson has in every browser.
-pub const OWN_PREFIX: &str = "own-";
+pub const CUSTOM_PREFIX: &str = "own-";
 
 /// The prefix of the name that a lesson has in the browser where it's written.
 pub const LOCAL_PREFIX: &str = "my-";
 
-const CUT_OFF: &str = "This link is incomplete or damaged. Make sure you copied all of it.";
+const TRUNCATED_LINK_MESSAGE: &str = "This link is incomplete or damaged. Make sure you copied all of it.";
 
 /// Lessons and scenarios in the order that a class takes them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,17 +41,17 @@ pub struct Playlist {
 
 impl Playlist {
     /// Reads the playlist in a route, if it has one. The error is a message for the person who opened the link.
-    pub fn of(route: &Route) -> Option<Result<Self, String>> {
-        let list = route.other("playlist")?;
-        let title = route.other("title").unwrap_or_default();
-        let title: String = title.trim().chars().filter(|c| !c.is_control()).take(LONGEST_TITLE).collect();
+    pub fn from_route(route: &Route) -> Option<Result<Self, String>> {
+        let list = route.extra_param("playlist")?;
+        let title = route.extra_param("title").unwrap_or_default();
+        let title: String = title.trim().chars().filter(|c| !c.is_control()).take(MAX_TITLE_CHARS).collect();
         let title = if title.is_empty() { "Kafka class".to_owned() } else { title };
-        Some(items(&list).map(|items| Self { title, items }))
+        Some(parse_items(&list).map(|items| Self { title, items }))
     }
 
     /// Returns `route` with this playlist's items in place of the ones that it has.
-    pub fn put_in(&self, route: &Route) -> Route {
-        let items: Vec<String> = self.items.iter().map(|item| encoded(item)).collect();
+    pub fn apply_to(&self, route: &Route) -> Route {
+        let items: Vec<String> = self.items.iter().map(|item| percent_encode(item)).collect();
         let mut route = route.clone();
         let index = route.rest.iter().position(|part| part.starts_with("playlist")).unwrap_or_default();
         route.rest.retain(|part| !part.starts_with("playlist"));
@@ -66,21 +65,21 @@ impl Playlist {
     }
 }
 
-fn items(list: &str) -> Result<Vec<String>, String> {
+fn parse_items(list: &str) -> Result<Vec<String>, String> {
     let (count, list) = list.split_once(':').map_or((None, list), |(count, list)| (Some(count), list));
     let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
-    if names.len() > MOST_ITEMS {
-        return Err(format!("This playlist has {} items, and the limit is {MOST_ITEMS}.", names.len()));
+    if names.len() > MAX_PLAYLIST_ITEMS {
+        return Err(format!("This playlist has {} items, and the limit is {MAX_PLAYLIST_ITEMS}.", names.len()));
     }
     if names.is_empty() || count.is_some_and(|count| count.parse() != Ok(names.len())) {
-        return Err(CUT_OFF.into());
+        return Err(TRUNCATED_LINK_MESSAGE.into());
     }
-    let is_incident = |id: &str| INCIDENTS.iter().any(|it| it.0 == id) || own_number(id).is_some();
+    let is_incident = |id: &str| INCIDENTS.iter().any(|it| it.0 == id) || custom_lesson_number(id).is_some();
     let mut items = Vec::new();
     for name in names {
         let item = match lesson(name).filter(|lesson| lesson.place().is_some()) {
             Some(lesson) => lesson.id.clone(),
-            None if Scenario::named(name).is_some() || own_number(name).is_some() => name.to_owned(),
+            None if Scenario::named(name).is_some() || custom_lesson_number(name).is_some() => name.to_owned(),
             None if incident_id(name).is_some_and(is_incident) => name.to_owned(),
             None if name.strip_prefix(LOCAL_PREFIX).is_some_and(|n| n.parse::<u32>().is_ok()) => name.to_owned(),
             None => {
@@ -103,14 +102,14 @@ pub fn homework_seed(class: u32, learner: u64, lesson: &str) -> u64 {
 }
 
 /// Returns the lesson ID for the low 30 bits of a number.
-pub fn own_id(number: u32) -> String {
+pub fn custom_lesson_id(number: u32) -> String {
     let letter = |n: u32| char::from(ALPHABET[(number >> (25 - 5 * n) & 31) as usize].to_ascii_lowercase());
-    OWN_PREFIX.chars().chain((0..6).map(letter)).collect()
+    CUSTOM_PREFIX.chars().chain((0..6).map(letter)).collect()
 }
 
-/// The inverse of [`own_id`].
-pub(crate) fn own_number(id: &str) -> Option<u32> {
-    let mut letters = id.strip_prefix(OWN_PREFIX).filter(|letters| letters.len() == 6)?.bytes();
+/// The inverse of [`custom_lesson_id`].
+pub(crate) fn custom_lesson_number(id: &str) -> Option<u32> {
+    let mut letters = id.strip_prefix(CUSTOM_PREFIX).filter(|letters| letters.len() == 6)?.bytes();
     letters.try_fold(0, |number, letter| {
         Some(number << 5 | ALPHABET.iter().position(|it| it.to_ascii_lowercase() == letter)? as u32)
     })
@@ -118,14 +117,14 @@ pub(crate) fn own_number(id: &str) -> Option<u32> {
 
 /// Returns the ID that every version of a teacher's lesson shares. The lesson maker writes it into the `lesson` line.
 /// Any other lesson is identified by its number and title.
-pub fn identity(text: &str) -> String {
+pub fn stable_lesson_id(text: &str) -> String {
     let heading = text.lines().find_map(|line| line.strip_prefix("lesson ")).unwrap_or_default();
     let name = heading.split("\" --").next().unwrap_or_default();
-    own_id(name.split(' ').next().and_then(own_number).unwrap_or_else(|| crc32c::crc32c(name.as_bytes())))
+    custom_lesson_id(name.split(' ').next().and_then(custom_lesson_number).unwrap_or_else(|| crc32c::crc32c(name.as_bytes())))
 }
 
 /// Encodes lessons as the part of a URL after `#lessons=`.
-pub fn link_of_lessons(texts: &[String]) -> String {
+pub fn encode_lessons_link(texts: &[String]) -> String {
     link_of_lesson(&texts.join("\0"))
 }
 
@@ -133,16 +132,16 @@ pub fn link_of_lessons(texts: &[String]) -> String {
 ///
 /// # Errors
 /// Returns a clause that explains why the link can't be opened.
-pub fn lessons_of_link(link: &str) -> Result<Vec<String>, String> {
-    let all = lesson_of_link(link)?;
-    if all.len() > LARGEST_LESSONS || all.split('\0').count() > MOST_ITEMS {
-        return Err(format!("a link can contain at most {MOST_ITEMS} lessons and {} kB", LARGEST_LESSONS >> 10));
+pub fn decode_lessons_link(link: &str) -> Result<Vec<String>, String> {
+    let joined = lesson_of_link(link)?;
+    if joined.len() > MAX_LINK_LESSON_BYTES || joined.split('\0').count() > MAX_PLAYLIST_ITEMS {
+        return Err(format!("a link can contain at most {MAX_PLAYLIST_ITEMS} lessons and {} kB", MAX_LINK_LESSON_BYTES >> 10));
     }
-    Ok(all.split('\0').map(str::to_owned).collect())
+    Ok(joined.split('\0').map(str::to_owned).collect())
 }
 
 /// Returns `true` if other devices can't open a URL, because it's a file or on this computer's loopback interface.
-pub fn is_local(url: &str) -> bool {
+pub fn is_local_url(url: &str) -> bool {
     let url = url.to_ascii_lowercase();
     let Some(rest) = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://")) else { return true };
     let host = rest.split(['/', ':']).next().unwrap_or_default();
@@ -151,7 +150,7 @@ pub fn is_local(url: &str) -> bool {
 }
 
 /// Returns `true` if an address has an IPv4 address in place of a host name, as `terrarium serve --lan` does.
-pub fn is_numeric(address: &str) -> bool {
+pub fn has_ipv4_host(address: &str) -> bool {
     let host = address.trim_start_matches("http://").split(['/', ':']).next().unwrap_or_default();
     host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
 }
@@ -160,23 +159,23 @@ pub fn is_numeric(address: &str) -> bool {
 ///
 /// # Errors
 /// Returns a sentence that says what's wrong with it.
-pub fn public_address(typed: &str) -> Result<String, &'static str> {
-    let typed = typed.trim().split(['?', '#']).next().unwrap_or_default();
-    let (scheme, rest) = typed.split_once("://").unwrap_or((if is_numeric(typed) { "http" } else { "https" }, typed));
+pub fn public_address(input: &str) -> Result<String, &'static str> {
+    let typed = input.trim().split(['?', '#']).next().unwrap_or_default();
+    let (scheme, rest) = typed.split_once("://").unwrap_or((if has_ipv4_host(typed) { "http" } else { "https" }, typed));
     let (scheme, (host, path)) = (scheme.to_ascii_lowercase(), rest.split_once('/').unwrap_or((rest, "")));
-    let is_odd = |c: char| c.is_whitespace() || c.is_control() || "<>\"'\\@".contains(c);
-    let has_port = host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
+    let is_invalid_char = |c: char| c.is_whitespace() || c.is_control() || "<>\"'\\@".contains(c);
+    let is_port_valid = host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
     if !["http", "https"].contains(&&*scheme)
         || host.is_empty()
-        || !has_port
-        || rest.contains(is_odd)
+        || !is_port_valid
+        || rest.contains(is_invalid_char)
         || rest.len() > 200
     {
         return Err("That isn’t a web address. Enter one such as https://example.edu/kafka/.");
     }
     let is_file = path.is_empty() || path.ends_with('/') || path.ends_with(".html");
     let url = format!("{scheme}://{host}/{path}{}", if is_file { "" } else { "/" });
-    if is_local(&url) {
+    if is_local_url(&url) {
         Err("Phones can’t reach that address either. Enter the address of a web server.")
     } else {
         Ok(url)
@@ -184,8 +183,8 @@ pub fn public_address(typed: &str) -> Result<String, &'static str> {
 }
 
 /// Turns a teacher's short link into a URL, or returns `None` if it isn't one that phones can open.
-pub fn short_link(typed: &str) -> Option<String> {
-    let typed = typed.trim();
+pub fn short_link(input: &str) -> Option<String> {
+    let typed = input.trim();
     public_address(typed).ok().filter(|_| typed.contains(['.', '/']) && typed.len() <= 200)?;
     Some(if typed.contains("://") { typed.to_owned() } else { format!("https://{typed}") })
 }
@@ -195,7 +194,7 @@ mod tests {
     use super::*;
 
     fn read(query: &str) -> Result<Playlist, String> {
-        Playlist::of(&Route::parse(query)).expect("it names a playlist")
+        Playlist::from_route(&Route::parse(query)).expect("it names a playlist")
     }
 
     #[test]
@@ -209,7 +208,7 @@ mod tests {
 
     #[test]
     fn every_truncation_of_the_list_is_reported() {
-        let query = read("?playlist=6.1,leader-crash,3.3,own-4f9k2a").unwrap().put_in(&Route::default()).query();
+        let query = read("?playlist=6.1,leader-crash,3.3,own-4f9k2a").unwrap().apply_to(&Route::default()).query();
         assert_eq!(query, "?course&playlist=4:6.1,leader-crash,3.3,own-4f9k2a");
         for end in "?course&playlist".len()..query.len() {
             assert!(read(&query[..end]).is_err(), "{}", &query[..end]);
@@ -230,9 +229,9 @@ mod tests {
         let (mut rng, mut accepted) = (Rng::stream(7, "playlists"), 0);
         for _ in 0..5_000 {
             let text: String = (0..rng.below(6)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
-            let address = Route::parse(&format!("?playlist={text}"));
-            if let Some(Ok(list)) = Playlist::of(&address) {
-                assert_eq!(read(&list.put_in(&address).query()), Ok(list), "{text}");
+            let route = Route::parse(&format!("?playlist={text}"));
+            if let Some(Ok(list)) = Playlist::from_route(&route) {
+                assert_eq!(read(&list.apply_to(&route).query()), Ok(list), "{text}");
                 accepted += 1;
             }
         }
@@ -241,9 +240,9 @@ mod tests {
 
     #[test]
     fn damaged_lessons_are_never_accepted() {
-        let texts = ["1.1", "3.5"].map(|id| crate::text_of(id).unwrap().to_owned());
-        let (link, mut rng) = (link_of_lessons(&texts), Rng::stream(7, "lesson links"));
-        assert_eq!(lessons_of_link(&link).unwrap(), texts);
+        let texts = ["1.1", "3.5"].map(|id| crate::lesson_source(id).unwrap().to_owned());
+        let (link, mut rng) = (encode_lessons_link(&texts), Rng::stream(7, "lesson links"));
+        assert_eq!(decode_lessons_link(&link).unwrap(), texts);
         for _ in 0..300 {
             let (mut bytes, at) = (link.clone().into_bytes(), rng.below(link.len() as u64) as usize);
             if rng.below(2) == 0 {
@@ -251,20 +250,20 @@ mod tests {
             } else {
                 bytes[at] = ALPHABET[rng.below(32) as usize]
             }
-            let read = lessons_of_link(&String::from_utf8(bytes).unwrap());
+            let read = decode_lessons_link(&String::from_utf8(bytes).unwrap());
             assert!(read.is_err() || read.unwrap() == texts);
         }
-        assert!(lessons_of_link(&link_of_lessons(&["x".repeat(300_000)])).unwrap_err().contains("256 kB"));
+        assert!(decode_lessons_link(&encode_lessons_link(&["x".repeat(300_000)])).unwrap_err().contains("256 kB"));
     }
 
     #[test]
     fn a_corrected_lesson_keeps_its_identity() {
-        let id = own_id(0x1234_5678);
-        assert_eq!(own_number(&id), Some(0x1234_5678));
-        assert_eq!(identity(&format!("lesson {id} \"A new title\" --minutes 5")), id);
-        let by_hand = |rest: &str| identity(&format!("lesson 7.4 \"{rest}"));
-        assert_eq!(by_hand("Lost?\" --minutes 5\n> One"), by_hand("Lost?\" --minutes 6\n> Two"));
-        assert_ne!(by_hand("Lost?\" --minutes 5"), by_hand("Safe?\" --minutes 5"));
+        let id = custom_lesson_id(0x1234_5678);
+        assert_eq!(custom_lesson_number(&id), Some(0x1234_5678));
+        assert_eq!(stable_lesson_id(&format!("lesson {id} \"A new title\" --minutes 5")), id);
+        let handwritten_id = |rest: &str| stable_lesson_id(&format!("lesson 7.4 \"{rest}"));
+        assert_eq!(handwritten_id("Lost?\" --minutes 5\n> One"), handwritten_id("Lost?\" --minutes 6\n> Two"));
+        assert_ne!(handwritten_id("Lost?\" --minutes 5"), handwritten_id("Safe?\" --minutes 5"));
     }
 
     #[test]
@@ -285,10 +284,10 @@ mod tests {
         assert_eq!(public_address("http://192.168.1.5:8080").unwrap(), "http://192.168.1.5:8080/");
         assert_eq!(public_address("192.168.1.5:8080").unwrap(), "http://192.168.1.5:8080/");
         assert_eq!(public_address("a.example/k.html").unwrap(), "https://a.example/k.html");
-        for typed in ["", "localhost:8080", "http://127.0.0.1/", "[::1]:80", "file:///a", "javascript:x", "a b", "a\"b"]
+        for input in ["", "localhost:8080", "http://127.0.0.1/", "[::1]:80", "file:///a", "javascript:x", "a b", "a\"b"]
         {
-            assert!(public_address(typed).is_err(), "{typed}");
+            assert!(public_address(input).is_err(), "{input}");
         }
-        assert!(is_local("file:///a/b.html") && !is_local("https://localhost.example/"));
+        assert!(is_local_url("file:///a/b.html") && !is_local_url("https://localhost.example/"));
     }
 }

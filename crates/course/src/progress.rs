@@ -1,12 +1,12 @@
 //! Tracks which lessons the learner has taken. Each prediction comes up for review the next day, and again a week
 //! later.
 
-use crate::code::{Answer, SureResult};
+use crate::result_code::{Answer, ResultWithConfidence};
 use crate::results::LessonResult;
 use crate::{lesson, retired};
 use serde::{Deserialize, Serialize};
 use terrarium_base::Sort;
-use terrarium_model::lesson::{Confidence, SEEDS, SETS};
+use terrarium_model::lesson::{Confidence, SEEDS, NAME_SET_COUNT};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
@@ -52,55 +52,55 @@ struct RecordedPrediction {
 }
 
 /// The days until each review, counted from the previous prediction.
-const AGAIN: [u32; 2] = [1, 7];
+const REVIEW_DELAY_DAYS: [u32; 2] = [1, 7];
 
 impl Progress {
     /// Records a prediction and its outcome.
-    pub fn bet(&mut self, id: &str, day: u32, answer: usize, right: bool) {
-        let done = self.entry(id);
-        if done.bets == 0 {
-            done.first = Some(RecordedPrediction { answer, held: right });
+    pub fn record_prediction(&mut self, id: &str, day: u32, answer: usize, is_correct: bool) {
+        let entry = self.entry(id);
+        if entry.bets == 0 {
+            entry.first = Some(RecordedPrediction { answer, held: is_correct });
         }
-        if done.bets == 0 || done.day != day {
-            done.bets += 1;
+        if entry.bets == 0 || entry.day != day {
+            entry.bets += 1;
         }
-        (done.day, done.right) = (day, right);
+        (entry.day, entry.right) = (day, is_correct);
     }
 
-    /// Notes that the learner is certain of the prediction that [`Self::bet`] is about to record.
-    pub fn be_certain(&mut self, id: &str) {
+    /// Notes that the learner is certain of the prediction that [`Self::record_prediction`] is about to record.
+    pub fn mark_certain(&mut self, id: &str) {
         self.set_confidence(id, Confidence::Certain);
     }
 
-    /// Records how sure the learner is of the prediction that [`Self::bet`] is about to record.
-    pub fn set_confidence(&mut self, id: &str, sure: Confidence) {
-        let done = self.entry(id);
-        if done.bets == 0 {
-            (done.certain, done.sure) = (sure == Confidence::Certain, Some(sure));
+    /// Records how sure the learner is of the prediction that [`Self::record_prediction`] is about to record.
+    pub fn set_confidence(&mut self, id: &str, confidence: Confidence) {
+        let entry = self.entry(id);
+        if entry.bets == 0 {
+            (entry.certain, entry.sure) = (confidence == Confidence::Certain, Some(confidence));
         }
     }
 
     /// Forgets a lesson, so that its next prediction counts as the first.
     pub fn forget(&mut self, id: &str) {
-        self.lessons.retain(|done| done.id != id);
+        self.lessons.retain(|entry| entry.id != id);
     }
 
     /// Returns the result of any lesson in which the learner has made a prediction.
-    pub fn result(&self, id: &str) -> Option<SureResult> {
-        let done = self.lessons.iter().find(|done| done.id == id && done.bets > 0)?;
-        let (answer, held) = (done.first.map(|bet| bet.answer), done.first.map_or(done.right, |bet| bet.held));
-        let sure = done.sure.or(done.certain.then_some(Confidence::Certain));
-        Some((LessonResult { id: done.id.clone(), answer, held, solved: done.task }, sure))
+    pub fn result(&self, id: &str) -> Option<ResultWithConfidence> {
+        let entry = self.lessons.iter().find(|entry| entry.id == id && entry.bets > 0)?;
+        let (answer, is_correct) = (entry.first.map(|prediction| prediction.answer), entry.first.map_or(entry.right, |prediction| prediction.held));
+        let confidence = entry.sure.or(entry.certain.then_some(Confidence::Certain));
+        Some((LessonResult { id: entry.id.clone(), answer, held: is_correct, solved: entry.task }, confidence))
     }
 
     /// Returns the lessons that the learner has taken, in the order that they first took them.
     pub fn taken(&self) -> Vec<String> {
-        self.lessons.iter().filter(|done| done.bets > 0).map(|done| done.id.clone()).collect()
+        self.lessons.iter().filter(|entry| entry.bets > 0).map(|entry| entry.id.clone()).collect()
     }
 
     /// Returns `true` if the learner was certain of a lesson's first prediction.
     pub fn was_certain(&self, id: &str) -> bool {
-        self.lessons.iter().any(|done| done.id == id && done.certain)
+        self.lessons.iter().any(|entry| entry.id == id && entry.certain)
     }
 
     /// Marks a lesson's task as solved.
@@ -109,49 +109,58 @@ impl Progress {
     }
 
     fn entry(&mut self, id: &str) -> &mut LessonProgress {
-        if !self.lessons.iter().any(|done| done.id == id) {
+        if !self.lessons.iter().any(|entry| entry.id == id) {
             self.lessons.push(LessonProgress { id: id.to_owned(), ..LessonProgress::default() });
         }
-        self.lessons.iter_mut().find(|done| done.id == id).expect("the entry was just added")
+        self.lessons.iter_mut().find(|entry| entry.id == id).expect("the entry was just added")
     }
 
     /// Returns `true` if a prediction has been recorded for the lesson.
-    pub fn has_had(&self, id: &str) -> bool {
-        self.lessons.iter().any(|done| done.id == id && done.bets > 0)
+    pub fn has_taken(&self, id: &str) -> bool {
+        self.lessons.iter().any(|entry| entry.id == id && entry.bets > 0)
     }
 
     /// Returns the seed to run a lesson with today: 1 the first time, and then a different seed with different names
     /// for each review.
     pub fn seed(&self, id: &str, today: u32) -> u64 {
-        let bets = self.lessons.iter().find(|done| done.id == id).map_or(0, |done| u64::from(done.bets));
-        let sets = SETS as u64;
-        if bets == 0 { 1 } else { 1 + bets % sets + sets * (1 + u64::from(today) % (SEEDS / sets - 1)) }
+        let predictions = self.lessons.iter().find(|entry| entry.id == id).map_or(0, |entry| u64::from(entry.bets));
+        let sets = NAME_SET_COUNT as u64;
+        if predictions == 0 { 1 } else { 1 + predictions % sets + sets * (1 + u64::from(today) % (SEEDS / sets - 1)) }
     }
 
     pub fn has_solved(&self, id: &str) -> bool {
-        self.lessons.iter().any(|done| done.id == id && done.task)
+        self.lessons.iter().any(|entry| entry.id == id && entry.task)
     }
 
     /// Returns the results to show a teacher, in reading order. A merged lesson keeps its old number.
     pub fn results(&self) -> Vec<LessonResult> {
-        let had = |done: &LessonProgress| {
-            let place = lesson(&done.id).filter(|it| it.id == done.id).or_else(|| retired(&done.id))?.place()?;
-            Some((place, self.result(&done.id)?.0))
+        let keyed_result = |entry: &LessonProgress| {
+            let sort_key = lesson(&entry.id).filter(|it| it.id == entry.id).or_else(|| retired(&entry.id))?.place()?;
+            Some((sort_key, self.result(&entry.id)?.0))
         };
-        let mut all: Vec<_> = self.lessons.iter().filter_map(had).collect();
-        all.order_by_key(|(place, _)| *place);
-        all.into_iter().map(|(_, had)| had).collect()
+        let mut results: Vec<_> = self.lessons.iter().filter_map(keyed_result).collect();
+        results.order_by_key(|(sort_key, _)| *sort_key);
+        results.into_iter().map(|(_, result)| result).collect()
     }
 
     /// Returns the lessons that are due for review today.
     pub fn due(&self, today: u32) -> Vec<&str> {
-        let is_due = |done: &&LessonProgress| {
-            let pause = AGAIN.get((done.bets as usize).wrapping_sub(1));
-            let is_merged = lesson(&done.id).is_some_and(|lesson| lesson.id != done.id);
-            pause.is_some_and(|days| today >= done.day + days) && !is_merged
+        let is_due = |entry: &&LessonProgress| {
+            let delay = REVIEW_DELAY_DAYS.get((entry.bets as usize).wrapping_sub(1));
+            let is_merged = lesson(&entry.id).is_some_and(|lesson| lesson.id != entry.id);
+            delay.is_some_and(|days| today >= entry.day + days) && !is_merged
         };
-        self.lessons.iter().filter(is_due).map(|done| done.id.as_str()).collect()
+        self.lessons.iter().filter(is_due).map(|entry| entry.id.as_str()).collect()
     }
+
+    #[deprecated(note = "renamed to `record_prediction`")]
+    pub fn bet(&mut self, id: &str, day: u32, answer: usize, is_correct: bool) { self.record_prediction(id, day, answer, is_correct) }
+
+    #[deprecated(note = "renamed to `mark_certain`")]
+    pub fn be_certain(&mut self, id: &str) { self.mark_certain(id) }
+
+    #[deprecated(note = "renamed to `has_taken`")]
+    pub fn has_had(&self, id: &str) -> bool { self.has_taken(id) }
 }
 
 /// Records the answer to a lesson's Check question, unless it already has one.
@@ -161,8 +170,8 @@ pub fn record_check(progress: &mut Progress, id: &str, answer: usize, is_right: 
 
 impl Answer {
     /// Returns the learner's answers in a lesson, if they have made a prediction.
-    pub fn of(progress: &Progress, id: &str) -> Option<Self> {
-        let check = progress.lessons.iter().find(|done| done.id == id)?.check;
+    pub fn from_progress(progress: &Progress, id: &str) -> Option<Self> {
+        let check = progress.lessons.iter().find(|entry| entry.id == id)?.check;
         Some(Self { check: check.map(|it| (it.answer, it.held)), ..progress.result(id)?.into() })
     }
 }
@@ -205,27 +214,27 @@ mod tests {
     fn a_review_uses_a_different_seed_and_different_names() {
         let mut progress = Progress::default();
         assert_eq!(progress.seed("1.1", 100), 1);
-        for (first, bets) in (100..130).flat_map(|day| [(day, 1), (day, 2), (day, 3)]) {
+        for (first, predictions) in (100..130).flat_map(|day| [(day, 1), (day, 2), (day, 3)]) {
             progress = Progress::default();
-            (0..bets).for_each(|n| progress.bet("1.1", first + n, 0, true));
-            let (next, later) = (progress.seed("1.1", first + bets), progress.seed("1.1", first + bets + 7));
+            (0..predictions).for_each(|n| progress.record_prediction("1.1", first + n, 0, true));
+            let (next, later) = (progress.seed("1.1", first + predictions), progress.seed("1.1", first + predictions + 7));
             assert!([next, later].iter().all(|seed| (2..=SEEDS).contains(seed)), "{next} {later}");
-            assert_eq!((next - 1) % SETS as u64, u64::from(bets) % SETS as u64, "each time the next names");
+            assert_eq!((next - 1) % NAME_SET_COUNT as u64, u64::from(predictions) % NAME_SET_COUNT as u64, "each time the next names");
         }
     }
 
     #[test]
     fn a_prediction_is_due_the_next_day_and_a_week_later() {
         let mut progress = Progress::default();
-        assert!(!progress.has_had("1.1"));
-        progress.bet("1.1", 100, 1, false);
-        progress.bet("1.1", 100, 0, true);
-        assert!(progress.has_had("1.1") && progress.due(100).is_empty());
+        assert!(!progress.has_taken("1.1"));
+        progress.record_prediction("1.1", 100, 1, false);
+        progress.record_prediction("1.1", 100, 0, true);
+        assert!(progress.has_taken("1.1") && progress.due(100).is_empty());
         assert_eq!(progress.due(101), ["1.1"]);
-        progress.bet("1.1", 103, 0, true);
+        progress.record_prediction("1.1", 103, 0, true);
         assert!(progress.due(109).is_empty());
         assert_eq!(progress.due(110), ["1.1"]);
-        progress.bet("1.1", 110, 0, true);
+        progress.record_prediction("1.1", 110, 0, true);
         assert!(progress.due(10_000).is_empty(), "after that it is known");
         let results = progress.results();
         assert_eq!((results.len(), results[0].answer, results[0].held), (1, Some(1), false), "the first bet counts");

@@ -91,32 +91,32 @@ impl Results {
             return Err(ResultsFileError::Damaged);
         }
         let mut results = Self::default();
-        lines.iter().skip(1).try_for_each(|line| results.take(line)).ok_or(ResultsFileError::Damaged)?;
+        lines.iter().skip(1).try_for_each(|line| results.parse_line(line)).ok_or(ResultsFileError::Damaged)?;
         Ok(results)
     }
 
     /// Parses one line into `self`. Returns `None` if the line is malformed.
-    fn take(&mut self, line: &str) -> Option<()> {
-        let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
-        match word {
+    fn parse_line(&mut self, line: &str) -> Option<()> {
+        let (keyword, rest) = line.split_once(' ').unwrap_or((line, ""));
+        match keyword {
             "learner" => self.learner = u64::from_str_radix(rest, 16).ok()?,
             "name" => self.name = rest.to_owned(),
             "saved" => self.saved = rest.to_owned(),
             "lesson" => {
                 let mut words = rest.split(' ');
-                let (id, answer, held) = (words.next()?, words.next()?, words.next()?);
+                let (id, answer, outcome) = (words.next()?, words.next()?, words.next()?);
                 let answer = match answer.as_bytes() {
                     b"-" => None,
                     [letter @ b'A'..=b'Z'] => Some(usize::from(letter - b'A')),
                     _ => return None,
                 };
-                let had = LessonResult {
+                let result = LessonResult {
                     id: id.to_owned(),
                     answer,
-                    held: held == "right",
+                    held: outcome == "right",
                     solved: words.any(|it| it == "task"),
                 };
-                self.lessons.push(had);
+                self.lessons.push(result);
             }
             _ => {}
         }
@@ -145,39 +145,39 @@ lesson 1.2 - right
         format!("{text}end {:08x}\n", checksum(text.lines()))
     }
 
-    fn jörg() -> Results {
-        let had = |id: &str, answer, held, solved| LessonResult { id: id.into(), answer, held, solved };
+    fn sample_results() -> Results {
+        let result = |id: &str, answer, is_correct, solved| LessonResult { id: id.into(), answer, held: is_correct, solved };
         Results {
             learner: 0x5f0c_2a9b_e1d3,
             name: "Jörg Müller".into(),
             saved: "2026-03-04T10:15:00Z".into(),
-            lessons: vec![had("1.1", Some(1), false, true), had("1.2", None, true, false)],
+            lessons: vec![result("1.1", Some(1), false, true), result("1.2", None, true, false)],
         }
     }
 
     #[test]
     fn version_1_round_trips_unchanged() {
-        assert_eq!(jörg().write(), format!("{SAVED}end 35e38ef8\n"));
-        assert_eq!(Results::read(jörg().write().as_bytes()), Ok(jörg()));
+        assert_eq!(sample_results().write(), format!("{SAVED}end 35e38ef8\n"));
+        assert_eq!(Results::read(sample_results().write().as_bytes()), Ok(sample_results()));
     }
 
     #[test]
     fn ignores_line_endings_a_bom_and_unknown_words() {
-        let by_mail = format!("\u{feff}{}\r\n", jörg().write().replace('\n', "\r\n"));
-        assert_eq!(Results::read(by_mail.as_bytes()), Ok(jörg()));
-        let more =
+        let emailed = format!("\u{feff}{}\r\n", sample_results().write().replace('\n', "\r\n"));
+        assert_eq!(Results::read(emailed.as_bytes()), Ok(sample_results()));
+        let extended =
             with_end(&SAVED.replace("wrong task", "wrong sure task slowly").replace("saved", "mood good\nsaved"));
-        assert_eq!(Results::read(more.as_bytes()), Ok(jörg()));
+        assert_eq!(Results::read(extended.as_bytes()), Ok(sample_results()));
     }
 
     #[test]
     fn distinguishes_damaged_newer_and_foreign_files() {
-        let whole = jörg().write();
+        let text = sample_results().write();
         let read = |text: &str| Results::read(text.as_bytes()).unwrap_err();
-        assert_eq!(read(&whole[..whole.len() / 2]), ResultsFileError::Damaged);
-        assert_eq!(read(&whole.replace("wrong", "right")), ResultsFileError::Damaged);
+        assert_eq!(read(&text[..text.len() / 2]), ResultsFileError::Damaged);
+        assert_eq!(read(&text.replace("wrong", "right")), ResultsFileError::Damaged);
         assert_eq!(read(&with_end(&SAVED.replace("1.1 B", "1.1 BB"))), ResultsFileError::Damaged);
-        assert_eq!(read(&whole.replace("results 1", "results 2")), ResultsFileError::Newer);
+        assert_eq!(read(&text.replace("results 1", "results 2")), ResultsFileError::Newer);
         assert_eq!(
             (read(""), read("KTERRASV"), read("\u{feff}\n")),
             (ResultsFileError::Foreign, ResultsFileError::Foreign, ResultsFileError::Foreign)
@@ -188,24 +188,24 @@ lesson 1.2 - right
     #[test]
     fn random_results_round_trip_and_corruption_is_detected() {
         let mut rng = Rng::stream(7, "results");
-        let letters = ['a', 'Ü', '=', ',', '"', '\n', '\t', ' ', '木', '\u{7f}', '\r', '-'];
+        let chars = ['a', 'Ü', '=', ',', '"', '\n', '\t', ' ', '木', '\u{7f}', '\r', '-'];
         for _ in 0..2_000 {
             let mut below = |bound: u64| rng.below(bound) as usize;
-            let name: String = (0..below(12)).map(|_| letters[below(letters.len() as u64)]).collect();
+            let name: String = (0..below(12)).map(|_| chars[below(chars.len() as u64)]).collect();
             let lessons = (0..below(6)).map(|n| LessonResult {
                 id: format!("{}.{n}", below(13)),
                 answer: Some(below(5)).filter(|answer| *answer < 4),
                 held: below(2) == 0,
                 solved: below(2) == 0,
             });
-            let results = Results { lessons: lessons.collect(), name, ..jörg() };
+            let results = Results { lessons: lessons.collect(), name, ..sample_results() };
             let text = results.write();
             let read = Results::read(text.as_bytes()).expect("it was just written");
             assert_eq!(read.lessons, results.lessons);
             assert_eq!(read.name, results.name.replace(char::is_control, " ").trim(), "{text}");
             let mut bytes = text.into_bytes();
-            let (at, to) = (below(bytes.len() as u64), below(256) as u8);
-            bytes[at] = to;
+            let (index, byte) = (below(bytes.len() as u64), below(256) as u8);
+            bytes[index] = byte;
             bytes.truncate(bytes.len() - below(3) * below(20));
             assert!(Results::read(&bytes).is_ok_and(|it| it == read) || Results::read(&bytes).is_err());
         }

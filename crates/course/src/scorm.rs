@@ -66,27 +66,27 @@ pub fn zip(files: &[(&str, &[u8])]) -> Option<Vec<u8>> {
     const DATE: u16 = 0x21;
     let (mut out, mut directory) = (Vec::new(), Vec::new());
     for (name, bytes) in files {
-        let mut packer = DeflateEncoder::new(Vec::new(), Compression::best());
-        packer.write_all(bytes).ok()?;
-        let packed = packer.finish().ok()?;
-        let lengths = [crc32(bytes), u32::try_from(packed.len()).ok()?, u32::try_from(bytes.len()).ok()?];
+        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::best());
+        encoder.write_all(bytes).ok()?;
+        let compressed = encoder.finish().ok()?;
+        let lengths = [crc32(bytes), u32::try_from(compressed.len()).ok()?, u32::try_from(bytes.len()).ok()?];
         // Version 2.0, UTF-8 names, deflate compression, midnight.
-        let mut about: Vec<u8> = [20, 0x800, 8, 0, DATE].into_iter().flat_map(u16::to_le_bytes).collect();
-        about.extend(lengths.into_iter().flat_map(u32::to_le_bytes));
-        about.extend(u16::try_from(name.len()).ok()?.to_le_bytes());
-        about.extend([0, 0]);
-        let at = u32::try_from(out.len()).ok()?;
-        for part in [b"PK\x03\x04".as_slice(), &about, name.as_bytes(), &packed] {
+        let mut header: Vec<u8> = [20, 0x800, 8, 0, DATE].into_iter().flat_map(u16::to_le_bytes).collect();
+        header.extend(lengths.into_iter().flat_map(u32::to_le_bytes));
+        header.extend(u16::try_from(name.len()).ok()?.to_le_bytes());
+        header.extend([0, 0]);
+        let offset = u32::try_from(out.len()).ok()?;
+        for part in [b"PK\x03\x04".as_slice(), &header, name.as_bytes(), &compressed] {
             out.extend_from_slice(part);
         }
         // The central directory repeats the header and adds its offset. No comment, first disk, no attributes.
-        for part in [b"PK\x01\x02\x14\x00".as_slice(), &about, &[0; 10], &at.to_le_bytes(), name.as_bytes()] {
+        for part in [b"PK\x01\x02\x14\x00".as_slice(), &header, &[0; 10], &offset.to_le_bytes(), name.as_bytes()] {
             directory.extend_from_slice(part);
         }
     }
-    let (count, at) = (u16::try_from(files.len()).ok()?.to_le_bytes(), u32::try_from(out.len()).ok()?.to_le_bytes());
+    let (count, offset) = (u16::try_from(files.len()).ok()?.to_le_bytes(), u32::try_from(out.len()).ok()?.to_le_bytes());
     let size = u32::try_from(directory.len()).ok()?.to_le_bytes();
-    for part in [&directory, b"PK\x05\x06\0\0\0\0".as_slice(), &count, &count, &size, &at, &[0, 0]] {
+    for part in [&directory, b"PK\x05\x06\0\0\0\0".as_slice(), &count, &count, &size, &offset, &[0, 0]] {
         out.extend_from_slice(part);
     }
     Some(out)
@@ -111,18 +111,18 @@ mod tests {
         let text = "a page ".repeat(100);
         let zip = zip(&[("a.html", text.as_bytes()), ("b", &[])]).unwrap();
         assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
-        let number = |at: usize| u32::from_le_bytes(zip[at..at + 4].try_into().unwrap()) as usize;
+        let read_u32 = |offset: usize| u32::from_le_bytes(zip[offset..offset + 4].try_into().unwrap()) as usize;
         let end = zip.len() - 22;
         assert_eq!(
-            (&zip[end..end + 4], zip[end + 10], number(end + 12) + number(end + 16)),
+            (&zip[end..end + 4], zip[end + 10], read_u32(end + 12) + read_u32(end + 16)),
             (&b"PK\x05\x06"[..], 2, end)
         );
-        let directory = number(end + 16);
+        let directory = read_u32(end + 16);
         assert_eq!(&zip[directory..directory + 4], b"PK\x01\x02");
         assert_eq!(&zip[directory + 46..directory + 52], b"a.html");
-        let (packed, whole) = (number(directory + 20), number(directory + 24));
+        let (compressed_len, uncompressed_len) = (read_u32(directory + 20), read_u32(directory + 24));
         let mut read = String::new();
-        DeflateDecoder::new(&zip[36..36 + packed]).read_to_string(&mut read).unwrap();
-        assert_eq!((read.len(), read), (whole, text));
+        DeflateDecoder::new(&zip[36..36 + compressed_len]).read_to_string(&mut read).unwrap();
+        assert_eq!((read.len(), read), (uncompressed_len, text));
     }
 }

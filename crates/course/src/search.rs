@@ -6,8 +6,7 @@ use terrarium_errors::{MESSAGES, Matcher, Message};
 use terrarium_model::scenarios::SCENARIOS;
 use terrarium_model::terms::{term, terms};
 
-/// The most results of one kind.
-const MOST: usize = 4;
+const MAX_HITS_PER_KIND: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -48,24 +47,24 @@ pub fn search(text: &str, fragments: &str) -> Vec<Hit> {
             lessons.push((hit, lesson.terms.iter().flat_map(|name| keywords(name)).chain([&*lesson.id]).collect()));
         }
     }
-    let scenarios = SCENARIOS.iter().filter_map(|it| {
+    let scenarios = SCENARIOS.iter().filter_map(|scenario| {
         Some((
-            Hit { kind: Kind::Scenario, id: it.name, title: it.title().into(), summary: it.text() },
-            vec![it.name, it.group?],
+            Hit { kind: Kind::Scenario, id: scenario.name, title: scenario.title().into(), summary: scenario.text() },
+            vec![scenario.name, scenario.group?],
         ))
     });
-    let [terms, lessons, scenarios] = [glossary.collect(), lessons, scenarios.collect()].map(|all| best(&query, all));
-    [terms, errors(text, &query, fragments), lessons, scenarios].concat()
+    let [terms, lessons, scenarios] = [glossary.collect(), lessons, scenarios.collect()].map(|candidates| best_hits(&query, candidates));
+    [terms, search_errors(text, &query, fragments), lessons, scenarios].concat()
 }
 
 /// Finds error messages in a whole log line, or else by their words.
-fn errors(line: &str, query: &[String], fragments: &str) -> Vec<Hit> {
+fn search_errors(line: &str, query: &[String], fragments: &str) -> Vec<Hit> {
     let hit =
-        |it: &Message| Hit { kind: Kind::Error, id: it.id, title: it.title.into(), summary: it.verdict.label().into() };
+        |message: &Message| Hit { kind: Kind::Error, id: message.id, title: message.title.into(), summary: message.verdict.label().into() };
     let mut keywords = fragments.lines();
     match Matcher::new(fragments).identify(line) {
         found if found.is_empty() => {
-            best(query, MESSAGES.iter().map(|it| (hit(it), Vec::from_iter(keywords.next()))).collect())
+            best_hits(query, MESSAGES.iter().map(|it| (hit(it), Vec::from_iter(keywords.next()))).collect())
         }
         found => found.into_iter().map(hit).collect(),
     }
@@ -77,19 +76,19 @@ fn keywords(name: &str) -> Vec<&'static str> {
 }
 
 /// Ranks an exact name first, then a match in the title, then in the keywords, and then in the summary.
-fn best(query: &[String], candidates: Vec<(Hit, Vec<&str>)>) -> Vec<Hit> {
+fn best_hits(query: &[String], candidates: Vec<(Hit, Vec<&str>)>) -> Vec<Hit> {
     let mut ranked = Vec::new();
     for (hit, keywords) in candidates {
         let mut known = Vec::new();
         let field = [&hit.title, &keywords.join(" "), &hit.summary].into_iter().position(|text| {
             known.extend(words(text));
-            query.iter().all(|wanted| known.iter().any(|word| word.starts_with(stem(wanted))))
+            query.iter().all(|query_word| known.iter().any(|word| word.starts_with(stem(query_word))))
         });
         let is_exact = keywords.iter().chain([&hit.id]).any(|name| words(name) == query);
         ranked.extend(field.map(|field| ((!is_exact, field), hit)));
     }
     ranked.order_by_key(|(rank, _)| *rank);
-    ranked.into_iter().take(MOST).map(|(_, hit)| hit).collect()
+    ranked.into_iter().take(MAX_HITS_PER_KIND).map(|(_, hit)| hit).collect()
 }
 
 /// Drops an ending, so that "rebalancing" finds "rebalance".
@@ -100,13 +99,13 @@ fn stem(word: &str) -> &str {
 
 /// Splits text into lowercase words. A number such as `6.1` is one word.
 fn words(text: &str) -> Vec<String> {
-    let mut all = Vec::new();
+    let mut words = Vec::new();
     for word in text.split(|c: char| !c.is_alphanumeric() && c != '.') {
         let is_number = word.starts_with(|c: char| c.is_ascii_digit());
         let parts = word.trim_matches('.').split(|c| c == '.' && !is_number);
-        all.extend(parts.filter(|part| !part.is_empty()).map(str::to_ascii_lowercase));
+        words.extend(parts.filter(|part| !part.is_empty()).map(str::to_ascii_lowercase));
     }
-    all
+    words
 }
 
 #[cfg(test)]
@@ -114,35 +113,35 @@ mod tests {
     use super::*;
     use terrarium_errors::FRAGMENTS;
 
-    fn found(query: &str, kind: Kind) -> Vec<&'static str> {
+    fn hit_ids(query: &str, kind: Kind) -> Vec<&'static str> {
         search(query, FRAGMENTS).into_iter().filter(|hit| hit.kind == kind).map(|hit| hit.id).collect()
     }
 
     #[test]
     fn everything_is_found_by_its_name() {
         for term in terms() {
-            assert!(found(term.name, Kind::Term).contains(&term.name), "{}", term.name);
+            assert!(hit_ids(term.name, Kind::Term).contains(&term.name), "{}", term.name);
         }
         for lesson in modules().into_iter().flat_map(|module| module.lessons) {
-            assert_eq!(found(&lesson.id, Kind::Lesson)[0], lesson.id);
-            assert!(found(&lesson.title, Kind::Lesson).contains(&&*lesson.id), "{}", lesson.title);
+            assert_eq!(hit_ids(&lesson.id, Kind::Lesson)[0], lesson.id);
+            assert!(hit_ids(&lesson.title, Kind::Lesson).contains(&&*lesson.id), "{}", lesson.title);
         }
         for message in MESSAGES {
             for text in message.article().wording.iter().map(|(_, line)| line).chain([&message.title]) {
-                assert!(found(text, Kind::Error).contains(&message.id), "{text}");
+                assert!(hit_ids(text, Kind::Error).contains(&message.id), "{text}");
             }
         }
         for scenario in SCENARIOS.iter().filter(|it| it.group.is_some()) {
-            assert!(found(scenario.title(), Kind::Scenario).contains(&scenario.name), "{}", scenario.name);
+            assert!(hit_ids(scenario.title(), Kind::Scenario).contains(&scenario.name), "{}", scenario.name);
         }
     }
 
     #[test]
     fn one_word_finds_all_three_kinds() {
-        assert!(found("Coordinator", Kind::Term).contains(&"Group coordinator"));
-        assert!(found("coordinators", Kind::Lesson).contains(&"3.6"));
-        assert!(found("coord", Kind::Scenario).contains(&"coordinator-crash"));
-        assert_eq!(found("isr", Kind::Term)[0], term("ISR").unwrap().name);
+        assert!(hit_ids("Coordinator", Kind::Term).contains(&"Group coordinator"));
+        assert!(hit_ids("coordinators", Kind::Lesson).contains(&"3.6"));
+        assert!(hit_ids("coord", Kind::Scenario).contains(&"coordinator-crash"));
+        assert_eq!(hit_ids("isr", Kind::Term)[0], term("ISR").unwrap().name);
     }
 
     #[test]

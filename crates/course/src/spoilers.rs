@@ -15,9 +15,9 @@ const SPOILERS: [(&str, &str, &str, &str); 8] = [
 /// Returns a lesson's setup or question without the words that give away any of the `printed` lessons.
 pub fn without_spoilers(id: &str, text: &str, printed: &[String]) -> String {
     let mut text = text.to_owned();
-    for (lesson, spoiled, words, instead) in SPOILERS {
+    for (lesson, spoiled, spoiler, replacement) in SPOILERS {
         if lesson == id && spoiled.split(' ').any(|spoiled| printed.iter().any(|it| it == spoiled)) {
-            text = text.replace(words, instead);
+            text = text.replace(spoiler, replacement);
         }
     }
     text
@@ -29,11 +29,11 @@ mod tests {
 
     #[test]
     fn every_spoiler_is_still_in_its_lesson() {
-        for (id, spoiled, words, _) in SPOILERS {
-            let question = crate::text_of(id).unwrap().split("\noption ").next().unwrap();
+        for (id, spoiled, spoiler, _) in SPOILERS {
+            let question = crate::lesson_source(id).unwrap().split("\noption ").next().unwrap();
             let printed: Vec<String> = spoiled.split(' ').map(str::to_owned).collect();
-            assert!(question.contains(words), "{id} no longer says `{words}`");
-            assert!(!without_spoilers(id, question, &printed).contains(words), "{id}");
+            assert!(question.contains(spoiler), "{id} no longer says `{spoiler}`");
+            assert!(!without_spoilers(id, question, &printed).contains(spoiler), "{id}");
             assert_eq!(without_spoilers(id, question, &[id.to_owned()]), question);
         }
     }

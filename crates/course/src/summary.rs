@@ -35,8 +35,7 @@ pub struct Question {
     pub text: String,
     /// Each answer, and whether it's right.
     pub answers: Vec<(String, bool)>,
-    /// The explanation.
-    pub because: String,
+    pub explanation: String,
 }
 
 impl Summary {
@@ -47,12 +46,12 @@ impl Summary {
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut summary = Self::default();
         for line in text.lines().filter(|line| !line.trim().is_empty()) {
-            summary.take(line).ok_or_else(|| format!("invalid line in a module summary: {line}"))?;
+            summary.parse_line(line).ok_or_else(|| format!("invalid line in a module summary: {line}"))?;
         }
         Ok(summary)
     }
 
-    fn take(&mut self, line: &str) -> Option<()> {
+    fn parse_line(&mut self, line: &str) -> Option<()> {
         let (head, text) = line.split_once(": ")?;
         let text = text.trim().to_owned();
         match head.split(' ').collect::<Vec<_>>()[..] {
@@ -69,7 +68,7 @@ impl Summary {
             ["command"] => self.command = text,
             ["question"] => self.questions.push(Question { text, ..Question::default() }),
             [verdict @ ("right" | "wrong")] => self.questions.last_mut()?.answers.push((text, verdict == "right")),
-            ["because"] => self.questions.last_mut()?.because = text,
+            ["because"] => self.questions.last_mut()?.explanation = text,
             _ => return None,
         }
         Some(())
@@ -80,7 +79,7 @@ impl Summary {
 #[expect(clippy::disallowed_methods, reason = "summaries are files")]
 mod tests {
     use super::*;
-    use crate::{modules, text_of};
+    use crate::{modules, lesson_source};
     use terrarium_base::Rng;
 
     fn file(module: u32) -> String {
@@ -97,20 +96,20 @@ mod tests {
             for Takeaway { lesson, step, .. } in &summary.takeaways {
                 assert!(module.lessons.iter().any(|it| it.id == *lesson), "{lesson} isn't in module {number}");
                 assert!(
-                    *step < text_of(lesson).unwrap().matches("\nstep ").count(),
+                    *step < lesson_source(lesson).unwrap().matches("\nstep ").count(),
                     "{lesson} has no step {}",
                     step + 1
                 );
             }
-            let right = |question: &Question| question.answers.iter().filter(|(_, is_right)| *is_right).count();
-            assert_eq!(summary.questions.iter().map(right).collect::<Vec<_>>(), [1, 1], "{number}");
+            let correct_count = |question: &Question| question.answers.iter().filter(|(_, is_right)| *is_right).count();
+            assert_eq!(summary.questions.iter().map(correct_count).collect::<Vec<_>>(), [1, 1], "{number}");
         }
     }
 
     #[test]
     fn damaged_summaries_are_read_or_rejected() {
-        let (mut rng, whole) = (Rng::stream(1, "summaries"), file(3));
-        let damaged = |_| Summary::parse(&whole.chars().filter(|_| rng.below(200) > 0).collect::<String>()).is_ok();
+        let (mut rng, text) = (Rng::stream(1, "summaries"), file(3));
+        let damaged = |_| Summary::parse(&text.chars().filter(|_| rng.below(200) > 0).collect::<String>()).is_ok();
         let read = (0..1_000).map(damaged).filter(|is_read| *is_read).count();
         assert!((1..1_000).contains(&read), "{read}");
     }

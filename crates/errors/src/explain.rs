@@ -18,20 +18,20 @@ pub const TOO_LARGE: &str =
 const MAX_LINES: usize = 5_000_000;
 
 /// A message can explain another one that's at most this many lines later, and this many seconds.
-const REACH: usize = 2_000;
-const REACH_SECONDS: u32 = 30 * 60;
+const MAX_CAUSE_DISTANCE_LINES: usize = 2_000;
+const MAX_CAUSE_DISTANCE_SECONDS: u32 = 30 * 60;
 
-/// An explanation quotes this many lines from the start, and then up to [`SAMPLES`] of each kind.
-const QUOTED: usize = 500;
-const SAMPLES: usize = 100;
-const QUOTED_BYTES: usize = 1_000;
+/// An explanation quotes this many lines from the start, and then up to [`MAX_SAMPLES_PER_KIND`] of each kind.
+const MAX_LEADING_QUOTES: usize = 500;
+const MAX_SAMPLES_PER_KIND: usize = 100;
+const MAX_QUOTE_BYTES: usize = 1_000;
 
 /// The size of a finding's excerpt, and how much of it comes after the match.
 const EXCERPT_BYTES: usize = 200;
 const BYTES_AFTER_MATCH: usize = 80;
 
 /// Bounds the time to find an excerpt in a huge line.
-const SEARCHED_BYTES: usize = 20_000;
+const MAX_SEARCH_BYTES: usize = 20_000;
 
 /// Explains a log of at most [`MAX_BYTES`].
 ///
@@ -46,11 +46,11 @@ pub fn explain(log: &str) -> Result<Explanation, &'static str> {
     if log.split(['\n', '\r']).filter(|line| !line.is_empty()).count() > MAX_LINES {
         return Err("the log has more than 5 million lines. Keep the minutes around the problem");
     }
-    let scan = Scan::of(log);
+    let scan = Scan::new(log);
     if scan.lines.is_empty() {
         return Err("the log is empty");
     }
-    let ranked = ranked(&scan);
+    let ranked = rank_messages(&scan);
     let mut explanation = Explanation {
         headline: match ranked.first() {
             None => "None of these lines are in the catalog".into(),
@@ -73,7 +73,7 @@ pub fn explain(log: &str) -> Result<Explanation, &'static str> {
         explanation.findings[0].summary +=
             &format!(" Don't wait for it to pass, because this log also has {}.", effect.meaning().name);
     }
-    quote(log, &scan, &ranked, &mut explanation);
+    add_quotes(log, &scan, &ranked, &mut explanation);
     Ok(explanation)
 }
 
@@ -100,11 +100,11 @@ fn explains(scan: &Scan, cause: &Message, effect: &Message) -> bool {
 fn is_near(scan: &Scan, earlier: usize, later: usize) -> bool {
     const DAY: u32 = 24 * 3_600;
     let seconds = scan.lines[earlier].time.zip(scan.lines[later].time).map_or(0, |(a, b)| a.abs_diff(b) % DAY);
-    later - earlier <= REACH && seconds.min(DAY - seconds) <= REACH_SECONDS
+    later - earlier <= MAX_CAUSE_DISTANCE_LINES && seconds.min(DAY - seconds) <= MAX_CAUSE_DISTANCE_SECONDS
 }
 
 /// Returns the log's messages in the order to read them.
-fn ranked(scan: &Scan) -> Vec<(Section, &'static Message)> {
+fn rank_messages(scan: &Scan) -> Vec<(Section, &'static Message)> {
     let found = Vec::from_iter(MESSAGES.iter().filter(|message| !scan.starts(message).is_empty()));
     let mut links = Vec::new();
     for cause in &found {
@@ -159,7 +159,7 @@ fn finding(scan: &Scan, message: &Message, section: Section, is_first: bool) -> 
 }
 
 /// Adds the excerpts and the lines to show, and counts the unrecognized lines that look like errors.
-fn quote(log: &str, scan: &Scan, ranked: &[(Section, &Message)], explanation: &mut Explanation) {
+fn add_quotes(log: &str, scan: &Scan, ranked: &[(Section, &Message)], explanation: &mut Explanation) {
     // One count for each finding, and then for unrecognized lines and unrecognized errors.
     let mut samples = vec![0; ranked.len() + 2];
     let mut texts = (1..).zip(lines::split(log));
@@ -182,8 +182,8 @@ fn quote(log: &str, scan: &Scan, ranked: &[(Section, &Message)], explanation: &m
         let rarest = findings.iter().copied().min_by_key(|n| samples[*n]);
         let kind = rarest.unwrap_or(ranked.len() + usize::from(is_unrecognized_error));
         samples[kind] += 1;
-        if explanation.quoted.len() < QUOTED || samples[kind] <= SAMPLES {
-            let text = shortened(&text, 0, QUOTED_BYTES);
+        if explanation.quoted.len() < MAX_LEADING_QUOTES || samples[kind] <= MAX_SAMPLES_PER_KIND {
+            let text = shortened(&text, 0, MAX_QUOTE_BYTES);
             explanation.quoted.push(QuotedLine { number, text, findings, is_unrecognized_error });
         }
     }
@@ -197,7 +197,7 @@ fn excerpt(line: &str, message: &Message) -> String {
         BUILT_IN.find(&text, &mut |found, _| is_found |= found.index == message.index);
         !is_found
     };
-    let ends = Vec::from_iter(0..=line.len().min(SEARCHED_BYTES));
+    let ends = Vec::from_iter(0..=line.len().min(MAX_SEARCH_BYTES));
     // There's no match here if it's in the rest of a wrapped line or in a stack frame.
     let match_end = ends.get(ends.partition_point(is_before_match_ends)).unwrap_or(&0);
     let start = (match_end + BYTES_AFTER_MATCH).min(line.len()).saturating_sub(EXCERPT_BYTES);
@@ -206,7 +206,7 @@ fn excerpt(line: &str, message: &Message) -> String {
 
 /// Returns about `length` bytes of a line, with `…` at each end that was cut.
 fn shortened(line: &str, start: usize, length: usize) -> String {
-    let [start, end] = [start, start + length].map(|at| line.floor_char_boundary(at));
+    let [start, end] = [start, start + length].map(|offset| line.floor_char_boundary(offset));
     let [before, after] = [start > 0, end < line.len()].map(|is_cut| if is_cut { "…" } else { "" });
     // A terminal would obey control characters.
     [before, &line[start..end].replace(char::is_control, " "), after].concat()

@@ -24,7 +24,7 @@ pub fn index() -> String {
         html += &format!("<h2 class=\"{}\">{}{}</h2>\n", verdict.keyword(), icon(verdict.icon()), verdict.label());
         html += "<ul class=\"error-list error-card\">\n";
         for message in MESSAGES.iter().filter(|message| message.verdict == verdict) {
-            html += &format!("<li>{}<p>{}</p></li>\n", link(message), prose(message.meaning().summary));
+            html += &format!("<li>{}<p>{}</p></li>\n", link(message), inline_markup(message.meaning().summary));
         }
         html += "</ul>\n";
     }
@@ -38,22 +38,22 @@ pub fn article(message: &Message, lesson_title: impl Fn(&str) -> String) -> Stri
     let command = |text| {
         format!(
             r#"<div class="error-command">{}<button class="btn line">{}<span>Copy</span></button></div>"#,
-            sample(text),
+            samp(text),
             icon("copy")
         )
     };
     let lessons =
-        article.lessons.iter().map(|id| format!(r#"<a href="./?lesson={id}">{}</a>"#, prose(&lesson_title(id))));
+        article.lessons.iter().map(|id| format!(r#"<a href="./?lesson={id}">{}</a>"#, inline_markup(&lesson_title(id))));
     let earlier = message.meaning().follows.iter().filter_map(|id| self::message(id)).map(link);
     let parts = [
-        format!("<h1>{}</h1>", sample(message.title)),
+        format!("<h1>{}</h1>", samp(message.title)),
         article.code.map(paragraph).unwrap_or_default(),
         format!(
             r#"<div class="error-verdict {}"><strong>{}{}</strong><p class="lead">{}</p></div>"#,
             verdict.keyword(),
             icon(verdict.icon()),
             verdict.label(),
-            prose(message.meaning().summary)
+            inline_markup(message.meaning().summary)
         ),
         "<h2>Wording in each client</h2>".into(),
         wording(message),
@@ -62,7 +62,7 @@ pub fn article(message: &Message, lesson_title: impl Fn(&str) -> String) -> Stri
         format!("<h2>{}</h2>", if has_several { "Tell them apart" } else { "Confirm it" }),
         paragraph(article.check),
         article.command.map(command).unwrap_or_default(),
-        cards(article.causes, |cause| cause.clue.map(sample).unwrap_or_default() + &paragraph(cause.sign)),
+        cards(article.causes, |cause| cause.clue.map(samp).unwrap_or_default() + &paragraph(cause.sign)),
         paragraph(OTHER_CAUSES),
         "<h2>Fix it</h2>".into(),
         cards(article.causes, fixes),
@@ -76,7 +76,7 @@ fn wording(message: &Message) -> String {
     let mut html = "<dl class=\"error-wording error-card\">\n".to_owned();
     for (keyword, name) in CLIENTS {
         if let Some((_, text)) = message.article().wording.iter().find(|(client, _)| *client == keyword) {
-            html += &format!("<div><dt>{name}</dt><dd>{}</dd></div>\n", sample(text));
+            html += &format!("<div><dt>{name}</dt><dd>{}</dd></div>\n", samp(text));
         }
     }
     html + "</dl>"
@@ -85,7 +85,7 @@ fn wording(message: &Message) -> String {
 fn cards(causes: &[Cause], content: impl Fn(&Cause) -> String) -> String {
     let mut html = "<div class=\"error-causes\">\n".to_owned();
     for (number, cause) in (1..).zip(causes) {
-        let (title, content) = (prose(cause.title), content(cause));
+        let (title, content) = (inline_markup(cause.title), content(cause));
         html +=
             &format!("<section class=\"error-card\"><h3><i>{number}</i><span>{title}</span></h3>{content}</section>\n");
     }
@@ -94,7 +94,7 @@ fn cards(causes: &[Cause], content: impl Fn(&Cause) -> String) -> String {
 
 /// Messages share scenarios, so the links say which message to return to.
 fn scenario(cause: &Cause, id: &str) -> String {
-    let nearest = cause.nearest.map(|text| format!("<p><small><b>Nearest scenario.</b> {}</small></p>", prose(text)));
+    let nearest = cause.nearest.map(|text| format!("<p><small><b>Nearest scenario.</b> {}</small></p>", inline_markup(text)));
     let (text, nearest, name, play) =
         (paragraph(cause.text), nearest.unwrap_or_default(), cause.scenario, icon("play"));
     format!(
@@ -114,23 +114,23 @@ fn links(label: &str, links: String) -> String {
 }
 
 fn link(message: &Message) -> String {
-    format!(r#"<a href="error-{}.html">{}</a>"#, message.id, sample(message.title))
+    format!(r#"<a href="error-{}.html">{}</a>"#, message.id, samp(message.title))
 }
 
 fn icon(name: &str) -> String {
     format!(r#"<svg class="i" width="16" height="16" aria-hidden="true"><use href="www/icons.svg#i-{name}"/></svg>"#)
 }
 
-fn sample(text: &str) -> String {
+fn samp(text: &str) -> String {
     format!(r#"<samp translate="no">{}</samp>"#, escaped(text))
 }
 
 fn paragraph(text: &str) -> String {
-    format!("<p>{}</p>", prose(text))
+    format!("<p>{}</p>", inline_markup(text))
 }
 
 /// Renders `` `code` `` and `**bold**`.
-fn prose(text: &str) -> String {
+fn inline_markup(text: &str) -> String {
     let wrap = |html: String, mark: &str, [open, close]: [&str; 2]| -> String {
         html.split(mark)
             .enumerate()

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 /// A line that's shorter than this wasn't wrapped.
-const MIN_WRAPPED: usize = 40;
+const MIN_WRAPPED_LEN: usize = 40;
 
 /// A timestamp or a level is within this many bytes of the start of its line.
-const HEADER: usize = 48;
+const MAX_HEADER_BYTES: usize = 48;
 
 /// Reads a log file's bytes as UTF-8 or UTF-16. A log can contain binary payloads, so invalid bytes are replaced.
 pub fn decode(bytes: Vec<u8>) -> String {
@@ -72,9 +72,9 @@ fn has_time(bytes: &[u8]) -> bool {
 /// Reads the first `HH:MM:SS` in a line's header, as seconds since midnight.
 pub(crate) fn time_of_day(bytes: &[u8]) -> Option<u32> {
     let digit = |byte: &u8| char::from(*byte).to_digit(10);
-    bytes.array_windows().take(HEADER).enumerate().find_map(|(at, text)| {
+    bytes.array_windows().take(MAX_HEADER_BYTES).enumerate().find_map(|(offset, text)| {
         let [hour, b':', m1, m2, b':', s1, s2] = text else { return None };
-        let hours = bytes[..at].last().and_then(digit).unwrap_or(0) * 10 + digit(hour)?;
+        let hours = bytes[..offset].last().and_then(digit).unwrap_or(0) * 10 + digit(hour)?;
         Some(hours * 3_600 + digit(m1)? * 600 + digit(m2)? * 60 + digit(s1)? * 10 + digit(s2)?)
     })
 }
@@ -105,5 +105,5 @@ pub(crate) fn looks_like_error(text: &str) -> bool {
 /// the entry's first line. Wrapping leaves every line but the last about equally long.
 pub(crate) fn is_wrapped(first: usize, previous: usize, length: usize) -> bool {
     const LONG_WORD: usize = 25;
-    previous >= MIN_WRAPPED && previous + LONG_WORD >= first && length <= first + LONG_WORD
+    previous >= MIN_WRAPPED_LEN && previous + LONG_WORD >= first && length <= first + LONG_WORD
 }

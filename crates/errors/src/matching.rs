@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 /// How many bytes a `…` in a fragment can skip.
-const GAP: usize = 200;
+const MAX_GAP_BYTES: usize = 200;
 
 const BUCKET_BITS: u32 = 13;
 
@@ -38,11 +38,11 @@ impl Matcher {
     }
 
     /// Reports each message in normalized text, with its position. No fragment spans a line feed.
-    pub(crate) fn find(&self, text: &[u8], found: &mut dyn FnMut(&'static Message, Range<usize>)) {
+    pub(crate) fn find(&self, text: &[u8], on_match: &mut dyn FnMut(&'static Message, Range<usize>)) {
         for (start, bytes) in text.array_windows().enumerate() {
             for fragment in &self.buckets[bucket(*bytes)] {
-                if let Some(length) = fragment.length_in(&text[start..]) {
-                    found(fragment.message, start..start + length);
+                if let Some(length) = fragment.match_length(&text[start..]) {
+                    on_match(fragment.message, start..start + length);
                 }
             }
         }
@@ -50,13 +50,13 @@ impl Matcher {
 
     /// Returns the messages in one line, in order.
     pub fn identify(&self, line: &str) -> Vec<&'static Message> {
-        let mut all: Vec<&Message> = Vec::new();
+        let mut messages: Vec<&Message> = Vec::new();
         self.find(&normalized(line), &mut |message, _| {
-            if !all.iter().any(|other| other.index == message.index) {
-                all.push(message);
+            if !messages.iter().any(|other| other.index == message.index) {
+                messages.push(message);
             }
         });
-        visible(&all)
+        without_hidden(&messages)
     }
 }
 
@@ -87,11 +87,11 @@ fn hex(digit: u8) -> u8 {
 
 impl Fragment {
     /// Returns the length of the match, if `text` starts with one.
-    fn length_in(&self, text: &[u8]) -> Option<usize> {
+    fn match_length(&self, text: &[u8]) -> Option<usize> {
         let mut rest = text.strip_prefix(self.parts[0].as_slice())?;
         for part in &self.parts[1..] {
-            let mut gap = rest.iter().take(GAP + 1).take_while(|byte| **byte != b'\n').enumerate();
-            let (skipped, _) = gap.find(|(at, byte)| Some(*byte) == part.first() && rest[*at..].starts_with(part))?;
+            let mut gap = rest.iter().take(MAX_GAP_BYTES + 1).take_while(|byte| **byte != b'\n').enumerate();
+            let (skipped, _) = gap.find(|(offset, byte)| Some(*byte) == part.first() && rest[*offset..].starts_with(part))?;
             rest = &rest[skipped + part.len()..];
         }
         Some(text.len() - rest.len())
@@ -99,8 +99,8 @@ impl Fragment {
 }
 
 /// Removes the messages that another one in the same line hides.
-pub(crate) fn visible(all: &[&'static Message]) -> Vec<&'static Message> {
-    all.iter().copied().filter(|message| !all.iter().any(|other| other.hides.contains(&message.id))).collect()
+pub(crate) fn without_hidden(messages: &[&'static Message]) -> Vec<&'static Message> {
+    messages.iter().copied().filter(|message| !messages.iter().any(|other| other.hides.contains(&message.id))).collect()
 }
 
 /// [`Matcher::identify`], with the fragments that are compiled in.

@@ -9,24 +9,22 @@ use std::time::Duration;
 /// A simulated clock that advances in real time. Wall-clock times come from [`crate::System::elapsed`].
 #[derive(Default)]
 pub(crate) struct Clock {
-    /// The wall-clock time at which the clock started.
-    then: Duration,
-    /// The simulated time at which the clock started.
-    at: SimTime,
+    wall_start: Duration,
+    sim_start: SimTime,
 }
 
 impl Clock {
     pub(crate) fn start(at: SimTime, wall: Duration) -> Self {
-        Self { then: wall, at }
+        Self { wall_start: wall, sim_start: at }
     }
 
     pub(crate) fn now(&self, wall: Duration) -> SimTime {
-        self.at + SimDuration(wall.saturating_sub(self.then).as_micros() as u64)
+        self.sim_start + SimDuration(wall.saturating_sub(self.wall_start).as_micros() as u64)
     }
 
     /// Returns the real time remaining until a simulated time.
-    pub(crate) fn until(&self, moment: SimTime, wall: Duration) -> Duration {
+    pub(crate) fn until(&self, target: SimTime, wall: Duration) -> Duration {
         let now = self.now(wall);
-        if moment > now { Duration::from_micros(moment.since(now).0) } else { Duration::ZERO }
+        if target > now { Duration::from_micros(target.since(now).0) } else { Duration::ZERO }
     }
 }

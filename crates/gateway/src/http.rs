@@ -22,11 +22,11 @@ type Rejection = (u16, String);
 pub(crate) struct Exchange {
     is_head: bool,
     /// Whether the connection closes after the response.
-    closes: bool,
+    should_close: bool,
     /// Whether `100 Continue` has been sent.
     has_continued: bool,
     /// Whether the connection's last response has been queued.
-    pub(crate) is_over: bool,
+    pub(crate) is_finished: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -39,10 +39,10 @@ pub(crate) enum Progress {
 }
 
 impl Exchange {
-    /// Removes the first request from `read`, if it's complete.
-    pub(crate) fn take(&mut self, read: &mut BytesMut, max_body: usize) -> Progress {
-        self.parse(read, max_body).unwrap_or_else(|(status, reason)| {
-            self.closes = true;
+    /// Removes the first request from `buffer`, if it's complete.
+    pub(crate) fn take_request(&mut self, buffer: &mut BytesMut, max_body: usize) -> Progress {
+        self.parse(buffer, max_body).unwrap_or_else(|(status, reason)| {
+            self.should_close = true;
             let response = HttpResponse { body: (reason + "\n").into(), ..HttpResponse::new(status) };
             Progress::Response(self.respond(&response.with_header("Content-Type", "text/plain").bytes()))
         })
@@ -51,39 +51,39 @@ impl Exchange {
     /// Adapts a response to the current request, which ends the exchange.
     pub(crate) fn respond(&mut self, response: &[u8]) -> Bytes {
         let end = response.windows(4).position(|it| it == b"\r\n\r\n").expect("a response has a complete head");
-        let connection: &[u8] = if self.closes { b"\r\nConnection: close" } else { b"" };
+        let connection: &[u8] = if self.should_close { b"\r\nConnection: close" } else { b"" };
         let rest = if self.is_head { &response[end..end + 4] } else { &response[end..] };
-        *self = Self { is_over: self.closes, ..Self::default() };
+        *self = Self { is_finished: self.should_close, ..Self::default() };
         [&response[..end], connection, rest].concat().into()
     }
 
-    fn parse(&mut self, read: &mut BytesMut, max_body: usize) -> Result<Progress, Rejection> {
-        let Some((mut request, is_1_0, head_size)) = head(read)? else { return Ok(Progress::Incomplete) };
+    fn parse(&mut self, buffer: &mut BytesMut, max_body: usize) -> Result<Progress, Rejection> {
+        let Some((mut request, is_1_0, head_size)) = parse_head(buffer)? else { return Ok(Progress::Incomplete) };
         self.is_head = request.method == "HEAD";
-        self.closes = is_1_0 || values(&request, "Connection").any(|it| it.eq_ignore_ascii_case("close"));
+        self.should_close = is_1_0 || header_values(&request, "Connection").any(|it| it.eq_ignore_ascii_case("close"));
         // Browsers add one of these to whatever a page sends. `none` is a URL that the user opened.
         if request.header("Origin").is_some() || request.header("Sec-Fetch-Site").is_some_and(|site| site != "none") {
             return Err((403, "cannot accept requests from web pages".into()));
         }
-        if may_be_rebound(&request) {
+        if may_be_dns_rebinding(&request) {
             return Err((403, "cannot accept a browser's request for this host name: use an IP address".into()));
         }
-        if !is_1_0 && values(&request, "Host").count() != 1 {
+        if !is_1_0 && header_values(&request, "Host").count() != 1 {
             return Err((400, "expected exactly one Host header".into()));
         }
         let expectation = request.header("Expect").filter(|_| !is_1_0);
         if expectation.is_some_and(|it| !it.eq_ignore_ascii_case("100-continue")) {
             return Err((417, "unknown Expect header: expected 100-continue".into()));
         }
-        let Some((body, body_size)) = body(&request, &read[head_size..], max_body)? else {
+        let Some((body, body_size)) = parse_body(&request, &buffer[head_size..], max_body)? else {
             if expectation.is_none() || std::mem::replace(&mut self.has_continued, true) {
                 return Ok(Progress::Incomplete);
             }
             return Ok(Progress::Response(Bytes::from_static(b"HTTP/1.1 100 Continue\r\n\r\n")));
         };
-        read.advance(head_size + body_size);
+        buffer.advance(head_size + body_size);
         if !request.target.starts_with(['/', '*']) {
-            request.target = Url::parse(&request.target).map_err(|why| (400, format!("invalid URL: {why}")))?.target;
+            request.target = Url::parse(&request.target).map_err(|reason| (400, format!("invalid URL: {reason}")))?.target;
         }
         if self.is_head {
             request.method = "GET".into();
@@ -97,7 +97,7 @@ impl Exchange {
 ///
 /// Such a page sends a `GET` without `Origin` or `Sec-Fetch-*`, but it can't leave out `Accept-Language`. Other clients
 /// can use any host name.
-fn may_be_rebound(request: &HttpRequest) -> bool {
+fn may_be_dns_rebinding(request: &HttpRequest) -> bool {
     let host = request.header("Host").unwrap_or("");
     let name = host.split_once(':').map_or(host, |(name, _)| name);
     let is_dns_name = name.contains('.') && name.parse::<Ipv4Addr>().is_err();
@@ -105,7 +105,7 @@ fn may_be_rebound(request: &HttpRequest) -> bool {
 }
 
 /// Parses a request's head. Also returns whether it's HTTP/1.0, and its size.
-fn head(bytes: &[u8]) -> Result<Option<(HttpRequest, bool, usize)>, Rejection> {
+fn parse_head(bytes: &[u8]) -> Result<Option<(HttpRequest, bool, usize)>, Rejection> {
     const TLS_HANDSHAKE: u8 = 0x16;
     let mut headers = [EMPTY_HEADER; MAX_HEADERS];
     let mut parsed = httparse::Request::new(&mut headers);
@@ -119,22 +119,22 @@ fn head(bytes: &[u8]) -> Result<Option<(HttpRequest, bool, usize)>, Rejection> {
         Err(error) => return Err((400, format!("cannot parse the request: {error}"))),
     };
     let (method, target) = parsed.method.zip(parsed.path).expect("the head is complete");
-    let header = |it: &httparse::Header<'_>| (it.name.into(), String::from_utf8_lossy(it.value).trim().into());
+    let header = |header: &httparse::Header<'_>| (header.name.into(), String::from_utf8_lossy(header.value).trim().into());
     let request =
         HttpRequest { headers: parsed.headers.iter().map(header).collect(), ..HttpRequest::new(method, target) };
     Ok(Some((request, parsed.version == Some(0), size)))
 }
 
 /// Returns the comma-separated values of all the headers with a name.
-fn values<'a>(request: &'a HttpRequest, name: &'a str) -> impl Iterator<Item = &'a str> {
+fn header_values<'a>(request: &'a HttpRequest, name: &'a str) -> impl Iterator<Item = &'a str> {
     let named = request.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
     named.flat_map(|(_, value)| value.split(',')).map(str::trim)
 }
 
 /// Returns a request's body and its encoded size, once it has arrived.
-fn body(request: &HttpRequest, bytes: &[u8], max: usize) -> Result<Option<(Vec<u8>, usize)>, Rejection> {
+fn parse_body(request: &HttpRequest, bytes: &[u8], max: usize) -> Result<Option<(Vec<u8>, usize)>, Rejection> {
     let [encodings, mut lengths] =
-        ["Transfer-Encoding", "Content-Length"].map(|it| Vec::from_iter(values(request, it)));
+        ["Transfer-Encoding", "Content-Length"].map(|it| Vec::from_iter(header_values(request, it)));
     lengths.dedup();
     match (&encodings[..], &lengths[..]) {
         ([], []) => Ok(Some((Vec::new(), 0))),
@@ -142,7 +142,7 @@ fn body(request: &HttpRequest, bytes: &[u8], max: usize) -> Result<Option<(Vec<u
             let size = length.parse().ok().filter(|size| *size <= max).ok_or_else(|| too_large(max))?;
             Ok(bytes.get(..size).map(|body: &[u8]| (body.to_vec(), size)))
         }
-        ([encoding], []) if encoding.eq_ignore_ascii_case("chunked") => match chunks(bytes, max)? {
+        ([encoding], []) if encoding.eq_ignore_ascii_case("chunked") => match parse_chunks(bytes, max)? {
             None if bytes.len() > max => Err(too_large(max)),
             body => Ok(body),
         },
@@ -151,27 +151,27 @@ fn body(request: &HttpRequest, bytes: &[u8], max: usize) -> Result<Option<(Vec<u
     }
 }
 
-fn chunks(bytes: &[u8], max: usize) -> Result<Option<(Vec<u8>, usize)>, Rejection> {
+fn parse_chunks(bytes: &[u8], max: usize) -> Result<Option<(Vec<u8>, usize)>, Rejection> {
     let invalid = || (400, "invalid chunk".to_owned());
-    let (mut body, mut at) = (Vec::new(), 0);
+    let (mut body, mut offset) = (Vec::new(), 0);
     loop {
-        let Status::Complete((prefix, size)) = httparse::parse_chunk_size(&bytes[at..]).map_err(|_| invalid())? else {
+        let Status::Complete((prefix, size)) = httparse::parse_chunk_size(&bytes[offset..]).map_err(|_| invalid())? else {
             return Ok(None);
         };
-        at += prefix;
+        offset += prefix;
         if size == 0 {
-            return Ok(match httparse::parse_headers(&bytes[at..], &mut [EMPTY_HEADER; MAX_HEADERS]) {
-                Ok(Status::Complete((trailers, _))) => Some((body, at + trailers)),
+            return Ok(match httparse::parse_headers(&bytes[offset..], &mut [EMPTY_HEADER; MAX_HEADERS]) {
+                Ok(Status::Complete((trailers, _))) => Some((body, offset + trailers)),
                 Ok(Status::Partial) => None,
                 Err(_) => return Err(invalid()),
             });
         }
-        if size > max.saturating_sub(at) as u64 {
+        if size > max.saturating_sub(offset) as u64 {
             return Err(too_large(max));
         }
-        let Some(chunk) = bytes[at..].get(..size as usize + 2) else { return Ok(None) };
+        let Some(chunk) = bytes[offset..].get(..size as usize + 2) else { return Ok(None) };
         body.extend_from_slice(chunk.strip_suffix(b"\r\n").ok_or_else(invalid)?);
-        at += chunk.len();
+        offset += chunk.len();
     }
 }
 
@@ -190,13 +190,13 @@ mod tests {
     fn takes_one_request_at_a_time_however_it_arrives() {
         let expected = || Progress::Request(HttpRequest::new("POST", "/a?b").with_header("Host", "x").with_body("{}"));
         for text in [CHUNKED, "POST /a?b HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}"] {
-            let (mut exchange, mut read) = (Exchange::default(), BytesMut::new());
+            let (mut exchange, mut buffer) = (Exchange::default(), BytesMut::new());
             for byte in text.bytes() {
-                assert_eq!(exchange.take(&mut read, 100), Progress::Incomplete);
-                read.extend([byte]);
+                assert_eq!(exchange.take_request(&mut buffer, 100), Progress::Incomplete);
+                buffer.extend([byte]);
             }
-            read.extend(b"GET /");
-            assert_eq!((exchange.take(&mut read, 100), &read[..]), (expected(), &b"GET /"[..]));
+            buffer.extend(b"GET /");
+            assert_eq!((exchange.take_request(&mut buffer, 100), &buffer[..]), (expected(), &b"GET /"[..]));
         }
     }
 
@@ -219,10 +219,10 @@ mod tests {
             ("\x16\x03\x01".into(), 400, "TLS"),
         ] {
             let mut exchange = Exchange::default();
-            let Progress::Response(response) = exchange.take(&mut text.as_str().into(), 100) else { panic!("{text}") };
+            let Progress::Response(response) = exchange.take_request(&mut text.as_str().into(), 100) else { panic!("{text}") };
             let response = String::from_utf8_lossy(&response);
             assert!(response.starts_with(&format!("HTTP/1.1 {status} ")) && response.contains(reason), "{response}");
-            assert!(exchange.is_over, "{text}");
+            assert!(exchange.is_finished, "{text}");
         }
     }
 
@@ -237,7 +237,7 @@ mod tests {
             ("Host: [::1]:8081\r\nAccept-Language: en", true),
         ] {
             let text = format!("GET /subjects HTTP/1.1\r\n{headers}\r\n\r\n");
-            let progress = Exchange::default().take(&mut text.as_str().into(), 100);
+            let progress = Exchange::default().take_request(&mut text.as_str().into(), 100);
             assert_eq!(matches!(progress, Progress::Request(_)), is_accepted, "{headers}");
         }
     }
@@ -246,11 +246,11 @@ mod tests {
     fn a_damaged_request_is_rejected_or_reaches_the_simulation_unchanged() {
         let (mut rng, mut accepted) = (Rng::stream(1, "http"), 0);
         for _ in 0..20_000 {
-            let mut read = BytesMut::from(CHUNKED);
+            let mut buffer = BytesMut::from(CHUNKED);
             for _ in 0..=rng.below(3) {
-                read[rng.below(CHUNKED.len() as u64) as usize] = b"\r\n :;0f9/\xff\0a"[rng.below(12) as usize];
+                buffer[rng.below(CHUNKED.len() as u64) as usize] = b"\r\n :;0f9/\xff\0a"[rng.below(12) as usize];
             }
-            if let Progress::Request(request) = Exchange::default().take(&mut read, 100) {
+            if let Progress::Request(request) = Exchange::default().take_request(&mut buffer, 100) {
                 let bytes = request.bytes();
                 assert_eq!(HttpRequest::parse(&bytes), Ok(Some((request, bytes.len()))));
                 accepted += 1;

@@ -14,7 +14,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `setup` | completes the script with ports, host names, the date, and the network |
-//! | `drive` | runs the simulation, serves the connections, and runs commands |
+//! | `driver` | runs the simulation, serves the connections, and runs commands |
 //! | `peer` | a client connection: reads and writes frames |
 //! | `http` | parses requests to the registry and Connect, and adapts their responses |
 //! | `control` | a control connection: reads commands and writes one response line for each |
@@ -22,10 +22,10 @@
 //! | `live` | samples the cluster for the live view |
 //! | `clock` | maps wall-clock time to simulated time |
 
-mod answer;
+mod response;
 mod clock;
 mod control;
-mod drive;
+mod driver;
 mod http;
 mod live;
 mod narrator;
@@ -33,14 +33,14 @@ mod peer;
 mod requests;
 mod setup;
 
-pub use answer::{Answer, Refusal, answer_line, summary_json, value_json};
-pub use control::{Commands, take_command};
-pub use drive::{Driver, Options};
+pub use response::{Answer, Refusal, answer_line, summary_json, value_json};
+pub use control::{CommandSplitter, take_command};
+pub use driver::{Driver, Options};
 pub use live::DEFAULT_LIVE_SCRIPT;
 pub use narrator::Narrator;
-pub use setup::{authority, plan};
+pub use setup::{authority, plan_addresses};
 pub use sim::request_faults::unfired_warning;
-pub use terrarium_model::live::Reel;
+pub use terrarium_model::live::UpdateBuffer;
 
 use script::{Output, Summary};
 use serde::{Deserialize, Serialize};
@@ -68,7 +68,7 @@ pub trait System {
     /// Fails if the address can't be used. The message names the address.
     fn set_open(&mut self, port: usize, is_open: bool) -> Result<(), String>;
 
-    /// Receives the live view's next update, to add to a [`Reel`].
+    /// Receives the live view's next update, to add to a [`UpdateBuffer`].
     fn publish(&mut self, update: Vec<u8>);
 }
 
@@ -86,8 +86,8 @@ pub trait Watcher: Send {
     }
 
     /// Receives a one-sentence message about the gateway itself, rather than the simulation.
-    fn notice(&mut self, sentence: &str) {
-        let _ = sentence;
+    fn notice(&mut self, message: &str) {
+        let _ = message;
     }
 }
 

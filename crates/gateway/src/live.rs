@@ -4,7 +4,7 @@
 //! frequent, so they never take more than a small share of the gateway's time.
 
 use crate::System;
-use crate::answer::{Answer, Refusal};
+use crate::response::{Answer, Refusal};
 use crate::base::SimTime;
 use crate::sim::{TraceEvent, TraceKind, World, operator_metrics};
 use std::time::Duration;
@@ -23,7 +23,7 @@ kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3
 ";
 
 /// The shortest time between samples.
-const INTERVAL: Duration = Duration::from_millis(100);
+const MIN_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest time between samples in a quiet cluster. Rates and timers change without any event.
 const QUIET_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,13 +31,13 @@ const QUIET_INTERVAL: Duration = Duration::from_secs(1);
 const METRICS_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The time between samples is at least this many times the cost of one.
-const REST: u32 = 40;
+const SAMPLE_COST_FACTOR: u32 = 40;
 
 /// The number of updates from one keyframe to the next.
 const KEYFRAME_INTERVAL: u64 = 100;
 
 /// The maximum size of a command's output in one line of the terminal, in bytes.
-const MAX_OUTPUT: usize = 16 << 10;
+const MAX_OUTPUT_BYTES: usize = 16 << 10;
 
 #[derive(Default)]
 pub(crate) struct Live {
@@ -47,65 +47,65 @@ pub(crate) struct Live {
     log: Vec<Line>,
     /// The terminal's lines since the last update.
     printed: Vec<Line>,
-    updates: u64,
+    update_count: u64,
     /// The earliest time for the next sample.
-    rested: Duration,
-    has_news: bool,
+    earliest_sample_at: Duration,
+    has_updates: bool,
     /// Whether a rebalance has started since the last sample.
     has_rebalanced: bool,
     metrics_due: Duration,
 }
 
 impl Live {
-    pub(crate) fn hear(&mut self, events: &[TraceEvent]) {
-        self.sampler.hear(events);
+    pub(crate) fn on_events(&mut self, events: &[TraceEvent]) {
+        self.sampler.on_events(events);
         self.has_rebalanced |= events.iter().any(|event| {
             matches!(event.kind, TraceKind::Fact(Fact::GroupRebalancing { .. } | Fact::GroupTargeted { .. }))
         });
-        self.has_news = true;
+        self.has_updates = true;
     }
 
     /// Adds a command to the terminal.
     pub(crate) fn echo(&mut self, at: SimTime, command: &str) {
-        self.add(at, Weight::Notable, command);
+        self.add_terminal_line(at, Weight::Notable, command);
     }
 
     /// Adds a command's result to the terminal.
     pub(crate) fn print(&mut self, at: SimTime, answer: &Result<Answer, Refusal>) {
         match answer {
             Ok(Answer { value, out, err, .. }) => {
-                self.add(at, Weight::Routine, &value.as_ref().map(|value| value.rounded()).unwrap_or_default());
-                self.add(at, Weight::Routine, out.as_deref().unwrap_or_default());
-                self.add(at, Weight::Alarm, err.as_deref().unwrap_or_default());
+                self.add_terminal_line(at, Weight::Routine, &value.as_ref().map(|value| value.rounded()).unwrap_or_default());
+                self.add_terminal_line(at, Weight::Routine, out.as_deref().unwrap_or_default());
+                self.add_terminal_line(at, Weight::Alarm, err.as_deref().unwrap_or_default());
             }
-            Err(refusal) => self.add(at, Weight::Alarm, &refusal.message),
+            Err(refusal) => self.add_terminal_line(at, Weight::Alarm, &refusal.message),
         }
     }
 
-    fn add(&mut self, at: SimTime, weight: Weight, text: &str) {
+    fn add_terminal_line(&mut self, at: SimTime, weight: Weight, text: &str) {
         let text = text.trim_end();
         if !text.is_empty() {
-            let (head, rest) = text.split_at(text.floor_char_boundary(MAX_OUTPUT));
+            let (head, rest) = text.split_at(text.floor_char_boundary(MAX_OUTPUT_BYTES));
             let text = if rest.is_empty() { head.into() } else { format!("{head}… ({} more bytes)", rest.len()) };
             keep_recent(&mut self.printed, [Line { at, weight, text }]);
-            self.has_news = true;
+            self.has_updates = true;
         }
     }
 
     /// Returns the wall-clock time of the next sample.
-    pub(crate) fn due(&self) -> Duration {
-        if self.has_news { self.rested } else { self.rested + (QUIET_INTERVAL - INTERVAL) }
+    pub(crate) fn next_sample_at(&self) -> Duration {
+        if self.has_updates { self.earliest_sample_at } else { self.earliest_sample_at + (QUIET_INTERVAL - MIN_INTERVAL) }
     }
 
     /// Publishes an update if one is due.
     pub(crate) fn sample(&mut self, world: &World, system: &mut impl System) {
         let start = system.elapsed();
-        if start < self.due() {
+        if start < self.next_sample_at() {
             return;
         }
         let (mut delta, mut log) = self.sampler.sample(world);
         keep_recent(&mut self.log, log.iter().cloned());
-        let is_keyframe = self.updates.is_multiple_of(KEYFRAME_INTERVAL);
+        let is_keyframe = self.update_count.is_multiple_of(KEYFRAME_INTERVAL);
         if is_keyframe {
             (delta, log) = (Delta::between(&Scene::default(), self.sampler.scene()), self.log.clone());
         }
@@ -125,8 +125,8 @@ impl Live {
         let end = system.elapsed();
         // The first sample covers the whole script, so it says little about the next one. A pause of the whole process
         // doesn't either, so the wait has a limit.
-        let rest = if self.updates == 0 { INTERVAL } else { (end - start) * REST };
-        (self.rested, self.has_news) = (end + rest.clamp(INTERVAL, 5 * QUIET_INTERVAL), false);
-        self.updates += 1;
+        let interval = if self.update_count == 0 { MIN_INTERVAL } else { (end - start) * SAMPLE_COST_FACTOR };
+        (self.earliest_sample_at, self.has_updates) = (end + interval.clamp(MIN_INTERVAL, 5 * QUIET_INTERVAL), false);
+        self.update_count += 1;
     }
 }

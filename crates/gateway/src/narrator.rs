@@ -13,59 +13,59 @@ use terrarium_watch::narrate::{PreviousPartitions, narrate};
 use terrarium_watch::observe::Observer;
 
 /// The maximum number of lines per simulated second. The rest are only counted.
-const SENTENCES: u32 = 50;
+const MAX_LINES_PER_SECOND: u32 = 50;
 
 /// The [`Watcher`] that both command-line tools use.
 pub struct Narrator {
     script: String,
-    tells: bool,
+    is_verbose: bool,
     print: fn(&str),
     /// Resolves host names.
     observer: Observer,
     second: u64,
-    told: u32,
-    untold: u32,
+    line_count: u32,
+    suppressed_count: u32,
 }
 
 impl Narrator {
-    /// `script` is the script's name in error messages. Without `tells`, it only prints failed commands.
-    pub fn new(script: String, tells: bool, print: fn(&str)) -> Self {
-        Self { script, tells, print, observer: Observer::default(), second: 0, told: 0, untold: 0 }
+    /// `script` is the script's name in error messages. Without `is_verbose`, it only prints failed commands.
+    pub fn new(script: String, is_verbose: bool, print: fn(&str)) -> Self {
+        Self { script, is_verbose, print, observer: Observer::default(), second: 0, line_count: 0, suppressed_count: 0 }
     }
 
-    fn tell(&mut self, at: SimTime, text: &str) {
+    fn print_rate_limited(&mut self, at: SimTime, text: &str) {
         let second = at.since(SimTime::ZERO).as_micros() / 1_000_000;
         if second != self.second {
-            if self.untold > 0 {
-                (self.print)(&format!("{at}  and {} more like these.", self.untold));
+            if self.suppressed_count > 0 {
+                (self.print)(&format!("{at}  and {} more like these.", self.suppressed_count));
             }
-            (self.second, self.told, self.untold) = (second, 0, 0);
+            (self.second, self.line_count, self.suppressed_count) = (second, 0, 0);
         }
-        match self.told < SENTENCES {
+        match self.line_count < MAX_LINES_PER_SECOND {
             true => (self.print)(&format!("{at}  {text}")),
-            false => self.untold += 1,
+            false => self.suppressed_count += 1,
         }
-        self.told += 1;
+        self.line_count += 1;
     }
 }
 
 impl Watcher for Narrator {
     fn events(&mut self, session: &Session, events: &[TraceEvent]) -> Result<(), String> {
-        if !self.tells {
+        if !self.is_verbose {
             return Ok(());
         }
-        let is_of_hosts = |event: &&TraceEvent| {
+        let is_host_event = |event: &&TraceEvent| {
             matches!(event.kind, TraceKind::Started { .. } | TraceKind::Exited | TraceKind::Commanded { .. })
         };
-        let hosts: Vec<TraceEvent> = events.iter().filter(is_of_hosts).cloned().collect();
-        if !hosts.is_empty() {
-            self.observer.frame(session.world(), &hosts);
+        let host_events: Vec<TraceEvent> = events.iter().filter(is_host_event).cloned().collect();
+        if !host_events.is_empty() {
+            self.observer.frame(session.world(), &host_events);
         }
         // The narrator doesn't track partitions, so it describes a change by its new state only.
         let before = PreviousPartitions::new();
         for event in events {
             match narrate(event, self.observer.scene(), &before) {
-                Some(line) if line.weight > Weight::Routine => self.tell(line.at, &line.text),
+                Some(line) if line.weight > Weight::Routine => self.print_rate_limited(line.at, &line.text),
                 _ => {}
             }
         }
@@ -83,9 +83,9 @@ impl Watcher for Narrator {
         }
     }
 
-    fn notice(&mut self, sentence: &str) {
-        if self.tells {
-            (self.print)(sentence);
+    fn notice(&mut self, message: &str) {
+        if self.is_verbose {
+            (self.print)(message);
         }
     }
 }

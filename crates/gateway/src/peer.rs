@@ -11,13 +11,12 @@ use std::io::{self, Read, Write};
 
 /// The increment in which a large frame's buffer grows as its bytes arrive, so a client can't claim memory just by
 /// announcing a large frame.
-const GROWTH: usize = 1 << 20;
+const BUFFER_GROWTH_BYTES: usize = 1 << 20;
 
 /// Frames up to this size are copied out of the read buffer, so that keeping one doesn't keep its neighbors alive.
-const SMALL: usize = 16 << 10;
+const MAX_COPIED_FRAME_BYTES: usize = 16 << 10;
 
-/// The size of a frame's length prefix, in bytes.
-const PREFIX: usize = 4;
+const LENGTH_PREFIX_BYTES: usize = 4;
 
 pub(crate) struct Peer<T> {
     stream: T,
@@ -26,16 +25,16 @@ pub(crate) struct Peer<T> {
     /// The index of the port that it came in on.
     pub(crate) port: usize,
     /// Bytes of incomplete or unprocessed frames.
-    read: BytesMut,
+    buffer: BytesMut,
     unsent: VecDeque<Bytes>,
     /// The socket may have more data to read.
-    pub(crate) readable: bool,
+    pub(crate) is_readable: bool,
     /// The simulation closed the connection. Pending responses are still written.
-    pub(crate) closing: bool,
+    pub(crate) is_closing: bool,
     /// The last request has no response yet.
     pub(crate) is_waiting: bool,
     /// The connection is in the driver's queue.
-    pub(crate) queued: bool,
+    pub(crate) is_queued: bool,
     /// The simulated time of the last read or write activity.
     pub(crate) active_at: SimTime,
     limits: Limits,
@@ -61,9 +60,9 @@ pub(crate) enum Incoming {
     /// A frame, without its length prefix.
     Frame(Bytes),
     /// No complete frame yet.
-    Nothing,
+    Incomplete,
     /// The client closed the connection, or it broke.
-    End,
+    Closed,
     /// An invalid frame length. The connection must be closed.
     BadLength(i32),
     /// The gateway has queued its own HTTP response.
@@ -76,12 +75,12 @@ impl<T: Read + Write> Peer<T> {
             stream,
             conn,
             port,
-            read: BytesMut::new(),
+            buffer: BytesMut::new(),
             unsent: VecDeque::new(),
-            readable: true,
-            closing: false,
+            is_readable: true,
+            is_closing: false,
             is_waiting: false,
-            queued: false,
+            is_queued: false,
             active_at: now,
             limits,
             http: Exchange::default(),
@@ -104,7 +103,7 @@ impl<T: Read + Write> Peer<T> {
 
     /// Returns whether the connection's last response has been written.
     pub(crate) fn is_finished(&self) -> bool {
-        (self.closing || self.http.is_over) && self.is_flushed()
+        (self.is_closing || self.http.is_finished) && self.is_flushed()
     }
 
     /// Returns whether everything has been written. Kafka doesn't read the next request until then.
@@ -114,7 +113,7 @@ impl<T: Read + Write> Peer<T> {
 
     /// Returns whether there may be another frame in the buffer or the socket.
     pub(crate) fn may_have_more(&self) -> bool {
-        self.readable || self.read.len() >= PREFIX
+        self.is_readable || self.buffer.len() >= LENGTH_PREFIX_BYTES
     }
 
     /// Writes as much as the socket accepts.
@@ -136,12 +135,12 @@ impl<T: Read + Write> Peer<T> {
     }
 
     /// Removes a frame from the buffer.
-    fn take(&mut self) -> Incoming {
+    fn take_buffered(&mut self) -> Incoming {
         if !self.limits.is_http {
-            return take_frame(&mut self.read, self.limits.request_max_bytes);
+            return take_frame(&mut self.buffer, self.limits.request_max_bytes);
         }
-        match self.http.take(&mut self.read, self.limits.request_max_bytes) {
-            Progress::Incomplete => Incoming::Nothing,
+        match self.http.take_request(&mut self.buffer, self.limits.request_max_bytes) {
+            Progress::Incomplete => Incoming::Incomplete,
             Progress::Request(request) => Incoming::Frame(request.bytes()),
             Progress::Response(response) => {
                 self.unsent.push_back(response);
@@ -153,55 +152,55 @@ impl<T: Read + Write> Peer<T> {
     /// Reads the next frame, using `scratch` as the read buffer.
     pub(crate) fn next_frame(&mut self, scratch: &mut [u8]) -> Incoming {
         loop {
-            match self.take() {
-                Incoming::Nothing => {}
-                found => return found,
+            match self.take_buffered() {
+                Incoming::Incomplete => {}
+                incoming => return incoming,
             }
-            if !self.readable {
-                return Incoming::Nothing;
+            if !self.is_readable {
+                return Incoming::Incomplete;
             }
             // Once the length is known, don't read past the frame. The rest stays in the socket.
-            let missing = missing(&self.read).filter(|_| !self.limits.is_http);
+            let missing = missing_bytes(&self.buffer).filter(|_| !self.limits.is_http);
             let room = missing.map_or(scratch.len(), |missing| missing.min(scratch.len()));
             match self.stream.read(&mut scratch[..room]) {
-                Ok(0) => return Incoming::End,
-                Ok(n) => self.read.extend_from_slice(&scratch[..n]),
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.readable = false,
+                Ok(0) => return Incoming::Closed,
+                Ok(n) => self.buffer.extend_from_slice(&scratch[..n]),
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.is_readable = false,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(_) => return Incoming::End,
+                Err(_) => return Incoming::Closed,
             }
         }
     }
 }
 
 /// Parses the length prefix.
-fn length(read: &[u8]) -> Option<i32> {
-    Some(i32::from_be_bytes(read.get(..PREFIX)?.try_into().expect("four bytes")))
+fn frame_length(buffer: &[u8]) -> Option<i32> {
+    Some(i32::from_be_bytes(buffer.get(..LENGTH_PREFIX_BYTES)?.try_into().expect("four bytes")))
 }
 
 /// Returns how many more bytes a partial frame needs.
-fn missing(read: &[u8]) -> Option<usize> {
-    let length = usize::try_from(length(read)?).ok()?;
-    Some((PREFIX + length).saturating_sub(read.len()))
+fn missing_bytes(buffer: &[u8]) -> Option<usize> {
+    let length = usize::try_from(frame_length(buffer)?).ok()?;
+    Some((LENGTH_PREFIX_BYTES + length).saturating_sub(buffer.len()))
 }
 
-fn take_frame(read: &mut BytesMut, max_bytes: usize) -> Incoming {
-    let Some(length) = length(read) else { return Incoming::Nothing };
+fn take_frame(buffer: &mut BytesMut, max_bytes: usize) -> Incoming {
+    let Some(length) = frame_length(buffer) else { return Incoming::Incomplete };
     let size = match usize::try_from(length) {
-        Ok(size) if size <= max_bytes => PREFIX + size,
+        Ok(size) if size <= max_bytes => LENGTH_PREFIX_BYTES + size,
         _ => return Incoming::BadLength(length),
     };
-    if read.len() < size {
-        let missing = size - read.len();
-        read.reserve(missing.min(GROWTH.max(read.len())));
-        return Incoming::Nothing;
+    if buffer.len() < size {
+        let missing = size - buffer.len();
+        buffer.reserve(missing.min(BUFFER_GROWTH_BYTES.max(buffer.len())));
+        return Incoming::Incomplete;
     }
-    let frame = read.split_to(size).freeze().slice(PREFIX..);
-    if read.is_empty() {
+    let frame = buffer.split_to(size).freeze().slice(LENGTH_PREFIX_BYTES..);
+    if buffer.is_empty() {
         // Free the buffer, so an idle connection uses no memory.
-        *read = BytesMut::new();
+        *buffer = BytesMut::new();
     }
-    Incoming::Frame(if size > SMALL { frame } else { Bytes::copy_from_slice(&frame) })
+    Incoming::Frame(if size > MAX_COPIED_FRAME_BYTES { frame } else { Bytes::copy_from_slice(&frame) })
 }
 
 #[cfg(test)]
@@ -209,10 +208,10 @@ mod tests {
     use super::*;
 
     fn frames(bytes: &[u8], max_bytes: usize) -> Vec<Incoming> {
-        let mut read = BytesMut::from(bytes);
+        let mut buffer = BytesMut::from(bytes);
         let mut found = Vec::new();
         loop {
-            match take_frame(&mut read, max_bytes) {
+            match take_frame(&mut buffer, max_bytes) {
                 Incoming::Frame(frame) => found.push(Incoming::Frame(frame)),
                 other => {
                     found.push(other);
@@ -227,10 +226,10 @@ mod tests {
         let frame = |bytes: &'static [u8]| Incoming::Frame(Bytes::from_static(bytes));
         assert_eq!(
             frames(b"\0\0\0\x02ab\0\0\0\0\0\0\0\x03cd", 100),
-            [frame(b"ab"), frame(b""), Incoming::Nothing],
+            [frame(b"ab"), frame(b""), Incoming::Incomplete],
             "the third frame is incomplete"
         );
-        assert_eq!(frames(b"\0\0", 100), [Incoming::Nothing]);
+        assert_eq!(frames(b"\0\0", 100), [Incoming::Incomplete]);
     }
 
     #[test]
@@ -244,19 +243,19 @@ mod tests {
 
     #[test]
     fn announcing_a_large_frame_allocates_little_memory() {
-        let mut read = BytesMut::from(&100_000_000i32.to_be_bytes()[..]);
-        assert_eq!(take_frame(&mut read, 104_857_600), Incoming::Nothing);
-        assert!(read.capacity() < 2 * GROWTH, "{} bytes", read.capacity());
-        assert_eq!(missing(&read), Some(100_000_000));
+        let mut buffer = BytesMut::from(&100_000_000i32.to_be_bytes()[..]);
+        assert_eq!(take_frame(&mut buffer, 104_857_600), Incoming::Incomplete);
+        assert!(buffer.capacity() < 2 * BUFFER_GROWTH_BYTES, "{} bytes", buffer.capacity());
+        assert_eq!(missing_bytes(&buffer), Some(100_000_000));
     }
 
     #[test]
     fn a_large_frame_is_not_copied() {
         let mut bytes = BytesMut::from(&100_000i32.to_be_bytes()[..]);
         bytes.resize(100_004, 7);
-        let at = bytes.as_ptr() as usize;
+        let address = bytes.as_ptr() as usize;
         let Incoming::Frame(frame) = take_frame(&mut bytes, 1 << 20) else { panic!("a frame") };
-        assert_eq!((frame.as_ptr() as usize, frame.len()), (at + PREFIX, 100_000));
+        assert_eq!((frame.as_ptr() as usize, frame.len()), (address + LENGTH_PREFIX_BYTES, 100_000));
         assert_eq!(bytes.capacity(), 0, "an idle connection keeps no buffer");
     }
 }

@@ -31,7 +31,7 @@ const PRODUCE_VERSION: i16 = 11;
 const DELIVERY_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 
 /// `retry.backoff.ms`.
-const BACKOFF: SimDuration = SimDuration::from_millis(100);
+const RETRY_BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase", deny_unknown_fields)]
@@ -72,7 +72,7 @@ pub(crate) struct NewRecord {
 pub(crate) fn handle(session: &mut Session, request: Request) -> Result<Value, String> {
     match request {
         Request::Produce { topic, records } => produce(session, &topic, records),
-        Request::Records { topic } => read(session.world(), &topic),
+        Request::Records { topic } => read_topic(session.world(), &topic),
         Request::Lag { group, topics } => Ok(lag(session.world(), &group, topics)?.into()),
         Request::Unfired {} => Ok(unfired_faults(session.world()).into()),
         Request::Cancel {} => Ok(Value::Null),
@@ -81,7 +81,7 @@ pub(crate) fn handle(session: &mut Session, request: Request) -> Result<Value, S
     }
 }
 
-fn partitions(world: &World, topic: &str) -> Result<Vec<TopicPartition>, String> {
+fn topic_partitions(world: &World, topic: &str) -> Result<Vec<TopicPartition>, String> {
     let topics = world.topics();
     if let Some(found) = topics.iter().find(|it| &*it.name == topic) {
         return Ok((0..found.partitions).map(|n| TopicPartition::new(found.name.clone(), n)).collect());
@@ -94,24 +94,24 @@ fn partitions(world: &World, topic: &str) -> Result<Vec<TopicPartition>, String>
 }
 
 fn produce(session: &mut Session, topic: &str, records: Vec<NewRecord>) -> Result<Value, String> {
-    let all = partitions(session.world(), topic)?;
+    let tps = topic_partitions(session.world(), topic)?;
     let now_ms = session.world().spec().start_ms + (session.world().now().0 / 1_000) as i64;
-    let bytes = |text: Option<String>| {
+    let decode = |text: Option<String>| {
         let decoded = text.map(|text| STANDARD.decode(text).map(Bytes::from)).transpose();
         decoded.map_err(|error| format!("invalid base64: {error}"))
     };
-    let mut placed = vec![Value::Null; records.len()];
+    let mut offsets = vec![Value::Null; records.len()];
     let mut batches: SortedMap<i32, (Vec<usize>, Vec<Record>)> = SortedMap::new();
-    for (index, new) in records.into_iter().enumerate() {
-        let (key, value) = (bytes(new.key)?, bytes(new.value)?);
-        let headers = new.headers.into_iter().map(|(name, value)| Ok((name, bytes(value)?)));
+    for (index, record) in records.into_iter().enumerate() {
+        let (key, value) = (decode(record.key)?, decode(record.value)?);
+        let headers = record.headers.into_iter().map(|(name, value)| Ok((name, decode(value)?)));
         let headers = headers.collect::<Result<_, String>>()?;
-        let hashed = key.as_ref().map(|key| partition_for_key(key, all.len() as u32));
-        let partition = new.partition.or(hashed).unwrap_or((index % all.len()) as i32);
-        if !(0..all.len() as i32).contains(&partition) {
-            return Err(format!("invalid partition {partition}: `{topic}` has partitions 0 to {}", all.len() - 1));
+        let hashed = key.as_ref().map(|key| partition_for_key(key, tps.len() as u32));
+        let partition = record.partition.or(hashed).unwrap_or((index % tps.len()) as i32);
+        if !(0..tps.len() as i32).contains(&partition) {
+            return Err(format!("invalid partition {partition}: `{topic}` has partitions 0 to {}", tps.len() - 1));
         }
-        let timestamp_ms = new.timestamp.unwrap_or(now_ms);
+        let timestamp_ms = record.timestamp.unwrap_or(now_ms);
         if timestamp_ms < 0 {
             return Err(format!("invalid timestamp {timestamp_ms}: expected milliseconds since 1970"));
         }
@@ -120,14 +120,14 @@ fn produce(session: &mut Session, topic: &str, records: Vec<NewRecord>) -> Resul
         batch.1.push(Record { timestamp_ms, key, value, headers });
     }
     for (partition, (indexes, records)) in batches {
-        let tp = &all[partition as usize];
-        let base = deliver(session, tp, &records::build(&records));
-        let base = base.map_err(|why| format!("cannot write to {tp}: {why}"))?;
-        for (index, offset) in indexes.into_iter().zip(base..) {
-            placed[index] = json!({ "partition": partition, "offset": offset });
+        let tp = &tps[partition as usize];
+        let base_offset = deliver(session, tp, &records::build(&records));
+        let base_offset = base_offset.map_err(|reason| format!("cannot write to {tp}: {reason}"))?;
+        for (index, offset) in indexes.into_iter().zip(base_offset..) {
+            offsets[index] = json!({ "partition": partition, "offset": offset });
         }
     }
-    Ok(placed.into())
+    Ok(offsets.into())
 }
 
 /// Sends a batch to its leader as a client would, skipping ahead instead of waiting. Returns its base offset.
@@ -136,18 +136,18 @@ fn produce(session: &mut Session, topic: &str, records: Vec<NewRecord>) -> Resul
 fn deliver(session: &mut Session, tp: &TopicPartition, batch: &Bytes) -> Result<i64, String> {
     let deadline = session.world().now() + DELIVERY_TIMEOUT;
     while session.world().now() < deadline {
-        if let Some(leader) = session.world().acting_leader(tp).filter(|id| session.world().broker_acts(*id)) {
+        if let Some(leader) = session.world().acting_leader(tp).filter(|id| session.world().is_broker_working(*id)) {
             let conn = session.external_connect(leader).map_err(|error| error.0)?;
             let frame = produce_frame(&session.world().split_partition(tp).1, batch);
             let response = exchange(session, conn, frame, deadline);
             session.external_close(conn);
             match response.ok_or_else(|| format!("broker {leader} didn't respond"))? {
-                (ErrorCode::NONE, base) => return Ok(base),
+                (ErrorCode::NONE, base_offset) => return Ok(base_offset),
                 (ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, _) => {}
                 (error, _) => return Err(format!("{error}: {}", error.message())),
             }
         }
-        session.advance_to(session.world().now() + BACKOFF);
+        session.advance_to(session.world().now() + RETRY_BACKOFF);
     }
     Err("the partition has no leader".into())
 }
@@ -184,7 +184,7 @@ fn exchange(session: &mut Session, conn: ConnId, frame: Bytes, deadline: SimTime
 
 /// Returns a partition's committed batches from an offset on, without transaction markers or aborted batches. While
 /// the partition has no leader, they come from the replica that has the most of them.
-fn committed<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Vec<&'a Bytes> {
+fn committed_batches<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Vec<&'a Bytes> {
     let Some(info) = world.partition(tp) else { return Vec::new() };
     let logs = info.replicas.iter().filter(|id| info.leader.is_none_or(|leader| leader == **id));
     let logs = logs.filter_map(|id| world.replica(*id, tp).map(|log| (world.shown_high_watermark(*id, tp, log), log)));
@@ -196,8 +196,8 @@ fn committed<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Vec<&'a By
     let aborted = log.aborted_transactions(from, log.size());
     let is_data = |bytes: &&Bytes| {
         records::header(bytes).is_ok_and(|header| {
-            let mut own = aborted.iter().filter(|it| it.producer_id == header.producer_id);
-            !header.is_control() && !own.any(|it| (it.first_offset..it.last_offset).contains(&header.base_offset))
+            let mut producer_aborts = aborted.iter().filter(|it| it.producer_id == header.producer_id);
+            !header.is_control() && !producer_aborts.any(|it| (it.first_offset..it.last_offset).contains(&header.base_offset))
         })
     };
     log.batches_from(from)
@@ -212,42 +212,42 @@ fn records_from<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> impl It
     // DeleteRecords can move the log start offset into the middle of a batch.
     let leader = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
     let from = from.max(leader.map_or(0, |log| log.log_start_offset()));
-    let all = committed(world, tp, from).into_iter().flat_map(|batch| records::decode(batch).unwrap_or_default());
-    all.filter(move |(offset, _)| *offset >= from)
+    let decoded = committed_batches(world, tp, from).into_iter().flat_map(|batch| records::decode(batch).unwrap_or_default());
+    decoded.filter(move |(offset, _)| *offset >= from)
 }
 
-fn read(world: &World, topic: &str) -> Result<Value, String> {
-    let text = |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| STANDARD.encode(bytes));
-    let mut all = Vec::new();
-    for tp in partitions(world, topic)? {
-        all.extend(records_from(world, &tp, 0).map(|(offset, record)| {
-            let headers: Vec<Value> = record.headers.iter().map(|(name, value)| json!([name, text(value)])).collect();
+fn read_topic(world: &World, topic: &str) -> Result<Value, String> {
+    let encode = |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| STANDARD.encode(bytes));
+    let mut records = Vec::new();
+    for tp in topic_partitions(world, topic)? {
+        records.extend(records_from(world, &tp, 0).map(|(offset, record)| {
+            let headers: Vec<Value> = record.headers.iter().map(|(name, value)| json!([name, encode(value)])).collect();
             json!({
                 "partition": tp.partition,
                 "offset": offset,
                 "timestamp": record.timestamp_ms,
-                "key": text(&record.key),
-                "value": text(&record.value),
+                "key": encode(&record.key),
+                "value": encode(&record.value),
                 "headers": headers,
             })
         }));
     }
-    Ok(all.into())
+    Ok(records.into())
 }
 
 /// Without `topics`, this covers the topics that the group has been assigned or has committed offsets for.
 fn lag(world: &World, group: &str, topics: Option<Vec<String>>) -> Result<Option<usize>, String> {
-    let named = topics.iter().flatten().map(|topic| partitions(world, topic)).collect::<Result<Vec<_>, _>>()?;
+    let named = topics.iter().flatten().map(|topic| topic_partitions(world, topic)).collect::<Result<Vec<_>, _>>()?;
     let Some(group) = world.group(group) else { return Ok(None) };
     let assigned = group.members.iter().flat_map(|member| &member.assigned);
     let used: SortedSet<&str> = assigned.chain(group.committed.iter().map(|(tp, _)| tp)).map(|tp| &*tp.topic).collect();
     // A topic may have been deleted since then.
-    let all = if topics.is_some() { named } else { used.iter().flat_map(|topic| partitions(world, topic)).collect() };
-    let left = |tp: &TopicPartition| {
-        let offset = group.committed.iter().find(|(of, _)| of == tp).map_or(0, |(_, offset)| *offset);
+    let tps = if topics.is_some() { named } else { used.iter().flat_map(|topic| topic_partitions(world, topic)).collect() };
+    let partition_lag = |tp: &TopicPartition| {
+        let offset = group.committed.iter().find(|(committed_tp, _)| committed_tp == tp).map_or(0, |(_, offset)| *offset);
         records_from(world, tp, offset).count()
     };
-    Ok((!all.is_empty()).then(|| all.iter().flatten().map(left).sum()))
+    Ok((!tps.is_empty()).then(|| tps.iter().flatten().map(partition_lag).sum()))
 }
 
 #[cfg(test)]
@@ -255,20 +255,20 @@ mod tests {
     use super::*;
     use crate::base::Rng;
 
-    fn session(more: &str) -> Session {
-        let script = format!("kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3\n{more}");
+    fn session(extra_lines: &str) -> Session {
+        let script = format!("kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3\n{extra_lines}");
         let mut session = Session::start(&script, 1).unwrap();
         while !session.run_lines(1_000) {}
         assert_eq!(session.stopped(), None);
         session
     }
 
-    fn ask(session: &mut Session, request: Value) -> Result<Value, String> {
+    fn send_request(session: &mut Session, request: Value) -> Result<Value, String> {
         handle(session, Request::parse(&request.to_string())?)
     }
 
     fn write(session: &mut Session, records: Value) -> Result<Value, String> {
-        ask(session, json!({ "produce": { "topic": "orders", "records": records } }))
+        send_request(session, json!({ "produce": { "topic": "orders", "records": records } }))
     }
 
     #[test]
@@ -276,10 +276,10 @@ mod tests {
         let mut session = session("");
         let binary = json!({ "value": "AP8=", "headers": [["h", null]], "partition": 2, "timestamp": 7 });
         // Kafka's murmur2 test vector for "21" is -973932308, which is partition 0 of 3.
-        let placed = write(&mut session, json!([binary, { "key": "MjE=" }, { "value": "" }])).unwrap();
+        let offsets = write(&mut session, json!([binary, { "key": "MjE=" }, { "value": "" }])).unwrap();
         let expected = [(2, 0), (0, 0), (2, 1)].map(|(p, offset)| json!({ "partition": p, "offset": offset }));
-        assert_eq!(placed, json!(expected));
-        let read = ask(&mut session, json!({ "records": { "topic": "orders" } })).unwrap();
+        assert_eq!(offsets, json!(expected));
+        let read = send_request(&mut session, json!({ "records": { "topic": "orders" } })).unwrap();
         assert_eq!((&read[0]["key"], &read[0]["value"], &read[2]["value"]), (&json!("MjE="), &Value::Null, &json!("")));
         let expected = json!({ "partition": 2, "offset": 0, "timestamp": 7, "key": null, "value": "AP8=", "headers": [["h", null]] });
         assert_eq!(read[1], expected);
@@ -291,7 +291,7 @@ mod tests {
         let start = session.world().now();
         assert_eq!(write(&mut session, json!([{ "partition": 0 }])), Ok(json!([{ "partition": 0, "offset": 0 }])));
         assert!(session.world().now().since(start) > SimDuration::from_secs(5));
-        let save = ask(&mut session, json!({ "save": {} })).unwrap();
+        let save = send_request(&mut session, json!({ "save": {} })).unwrap();
         let replayed = Session::from_save(&STANDARD.decode(save.as_str().unwrap()).unwrap()).unwrap();
         assert_eq!((replayed.world().trace_hash(), replayed.difference()), (session.world().trace_hash(), None));
     }
@@ -304,7 +304,7 @@ mod tests {
              begin p\nsend p value=yes partition=0\nrun until acked(p) = 2 within 30s\ncommit p\nrun 1s\n\
              begin p\nsend p value=open partition=0\nrun until acked(p) = 3 within 30s",
         );
-        let read = ask(&mut session, json!({ "records": { "topic": "orders" } })).unwrap();
+        let read = send_request(&mut session, json!({ "records": { "topic": "orders" } })).unwrap();
         let values: Vec<_> = read.as_array().unwrap().iter().map(|it| (&it["offset"], &it["value"])).collect();
         assert_eq!(values, [(&json!(2), &json!(STANDARD.encode("yes")))]);
     }
@@ -312,7 +312,7 @@ mod tests {
     #[test]
     fn lag_counts_records_on_partitions_without_a_commit() {
         let mut session = session("");
-        let lag = |session: &mut Session| ask(session, json!({ "lag": { "group": "billing" } })).unwrap();
+        let lag = |session: &mut Session| send_request(session, json!({ "lag": { "group": "billing" } })).unwrap();
         write(&mut session, json!([{}, {}, {}, {}])).unwrap();
         assert_eq!(lag(&mut session), Value::Null);
         session
@@ -327,24 +327,24 @@ mod tests {
     #[test]
     fn explains_what_is_wrong() {
         let mut session = session("");
-        let wrong = |result: Result<Value, String>| result.unwrap_err();
+        let error_of = |result: Result<Value, String>| result.unwrap_err();
         assert_eq!(
-            wrong(ask(&mut session, json!({ "records": { "topic": "order" } }))),
+            error_of(send_request(&mut session, json!({ "records": { "topic": "order" } }))),
             "unknown topic `order` (known topics: orders)"
         );
         assert_eq!(
-            wrong(write(&mut session, json!([{}, { "partition": 3 }]))),
+            error_of(write(&mut session, json!([{}, { "partition": 3 }]))),
             "invalid partition 3: `orders` has partitions 0 to 2"
         );
-        assert!(wrong(write(&mut session, json!([{ "key": "?" }]))).starts_with("invalid base64"));
-        assert!(wrong(write(&mut session, json!([{ "vlaue": "" }]))).contains("unknown field `vlaue`"));
+        assert!(error_of(write(&mut session, json!([{ "key": "?" }]))).starts_with("invalid base64"));
+        assert!(error_of(write(&mut session, json!([{ "vlaue": "" }]))).contains("unknown field `vlaue`"));
         assert_eq!(
-            ask(&mut session, json!({ "records": { "topic": "orders" } })),
+            send_request(&mut session, json!({ "records": { "topic": "orders" } })),
             Ok(json!([])),
             "nothing was written"
         );
         let large = STANDARD.encode(vec![0; 2 << 20]);
-        assert!(wrong(write(&mut session, json!([{ "value": large }]))).contains("MESSAGE_TOO_LARGE"));
+        assert!(error_of(write(&mut session, json!([{ "value": large }]))).contains("MESSAGE_TOO_LARGE"));
     }
 
     #[test]
@@ -354,8 +354,8 @@ mod tests {
         let mut accepted = 0;
         for _ in 0..500 {
             let mut bytes = valid.as_bytes().to_vec();
-            let at = rng.below(bytes.len() as u64) as usize;
-            bytes[at] = b"-09{}[]\",:an "[rng.below(13) as usize];
+            let index = rng.below(bytes.len() as u64) as usize;
+            bytes[index] = b"-09{}[]\",:an "[rng.below(13) as usize];
             accepted += u32::from(
                 Request::parse(&String::from_utf8(bytes).unwrap()).and_then(|it| handle(&mut session, it)).is_ok(),
             );

@@ -9,26 +9,26 @@ use crate::sim::{BrokerSpec, Command};
 use crate::{GatewayError, ReadyBroker};
 
 /// The default network between brokers: a single data center, which is what real clients expect.
-const NETWORK: &str = "datacenter";
+const DEFAULT_NETWORK: &str = "datacenter";
 
 /// A script with lines inserted.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct CompletedScript {
     pub(crate) text: String,
     /// The numbers of the inserted lines in the new text.
-    added: Vec<u32>,
+    inserted_lines: Vec<u32>,
 }
 
 impl CompletedScript {
     /// Maps a position back to the user's script.
-    pub(crate) fn given(&self, at: Position) -> Position {
-        let before = self.added.iter().filter(|line| **line <= at.line).count() as u32;
+    pub(crate) fn original_position(&self, at: Position) -> Position {
+        let before = self.inserted_lines.iter().filter(|line| **line <= at.line).count() as u32;
         Position { line: (at.line - before).max(1), column: at.column }
     }
 
     /// Maps an error back to the user's script.
-    pub(crate) fn error(&self, error: &script::Error) -> GatewayError {
-        let at = self.given(Position { line: error.line, column: error.column });
+    pub(crate) fn original_error(&self, error: &script::Error) -> GatewayError {
+        let at = self.original_position(Position { line: error.line, column: error.column });
         GatewayError::Script(script::Error::new(at, error.message.clone()))
     }
 }
@@ -38,17 +38,17 @@ impl CompletedScript {
 ///
 /// # Errors
 /// Fails if the script is invalid, or if an address can't be advertised.
-pub fn plan(script: &str, host: &str, first_port: u16) -> Result<Vec<ReadyBroker>, GatewayError> {
+pub fn plan_addresses(script: &str, host: &str, first_port: u16) -> Result<Vec<ReadyBroker>, GatewayError> {
     let script = Script::parse(script).map_err(GatewayError::Script)?;
-    if let Some(line) = script.lines.iter().find(|line| joins(&line.kind)) {
-        return Err(GatewayError::Script(script::Error::new(line.at, NO_PORT)));
+    if let Some(line) = script.lines.iter().find(|line| adds_broker(&line.kind)) {
+        return Err(GatewayError::Script(script::Error::new(line.at, NO_PORT_ERROR)));
     }
     let mut brokers = Vec::new();
     let mut next = first_port;
     for broker in &script.spec.brokers {
-        let (id, own) = (broker.id, own_address(broker));
-        let port = if script.stated.ports.contains(&id) { own.port } else { counted(&mut next, &script)? };
-        let host = if script.stated.hosts.contains(&id) { own.host.to_string() } else { host.to_owned() };
+        let (id, address) = (broker.id, configured_address(broker));
+        let port = if script.stated.ports.contains(&id) { address.port } else { next_free_port(&mut next, &script)? };
+        let host = if script.stated.hosts.contains(&id) { address.host.to_string() } else { host.to_owned() };
         check_host(&host)?;
         brokers.push(ReadyBroker { id, host, port });
     }
@@ -62,32 +62,32 @@ pub fn authority(host: &str, port: u16) -> String {
 
 /// Returns the address that `--host` and `--port` set for a broker. If it has named listeners, this is an extra one at
 /// the end.
-fn own_address(broker: &BrokerSpec) -> &Endpoint {
+fn configured_address(broker: &BrokerSpec) -> &Endpoint {
     broker.listeners.last().map_or(&broker.listener, |listener| &listener.advertised)
 }
 
 /// The error for adding a broker to a running gateway.
-pub(crate) const NO_PORT: &str =
+pub(crate) const NO_PORT_ERROR: &str =
     "cannot add a broker to a running gateway: it only has ports for the brokers in its setup lines";
 
 /// Returns whether a statement adds a broker, now or later.
-pub(crate) fn joins(statement: &Statement) -> bool {
+pub(crate) fn adds_broker(statement: &Statement) -> bool {
     match statement {
         Statement::Change(Command::Broker(_)) => true,
-        Statement::At { then, .. } => joins(&then.kind),
+        Statement::At { then, .. } => adds_broker(&then.kind),
         _ => false,
     }
 }
 
 /// Returns the next port that the script hasn't assigned to a broker.
-fn counted(next: &mut u16, script: &Script) -> Result<u16, GatewayError> {
+fn next_free_port(next: &mut u16, script: &Script) -> Result<u16, GatewayError> {
     if *next == 0 {
         return Ok(0);
     }
-    let taken = |port: u16| {
-        script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && own_address(b).port == port)
+    let is_taken = |port: u16| {
+        script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && configured_address(b).port == port)
     };
-    while taken(*next) {
+    while is_taken(*next) {
         *next = next.checked_add(1).ok_or_else(out_of_ports)?;
     }
     let port = *next;
@@ -109,18 +109,18 @@ fn check_host(host: &str) -> Result<(), GatewayError> {
         );
         return Err(GatewayError::Address(message));
     }
-    let is_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':');
-    match !host.is_empty() && host.chars().all(is_name) {
+    let is_name_char = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_' | ':');
+    match !host.is_empty() && host.chars().all(is_name_char) {
         true => Ok(()),
         false => Err(GatewayError::Address(format!("invalid host name `{host}`"))),
     }
 }
 
 /// Inserts the settings that the script doesn't specify.
-pub(crate) fn compose(text: &str, script: &Script, brokers: &[ReadyBroker], now_ms: i64) -> CompletedScript {
+pub(crate) fn complete_script(text: &str, script: &Script, brokers: &[ReadyBroker], now_ms: i64) -> CompletedScript {
     let mut flags = String::new();
     if !script.stated.network {
-        flags.push_str(&format!(" --network {NETWORK}"));
+        flags.push_str(&format!(" --network {DEFAULT_NETWORK}"));
     }
     if !script.stated.date {
         flags.push_str(&format!(" --date {}", format_utc(now_ms)));
@@ -128,20 +128,20 @@ pub(crate) fn compose(text: &str, script: &Script, brokers: &[ReadyBroker], now_
     let broker = |broker: &ReadyBroker| format!("broker {} --host {} --port {}", broker.id, broker.host, broker.port);
     let mut lines: Vec<String> = text.split('\n').map(str::to_owned).collect();
     let mut added = Vec::new();
-    let is_set_up = |line: &&Line| matches!(line.kind, Statement::SetUp { .. });
+    let is_setup = |line: &&Line| matches!(line.kind, Statement::SetUp { .. });
     // Insert back to front, so that earlier positions stay valid.
-    let after = first_line(script, |line| !is_set_up(&line) && !is_note(line)).unwrap_or(lines.len());
+    let after = first_line(script, |line| !is_setup(&line) && !is_note(line)).unwrap_or(lines.len());
     let brokers: Vec<String> = brokers.iter().map(broker).collect();
-    let cluster = script.lines.iter().filter(is_set_up).find(|line| line.text.starts_with("cluster"));
-    insert(&mut lines, &mut added, after, brokers);
+    let cluster = script.lines.iter().filter(is_setup).find(|line| line.text.starts_with("cluster"));
+    insert_lines(&mut lines, &mut added, after, brokers);
     match cluster {
-        Some(line) => insert_word(&mut lines[line.at.line as usize - 1], line.at.column + 7, &flags),
+        Some(line) => insert_at_column(&mut lines[line.at.line as usize - 1], line.at.column + 7, &flags),
         None => {
             let before = first_line(script, |line| !is_note(line)).unwrap_or(after);
-            insert(&mut lines, &mut added, before, vec![format!("cluster{flags}")]);
+            insert_lines(&mut lines, &mut added, before, vec![format!("cluster{flags}")]);
         }
     }
-    CompletedScript { text: lines.join("\n"), added }
+    CompletedScript { text: lines.join("\n"), inserted_lines: added }
 }
 
 fn is_note(line: &Line) -> bool {
@@ -149,12 +149,12 @@ fn is_note(line: &Line) -> bool {
 }
 
 /// Returns the text line index at which the first matching script line starts.
-fn first_line(script: &Script, is_it: impl Fn(&Line) -> bool) -> Option<usize> {
-    script.lines.iter().find(|line| is_it(line)).map(|line| line.at.line as usize - 1)
+fn first_line(script: &Script, matches: impl Fn(&Line) -> bool) -> Option<usize> {
+    script.lines.iter().find(|line| matches(line)).map(|line| line.at.line as usize - 1)
 }
 
 /// Inserts lines before `index`, and records their line numbers.
-fn insert(lines: &mut Vec<String>, added: &mut Vec<u32>, index: usize, new: Vec<String>) {
+fn insert_lines(lines: &mut Vec<String>, added: &mut Vec<u32>, index: usize, new: Vec<String>) {
     let count = new.len() as u32;
     added.iter_mut().filter(|line| **line > index as u32).for_each(|line| *line += count);
     added.extend((1..=count).map(|nth| index as u32 + nth));
@@ -162,11 +162,11 @@ fn insert(lines: &mut Vec<String>, added: &mut Vec<u32>, index: usize, new: Vec<
 }
 
 /// Inserts text at a 1-based column, counted in characters.
-fn insert_word(line: &mut String, column: u32, text: &str) {
+fn insert_at_column(line: &mut String, column: u32, text: &str) {
     // A byte order mark doesn't count as a column.
     let marks = usize::from(line.starts_with('\u{feff}'));
-    let at = line.char_indices().nth(marks + column as usize - 1).map_or(line.len(), |(at, _)| at);
-    line.insert_str(at, text);
+    let offset = line.char_indices().nth(marks + column as usize - 1).map_or(line.len(), |(offset, _)| offset);
+    line.insert_str(offset, text);
 }
 
 #[cfg(test)]
@@ -178,7 +178,7 @@ mod tests {
         let script = Script::parse(text).expect("a script");
         let broker = |n: i32| ReadyBroker { id: n, host: "127.0.0.1".into(), port: 40_000 + n as u16 };
         let brokers: Vec<_> = script.spec.brokers.iter().map(|b| broker(b.id)).collect();
-        let composed = compose(text, &script, &brokers, 1_767_225_600_123);
+        let composed = complete_script(text, &script, &brokers, 1_767_225_600_123);
         let script = Script::parse(&composed.text).expect("still a script");
         (composed, script)
     }
@@ -192,8 +192,8 @@ mod tests {
              broker 1 --host 127.0.0.1 --port 40001\nbroker 2 --host 127.0.0.1 --port 40002\n\
              broker 3 --host 127.0.0.1 --port 40003\nkafka-topics.sh --list\nstatus"
         );
-        let given: Vec<u32> = script.lines.iter().map(|line| composed.given(line.at).line).collect();
-        assert_eq!(given, [1, 3, 3, 3, 3, 4, 5], "the original lines keep their numbers");
+        let original_lines: Vec<u32> = script.lines.iter().map(|line| composed.original_position(line.at).line).collect();
+        assert_eq!(original_lines, [1, 3, 3, 3, 3, 4, 5], "the original lines keep their numbers");
         assert_eq!(script.spec.start_ms, 1_767_225_600_123);
         assert_eq!(script.spec.network, NetworkProfile::DATACENTER);
         assert_eq!(script.spec.brokers[0].listener, Endpoint { host: "127.0.0.1".into(), port: 40_001 });
@@ -224,17 +224,17 @@ mod tests {
     fn an_empty_script_becomes_the_default_cluster() {
         let (composed, script) = composed("");
         assert_eq!(script.spec.brokers.len(), 3);
-        assert_eq!(composed.given(Position { line: 1, column: 1 }), Position { line: 1, column: 1 });
+        assert_eq!(composed.original_position(Position { line: 1, column: 1 }), Position { line: 1, column: 1 });
     }
 
     #[test]
     fn rejects_adding_a_broker() {
-        let refused = |script: &str| match plan(script, "localhost", 0) {
+        let rejection = |script: &str| match plan_addresses(script, "localhost", 0) {
             Err(GatewayError::Script(error)) => error.to_string(),
             other => panic!("{other:?}"),
         };
-        assert_eq!(refused("status\nbroker 4"), format!("2:1: {NO_PORT}"));
-        assert_eq!(refused("at 90s broker 4"), format!("1:1: {NO_PORT}"));
+        assert_eq!(rejection("status\nbroker 4"), format!("2:1: {NO_PORT_ERROR}"));
+        assert_eq!(rejection("at 90s broker 4"), format!("1:1: {NO_PORT_ERROR}"));
     }
 
     #[test]

@@ -5,17 +5,17 @@ use crate::compare::WhatIf;
 use crate::forms::Owner;
 use crate::scene::{Scene, is_system_topic};
 use crate::stage::Selection;
-use crate::timeline::{Chronicle, Mark, MarkDetail, MarkKind};
+use crate::timeline::{TimelineLog, Mark, MarkDetail, MarkKind};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// Starts the line of a what-if that leaves a command out, as in `without crash broker 2`. [`WhatIf`] and a branch's fork
 /// are released and stored, so they can't get a field for it. No script command starts with this word.
-pub const WITHOUT: &str = "without ";
+pub const WITHOUT_PREFIX: &str = "without ";
 
 /// The most ready questions that leave out one of the user's actions.
-const OMISSIONS: usize = 3;
+const MAX_OMISSION_QUESTIONS: usize = 3;
 
 /// The worker's report on the open branch. Backticks mark names.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,17 +55,17 @@ pub struct Answer {
 }
 
 /// Returns the what-ifs to offer at `now`, each with its question.
-pub fn ready_questions(
+pub fn suggested_what_ifs(
     actions: &[UserAction],
     scene: &Scene,
-    chronicle: &Chronicle,
+    timeline: &TimelineLog,
     now: SimTime,
 ) -> Vec<(String, WhatIf)> {
     let mut ranked: Vec<&UserAction> = actions.iter().collect();
     ranked.order_by_key(|action| Reverse((action.is_fault, action.at)));
     let mut questions = Vec::new();
-    for action in ranked.into_iter().take(OMISSIONS) {
-        questions.push((action.question.clone(), WhatIf::command(action.at, &format!("{WITHOUT}{}", action.line))));
+    for action in ranked.into_iter().take(MAX_OMISSION_QUESTIONS) {
+        questions.push((action.question.clone(), WhatIf::command(action.at, &format!("{WITHOUT_PREFIX}{}", action.line))));
     }
     let partitions = || scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic));
     let leader = partitions().filter_map(|(_, view)| view.leader).find(|id| scene.broker_process(*id).is_up());
@@ -75,18 +75,18 @@ pub fn ready_questions(
     }
     if let Some((name, producer)) = scene.producers.iter().min_by_key(|(_, producer)| producer.acks == -1) {
         let acks = if producer.acks == -1 { "1" } else { "all" };
-        let what = acks_what_if(name, acks);
-        questions.push((format!("What if `{name}` had used `acks={acks}`?"), what));
+        let what_if = acks_what_if(name, acks);
+        questions.push((format!("What if `{name}` had used `acks={acks}`?"), what_if));
     }
     // This setting matters only when a replica fails.
     let stricter = partitions().find_map(|(tp, view)| {
-        let wanted = scene.topics.get(&tp.topic)?.min_isr + 1;
-        let at = before_first_fault(chronicle, chronicle.leaderships(tp).first()?.at)?;
-        (wanted as usize <= view.replicas.len()).then_some((&tp.topic, wanted, at))
+        let min_isr = scene.topics.get(&tp.topic)?.min_isr + 1;
+        let at = before_first_fault(timeline, timeline.leaderships(tp).first()?.at)?;
+        (min_isr as usize <= view.replicas.len()).then_some((&tp.topic, min_isr, at))
     });
-    if let Some((topic, wanted, at)) = stricter {
-        let what = WhatIf::setting(at, Owner::Topic(topic.clone()), "min.insync.replicas", &wanted.to_string());
-        questions.push((format!("What if `{topic}` had `min.insync.replicas={wanted}`?"), what));
+    if let Some((topic, min_isr, at)) = stricter {
+        let what_if = WhatIf::setting(at, Owner::Topic(topic.clone()), "min.insync.replicas", &min_isr.to_string());
+        questions.push((format!("What if `{topic}` had `min.insync.replicas={min_isr}`?"), what_if));
     }
     questions
 }
@@ -97,8 +97,8 @@ pub fn acks_what_if(producer: &Arc<str>, acks: &str) -> WhatIf {
 }
 
 /// Returns the moment a second before the first fault after `start`, or halfway there if that's later.
-fn before_first_fault(chronicle: &Chronicle, start: SimTime) -> Option<SimTime> {
-    let mut marks = chronicle.marks().iter();
+fn before_first_fault(timeline: &TimelineLog, start: SimTime) -> Option<SimTime> {
+    let mut marks = timeline.marks().iter();
     let fault = marks.find(|mark| mark.at > start && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash))?;
     Some(SimTime(fault.at.0.saturating_sub(1_000_000).max(start.0.midpoint(fault.at.0))))
 }
@@ -108,19 +108,19 @@ fn before_first_fault(chronicle: &Chronicle, start: SimTime) -> Option<SimTime> 
 pub fn event_to_explain<'a>(
     subject: &Selection,
     scene: &Scene,
-    chronicle: &'a Chronicle,
+    timeline: &'a TimelineLog,
     now: SimTime,
 ) -> Option<&'a Mark> {
     let partition = subject.partition().and_then(|tp| scene.partitions.get(tp));
-    let hits = |mark: &Mark, id: i32| {
+    let affects = |mark: &Mark, id: i32| {
         matches!(mark.detail, MarkDetail::Fault { broker, .. } if broker == Some(id))
-            || chronicle.processes(id).iter().any(|change| change.at == mark.at)
+            || timeline.processes(id).iter().any(|change| change.at == mark.at)
     };
-    let commands = chronicle.marks().iter().filter(|mark| mark.at <= now && mark.kind.is_command());
+    let commands = timeline.marks().iter().filter(|mark| mark.at <= now && mark.kind.is_command());
     let mut faults = commands.filter(|mark| mark.kind != MarkKind::Command);
-    let on_broker = faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| hits(mark, *id))));
+    let on_broker = faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| affects(mark, *id))));
     let group = if let Selection::Group(id) = subject { scene.groups.get(id) } else { None };
     let members = group.into_iter().flat_map(|view| &view.members).map(|member| member.client.to_string());
-    let named = members.chain([subject.name(scene)]).filter_map(|name| chronicle.last_about(&name, now.0 as f64));
+    let named = members.chain([subject.name(scene)]).filter_map(|name| timeline.last_about(&name, now.0 as f64));
     named.chain(on_broker).max_by_key(|mark| mark.id)
 }

@@ -1,12 +1,14 @@
-//! Released methods that need the engine. [`crate::base::compat`] explains how they keep working.
+//! Released methods that need the engine or the `legacy` crate. [`crate::base::compat`] explains how they keep working.
 
 use crate::base::compat::Moved;
 use crate::base::{SimTime, SortedMap, TopicPartition};
 use crate::caption::{Caption, Captioner};
+use crate::compare::PairPlayer;
+use crate::stage::{NavDirection, Selection};
 use crate::forms::{ConfigCatalog, Draft, Owner, Settings, Verdict};
 use crate::inspector::{Dissection, Instance};
 use crate::scene::{PartitionView, Scene};
-use crate::timeline::{Chapter, Line, Write};
+use crate::timeline::{TimelineDelta, Line, Write};
 use std::sync::Arc;
 
 impl Captioner {
@@ -14,6 +16,27 @@ impl Captioner {
     #[deprecated(note = "renamed to `caption`")]
     pub fn story(&self) -> &Caption {
         self.caption()
+    }
+}
+
+impl PairPlayer {
+    /// Returns one side's presentation view, or `None` if the whole cluster is shown. Both sides get the same
+    /// producers, and the same consumers of a topic. `still` leaves out the messages in flight.
+    pub fn hall<'a, E>(&'a self, side: usize, still: bool) -> <Self as Moved<0, (&'a Self, usize, bool), E>>::Output
+    where
+        Self: Moved<0, (&'a Self, usize, bool), E>,
+    {
+        Self::call((self, side, still))
+    }
+}
+
+impl Selection {
+    /// Returns the selection that an arrow key moves to in a `view::Layout`.
+    pub fn moved<'a, Layout, E>(&'a self, direction: NavDirection, scene: &'a Scene, layout: &'a Layout) -> Option<Self>
+    where
+        Self: Moved<0, (&'a Scene, &'a Layout), E, Output = Vec<Vec<Self>>>,
+    {
+        self.moved_in(direction, &Self::call((scene, layout)))
     }
 }
 
@@ -93,7 +116,7 @@ impl Write {
     }
 }
 
-impl Chapter {
+impl TimelineDelta {
     /// Same as `narrate::is_marked` in the `watch` crate.
     pub fn is_told<'a, Event, E>(event: &'a Event) -> bool
     where

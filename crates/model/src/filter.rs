@@ -1,7 +1,7 @@
 //! Filters the rows of the Tables and Messages tabs.
 
 use crate::base::{Sort, TopicPartition};
-use crate::scene::{MessagePayload, PacketView, PartitionView, Scene, is_real, is_system_topic};
+use crate::scene::{MessagePayload, PacketView, PartitionView, Scene, is_real_client, is_system_topic};
 
 /// The filter for the messages to and from real clients.
 pub const REAL_CLIENTS: &str = "real clients";
@@ -37,7 +37,7 @@ impl Filter {
         self.matches(&format!("{} {kind}", packet.api))
             || self.matches(&format!("{} v{} {kind}", packet.api, packet.version))
             || self.matches(&format!("{} to {}", scene.host_name(packet.from), scene.host_name(packet.to)))
-            || self.0 == REAL_CLIENTS && (is_real(packet.from) || is_real(packet.to))
+            || self.0 == REAL_CLIENTS && (is_real_client(packet.from) || is_real_client(packet.to))
             || self.matches(&packet.summary())
             || partitions.iter().any(|tp| self.matches(&tp.to_string()))
     }

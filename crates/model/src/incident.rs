@@ -77,11 +77,11 @@ pub fn time_of_day(seconds: u32) -> String {
 
 /// Finds the first word of a menu's command that the player still has to replace.
 pub fn placeholder(command: &str) -> Option<std::ops::Range<usize>> {
-    const WORDS: [&str; 9] = ["COUNT", "GROUP", "ID", "KEY=VALUE", "NAME", "OFFSET", "PARTITION", "PRODUCER", "TOPIC"];
+    const PLACEHOLDERS: [&str; 9] = ["COUNT", "GROUP", "ID", "KEY=VALUE", "NAME", "OFFSET", "PARTITION", "PRODUCER", "TOPIC"];
     let mut start = 0;
     // A filter can search for one of these words, and a heredoc can contain them.
     for word in command.split(['|', '\n']).next()?.split([' ', ':']) {
-        if WORDS.contains(&word) {
+        if PLACEHOLDERS.contains(&word) {
             return Some(start..start + word.len());
         }
         start += word.len() + 1;
@@ -107,7 +107,7 @@ pub fn as_list(output: &str) -> Option<String> {
 }
 
 /// Formats a duration as minutes and seconds.
-pub fn stopwatch(seconds: u32) -> String {
+pub fn format_stopwatch(seconds: u32) -> String {
     format!("{}:{:02}", seconds / 60, seconds % 60)
 }
 
@@ -165,7 +165,7 @@ pub struct ChartLine {
 }
 
 /// Formats a reading, which is missing while its source is down.
-pub fn reading(unit: Unit, value: Option<u64>) -> String {
+pub fn format_reading(unit: Unit, value: Option<u64>) -> String {
     value.map_or("no data".into(), |value| unit.format(value))
 }
 

@@ -5,7 +5,6 @@
 //! every packet is one message of the trace.
 
 pub mod activity;
-pub mod address;
 pub mod caption;
 pub mod compare;
 mod compat;
@@ -34,5 +33,6 @@ pub mod terms;
 pub mod text;
 pub mod timeline;
 pub mod tour;
+pub mod url;
 
 use terrarium_base as base;

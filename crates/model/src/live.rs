@@ -9,7 +9,7 @@ use crate::caption::{CaptionContext, CaptionWeight, caption};
 use crate::link::decode;
 use crate::scene::{self, Delta, Process, Scene};
 use crate::stage::Selection;
-use crate::timeline::{Chronicle, Line};
+use crate::timeline::{TimelineLog, Line};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,15 +27,14 @@ const MAX_LEAD: f64 = 1.2e6;
 /// How far the clock may be ahead of an update when it arrives, in microseconds.
 const MAX_DRIFT: f64 = 1e5;
 
-/// The speed of a replay.
-const SLOW_MOTION: f64 = 0.25;
+const REPLAY_SPEED: f64 = 0.25;
 
 /// How long before the trouble a replay starts, and how much it covers if there was no trouble.
-const RUN_UP: SimDuration = SimDuration::from_secs(1);
-const REPLAY: SimDuration = SimDuration::from_secs(10);
+const REPLAY_LEAD_IN: SimDuration = SimDuration::from_secs(1);
+const DEFAULT_REPLAY_LENGTH: SimDuration = SimDuration::from_secs(10);
 
 /// How long the caption names a member that is gone, after its group has rebalanced.
-const DEPARTURE_SHOWN: SimDuration = SimDuration::from_secs(3);
+const DEPARTURE_CAPTION_DURATION: SimDuration = SimDuration::from_secs(3);
 
 /// One sample of the cluster. `Head` must match its first fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -54,7 +53,7 @@ pub struct Update {
 }
 
 /// The start of an encoded [`Update`]: its time, its health, and whether it's a keyframe.
-type Head = (SimTime, Health, bool);
+type UpdateHeader = (SimTime, Health, bool);
 
 /// Where clients connect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,38 +111,38 @@ pub struct Entry {
 
 /// The most recent updates, numbered from 0. The oldest one is always a keyframe.
 #[derive(Clone, Debug, Default)]
-pub struct Reel {
+pub struct UpdateBuffer {
     entries: VecDeque<Entry>,
-    first: u64,
+    first_number: u64,
     bytes: usize,
 }
 
-impl Reel {
+impl UpdateBuffer {
     /// Adds an encoded update, and drops old ones to stay within the limits. Ignores anything else.
     pub fn push(&mut self, bytes: Arc<[u8]>) {
-        let Some((at, health, is_keyframe)) = decode::<Head>(&bytes) else { return };
+        let Some((at, health, is_keyframe)) = decode::<UpdateHeader>(&bytes) else { return };
         self.bytes += bytes.len();
         self.entries.push_back(Entry { at, health, is_keyframe, bytes });
         while self.bytes > MAX_BYTES || self.entries.len() > MAX_UPDATES {
             let Some(next) = self.entries.iter().skip(1).position(|entry| entry.is_keyframe) else { return };
             self.bytes -= self.entries.drain(..=next).map(|entry| entry.bytes.len()).sum::<usize>();
-            self.first += next as u64 + 1;
+            self.first_number += next as u64 + 1;
         }
     }
 
     /// Returns the number of the oldest update.
-    pub fn first(&self) -> u64 {
-        self.first
+    pub fn first_number(&self) -> u64 {
+        self.first_number
     }
 
     pub fn get(&self, number: u64) -> Option<&Entry> {
-        self.entries.get(usize::try_from(number.checked_sub(self.first)?).ok()?)
+        self.entries.get(usize::try_from(number.checked_sub(self.first_number)?).ok()?)
     }
 }
 
 /// The cluster at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Shown {
+pub struct LiveState {
     pub scene: Scene,
     /// The event log's recent lines, oldest first.
     pub log: Vec<Line>,
@@ -162,14 +161,14 @@ struct Departure {
     at: SimTime,
 }
 
-impl Shown {
+impl LiveState {
     /// Returns the headline and the detail of a caption about the trouble at `at`, if there is any.
-    pub fn trouble(&self, at: SimTime) -> Option<(String, String)> {
-        let (scene, chronicle) = (&self.scene, &Chronicle::default());
-        let now = caption(&CaptionContext { scene, at, chronicle, waits: &scene::waits(scene, at), news: &[] });
-        let is_urgent = now.weight >= CaptionWeight::Wait && !matches!(now.about, Some(Selection::Group(_)));
+    pub fn problem_caption(&self, at: SimTime) -> Option<(String, String)> {
+        let (scene, timeline) = (&self.scene, &TimelineLog::default());
+        let current = caption(&CaptionContext { scene, at, timeline, waits: &scene::waits(scene, at), notable_events: &[] });
+        let is_urgent = current.weight >= CaptionWeight::Wait && !matches!(current.about, Some(Selection::Group(_)));
         let Some(Departure { group, client, has_expired, .. }) = self.departure.as_ref().filter(|_| !is_urgent) else {
-            return (now.weight > CaptionWeight::Calm).then_some((now.headline, now.detail));
+            return (current.weight > CaptionWeight::Calm).then_some((current.headline, current.detail));
         };
         let headline = match has_expired {
             true => format!("`{client}` *missed its heartbeats* and was removed from group `{group}`."),
@@ -189,19 +188,19 @@ impl Shown {
             (self.scene, self.log) = Default::default();
         }
         update.delta.apply(&mut self.scene);
-        self.departure = self.departure.take().and_then(|it| match self.is_rebalancing(&it.group) {
-            true => Some(Departure { at: update.at, ..it }),
-            false => (update.at < it.at + DEPARTURE_SHOWN).then_some(it),
+        self.departure = self.departure.take().and_then(|departure| match self.is_rebalancing(&departure.group) {
+            true => Some(Departure { at: update.at, ..departure }),
+            false => (update.at < departure.at + DEPARTURE_CAPTION_DURATION).then_some(departure),
         });
         for (id, old) in &before {
             let Some(new) = self.scene.groups.get(id) else { continue };
             if new.members.iter().any(|member| old.members.iter().all(|it| it.id != member.id)) {
                 self.departure.take_if(|it| it.group == *id);
-            } else if let Some(gone) = old.members.iter().find(|member| new.members.iter().all(|it| it.id != member.id))
+            } else if let Some(departed) = old.members.iter().find(|member| new.members.iter().all(|it| it.id != member.id))
             {
-                let has_expired = gone.session.is_some_and(|session| session.until <= update.at);
+                let has_expired = departed.session.is_some_and(|session| session.until <= update.at);
                 self.departure =
-                    Some(Departure { group: id.clone(), client: gone.client.clone(), has_expired, at: update.at });
+                    Some(Departure { group: id.clone(), client: departed.client.clone(), has_expired, at: update.at });
             }
         }
         keep_recent(&mut self.log, update.log);
@@ -211,8 +210,8 @@ impl Shown {
 
 /// A moment in the recording.
 #[derive(Clone, Debug)]
-struct Past {
-    shown: Shown,
+struct PastState {
+    state: LiveState,
     /// The number of the next update to apply.
     next: u64,
     is_playing: bool,
@@ -225,14 +224,14 @@ pub struct LivePlayer {
     /// The terminal's lines, oldest first.
     pub printed: Vec<Line>,
     pub metrics: OperatorMetrics,
-    reel: Reel,
-    present: Shown,
-    past: Option<Past>,
+    updates: UpdateBuffer,
+    present: LiveState,
+    past: Option<PastState>,
 }
 
 impl LivePlayer {
     /// Takes in an encoded update. Returns `false` if it can't be read.
-    pub fn hear(&mut self, bytes: Arc<[u8]>) -> bool {
+    pub fn handle_update(&mut self, bytes: Arc<[u8]>) -> bool {
         let Some(mut update) = decode::<Update>(&bytes) else { return false };
         update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
@@ -242,17 +241,17 @@ impl LivePlayer {
         // After the gateway has stalled, its clock is behind ours.
         self.present.now = self.present.now.min(update.at.0 as f64 + MAX_DRIFT);
         self.present.apply(update);
-        self.reel.push(bytes);
+        self.updates.push(bytes);
         true
     }
 
     /// Returns the moment on screen.
-    pub fn shown(&self) -> &Shown {
-        self.past.as_ref().map_or(&self.present, |past| &past.shown)
+    pub fn shown(&self) -> &LiveState {
+        self.past.as_ref().map_or(&self.present, |past| &past.state)
     }
 
     /// Returns the most recent moment.
-    pub fn present(&self) -> &Shown {
+    pub fn present(&self) -> &LiveState {
         &self.present
     }
 
@@ -266,15 +265,15 @@ impl LivePlayer {
     }
 
     /// Returns the times of the oldest and the newest update.
-    pub fn span(&self) -> (SimTime, SimTime) {
+    pub fn time_range(&self) -> (SimTime, SimTime) {
         let at = |entry: Option<&Entry>| entry.map_or(SimTime::ZERO, |entry| entry.at);
-        (at(self.reel.entries.front()), at(self.reel.entries.back()))
+        (at(self.updates.entries.front()), at(self.updates.entries.back()))
     }
 
     /// Returns the cluster's health at the start of the recording, and each change since.
-    pub fn changes(&self) -> Vec<(SimTime, Health)> {
+    pub fn health_changes(&self) -> Vec<(SimTime, Health)> {
         let mut changes: Vec<(SimTime, Health)> = Vec::new();
-        for entry in &self.reel.entries {
+        for entry in &self.updates.entries {
             if changes.last().is_none_or(|(_, health)| *health != entry.health) {
                 changes.push((entry.at, entry.health));
             }
@@ -284,14 +283,14 @@ impl LivePlayer {
 
     /// Advances the clocks by `ms` of real time.
     pub fn tick(&mut self, ms: f64) {
-        let end = self.span().1.0 as f64;
+        let end = self.time_range().1.0 as f64;
         self.present.now = (self.present.now + ms * 1e3).min(end + MAX_LEAD);
         let Some(past) = self.past.as_mut().filter(|past| past.is_playing) else { return };
-        match self.reel.get(past.next) {
+        match self.updates.get(past.next) {
             // Don't crawl through time that a command skipped.
             Some(next) => {
-                let now = (past.shown.now + ms * 1e3 * SLOW_MOTION).max(next.at.0 as f64 - MAX_LEAD);
-                past.play(&self.reel, now);
+                let now = (past.state.now + ms * 1e3 * REPLAY_SPEED).max(next.at.0 as f64 - MAX_LEAD);
+                past.play_until(&self.updates, now);
             }
             None => self.past = None,
         }
@@ -299,11 +298,11 @@ impl LivePlayer {
 
     /// Shows the cluster as it was at the given time. At or after the newest update, it shows the present.
     pub fn seek(&mut self, at: SimTime) {
-        let (start, end) = self.span();
-        let keyframe = self.reel.entries.iter().rposition(|entry| entry.is_keyframe && entry.at <= at.max(start));
+        let (start, end) = self.time_range();
+        let keyframe = self.updates.entries.iter().rposition(|entry| entry.is_keyframe && entry.at <= at.max(start));
         self.past = keyframe.filter(|_| at < end).map(|index| {
-            let mut past = Past { shown: Shown::default(), next: self.reel.first + index as u64, is_playing: false };
-            past.play(&self.reel, at.max(start).0 as f64);
+            let mut past = PastState { state: LiveState::default(), next: self.updates.first_number + index as u64, is_playing: false };
+            past.play_until(&self.updates, at.max(start).0 as f64);
             past
         });
     }
@@ -316,26 +315,26 @@ impl LivePlayer {
     /// Starts or pauses a replay in slow motion. From the present, it starts just before the most recent trouble.
     pub fn toggle_replay(&mut self) {
         if self.past.is_none() {
-            let changes = self.changes();
+            let changes = self.health_changes();
             // Any other change is a step toward recovery.
             let is_disruption = |from, to| {
                 matches!((from, to), (Health::Fine, _) | (_, Health::Offline) | (Health::Degraded, Health::Rebalancing))
             };
-            let trouble = changes.windows(2).rfind(|pair| is_disruption(pair[0].1, pair[1].1)).map(|pair| pair[1].0);
-            let (from, before) = trouble.map_or((self.span().1, REPLAY), |at| (at, RUN_UP));
+            let disruption_at = changes.windows(2).rfind(|pair| is_disruption(pair[0].1, pair[1].1)).map(|pair| pair[1].0);
+            let (from, before) = disruption_at.map_or((self.time_range().1, DEFAULT_REPLAY_LENGTH), |at| (at, REPLAY_LEAD_IN));
             self.seek(SimTime(from.0.saturating_sub(before.0)));
         }
         self.past.iter_mut().for_each(|past| past.is_playing = !past.is_playing);
     }
 }
 
-impl Past {
-    fn play(&mut self, reel: &Reel, now: f64) {
-        while let Some(entry) = reel.get(self.next).filter(|entry| entry.at.0 as f64 <= now) {
-            decode(&entry.bytes).into_iter().for_each(|update| self.shown.apply(update));
+impl PastState {
+    fn play_until(&mut self, updates: &UpdateBuffer, now: f64) {
+        while let Some(entry) = updates.get(self.next).filter(|entry| entry.at.0 as f64 <= now) {
+            decode(&entry.bytes).into_iter().for_each(|update| self.state.apply(update));
             self.next += 1;
         }
-        self.shown.now = now;
+        self.state.now = now;
     }
 }
 
@@ -361,7 +360,7 @@ mod tests {
             let health = if (20..30).contains(&n) { Health::Offline } else { Health::Fine };
             let update =
                 Update { at: at(n), health, keyframe, delta: Delta::between(before, scene), ..Update::default() };
-            assert!(player.hear(encode(&update).into()));
+            assert!(player.handle_update(encode(&update).into()));
         }
         (player, scenes)
     }
@@ -381,7 +380,7 @@ mod tests {
     #[test]
     fn a_replay_starts_before_the_trouble_and_ends_in_the_present() {
         let (mut player, scenes) = recorded(50);
-        assert_eq!(player.changes(), [(at(0), Health::Fine), (at(20), Health::Offline), (at(30), Health::Fine)]);
+        assert_eq!(player.health_changes(), [(at(0), Health::Fine), (at(20), Health::Offline), (at(30), Health::Fine)]);
         player.toggle_replay();
         assert_eq!(player.shown().scene, scenes[10]);
         player.tick(2_000.0);
@@ -395,22 +394,22 @@ mod tests {
         let (mut player, _) = recorded(2);
         player.tick(5_000.0);
         assert_eq!(player.present().now, at(1).0 as f64 + MAX_LEAD);
-        player.hear(encode(&Update { at: at(2), ..Update::default() }).into());
+        player.handle_update(encode(&Update { at: at(2), ..Update::default() }).into());
         assert_eq!(player.present().now, at(3).0 as f64);
     }
 
     #[test]
-    fn a_reel_stays_within_its_limits_and_starts_with_a_keyframe() {
+    fn an_update_buffer_stays_within_its_limits_and_starts_with_a_keyframe() {
         for (size, count) in [(0, 3 * MAX_UPDATES), (1 << 20, 100)] {
-            let mut reel = Reel::default();
+            let mut buffer = UpdateBuffer::default();
             for n in 0..count {
                 let mut bytes = encode(&(at(n), Health::Fine, n % 10 == 0));
                 bytes.resize(bytes.len() + size, 0);
-                reel.push(bytes.into());
-                assert!(reel.entries.len() <= MAX_UPDATES && reel.bytes <= MAX_BYTES && reel.entries[0].is_keyframe);
+                buffer.push(bytes.into());
+                assert!(buffer.entries.len() <= MAX_UPDATES && buffer.bytes <= MAX_BYTES && buffer.entries[0].is_keyframe);
             }
-            assert!(reel.first() > 0 && reel.get(reel.first() - 1).is_none());
-            assert_eq!(reel.get(count as u64 - 1).map(|entry| entry.at), Some(at(count - 1)));
+            assert!(buffer.first_number() > 0 && buffer.get(buffer.first_number() - 1).is_none());
+            assert_eq!(buffer.get(count as u64 - 1).map(|entry| entry.at), Some(at(count - 1)));
         }
     }
 }

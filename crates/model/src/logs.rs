@@ -55,11 +55,11 @@ impl Explanation {
         let count = match (self.unrecognized, self.lines) {
             (0, _) => return "Every line was recognized.".into(),
             (1, 1) => "This line wasn’t recognized. It".into(),
-            (1, all) => format!("1 of {} lines wasn’t recognized. It", Unit::Count.format(all as u64)),
-            (some, all) => format!(
+            (1, total) => format!("1 of {} lines wasn’t recognized. It", Unit::Count.format(total as u64)),
+            (unrecognized, total) => format!(
                 "{} of {} lines weren’t recognized. They",
-                Unit::Count.format(some as u64),
-                Unit::Count.format(all as u64)
+                Unit::Count.format(unrecognized as u64),
+                Unit::Count.format(total as u64)
             ),
         };
         match (self.unrecognized_errors, self.unrecognized) {

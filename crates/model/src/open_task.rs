@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// How many seeds a solution has to pass. Consecutive seeds cover every column of the test's `vary` lines.
-pub const RUNS: u64 = 3;
+pub const REQUIRED_RUNS: u64 = 3;
 
 /// The seeds of the tests. The learner's own cluster has seed 1.
 pub const TEST_SEEDS: std::ops::RangeInclusive<u64> = 2..=13;
@@ -22,7 +22,7 @@ pub struct OpenTask<'a> {
 
 impl<'a> OpenTask<'a> {
     /// Returns `None` if a section is missing.
-    pub fn read(text: &'a str) -> Option<Self> {
+    pub fn parse(text: &'a str) -> Option<Self> {
         let (setup, rest) = text.split_once("\n--- hints\n")?;
         let (hints, rest) = rest.split_once("\n--- test\n")?;
         let (test, explanation) = rest.split_once("\n--- explanation\n")?;
@@ -45,12 +45,12 @@ impl<'a> OpenTask<'a> {
     }
 
     pub fn requirements(&self) -> impl Iterator<Item = &'a str> {
-        self.test.lines().filter_map(|line| Some(requirement(line)?.0))
+        self.test.lines().filter_map(|line| Some(parse_requirement(line)?.0))
     }
 }
 
 /// Splits a `require` line into its text and its predicate.
-pub fn requirement(line: &str) -> Option<(&str, &str)> {
+pub fn parse_requirement(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("require \"")?.split_once("\" --if ")
 }
 
@@ -74,7 +74,7 @@ mod tests {
 
     #[test]
     fn a_file_is_split_into_its_parts() {
-        let task = OpenTask::read(TEXT).unwrap();
+        let task = OpenTask::parse(TEXT).unwrap();
         assert_eq!((task.title(), task.hints, task.explanation), ("Fix it", "Look.", "Good."));
         assert_eq!(Vec::from_iter(task.brief().chain(task.requirements())), ["It’s broken.", "Lose nothing"]);
         assert_eq!(task.program(), Some(("app", "> # Fix it\n> It’s broken.\ncluster")));
@@ -85,7 +85,7 @@ mod tests {
         let mut rng = Rng::stream(1, "open tasks");
         for _ in 0..2_000 {
             let text: String = TEXT.chars().filter(|_| rng.below(40) > 0).collect();
-            let Some(task) = OpenTask::read(&text) else { continue };
+            let Some(task) = OpenTask::parse(&text) else { continue };
             let mut parts = task.brief().chain(task.requirements()).chain(task.program().map(|(name, _)| name));
             assert!(parts.all(|part| text.contains(part)) && text.contains(task.title()));
         }

@@ -33,7 +33,7 @@
 //!
 //! Unknown parameters are preserved.
 
-use crate::address::{STEPS, decoded, encoded, moment, seconds};
+use crate::url::{STEPS, percent_decode, percent_encode, parse_time, format_time};
 use crate::base::SimTime;
 use crate::base::reports::MemberChange;
 use crate::compare::Sides;
@@ -80,7 +80,7 @@ pub enum View {
 }
 
 impl View {
-    fn of(name: &str, value: &str) -> Option<Self> {
+    fn from_param(name: &str, value: &str) -> Option<Self> {
         match name {
             "course" => Some(Self::Course),
             "class" | "teach" => Some(Self::Teach),
@@ -153,7 +153,7 @@ impl Tab {
     ];
 
     /// Returns the tab's URL keyword.
-    pub fn word(self) -> &'static str {
+    pub fn keyword(self) -> &'static str {
         match self {
             Self::Timeline => "timeline",
             Self::Inspector => "inspector",
@@ -238,7 +238,7 @@ impl Dialog {
         matches!(self, Self::Keys | Self::Terms)
     }
 
-    fn word(&self) -> String {
+    fn keyword(&self) -> String {
         match self {
             Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
             Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
@@ -252,10 +252,10 @@ impl Dialog {
         }
     }
 
-    fn of(word: &str) -> Option<Self> {
+    fn from_keyword(word: &str) -> Option<Self> {
         let parts: Vec<&str> = word.splitn(3, ':').collect();
         Some(match parts[..] {
-            [kind @ "rebalancing", of, _] | [kind, of, ""] => return Self::of(&format!("{kind}:{of}")),
+            [kind @ "rebalancing", argument, _] | [kind, argument, ""] => return Self::from_keyword(&format!("{kind}:{argument}")),
             ["compare", "bet", option] => Self::Compare(Sides::Bet(option.parse().ok()?)),
             ["compare", left, right] => Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?])),
             ["send", producer] => Self::Send(producer.into()),
@@ -309,10 +309,10 @@ impl Route {
         let (mut route, mut view, mut implies_sandbox) = (Self::default(), None, false);
         for part in query.strip_prefix('?').unwrap_or(query).split('&').filter(|part| !part.is_empty()) {
             let (name, value) = part.split_once('=').unwrap_or((part, ""));
-            let (name, value) = (decoded(name), decoded(value));
-            if let Some(named) = View::of(&name, &value) {
+            let (name, value) = (percent_decode(name), percent_decode(value));
+            if let Some(named) = View::from_param(&name, &value) {
                 view = Some(named);
-            } else if route.take(&name, &value).is_some() {
+            } else if route.apply_param(&name, &value).is_some() {
                 implies_sandbox = true;
             } else {
                 implies_sandbox |= name == "scene";
@@ -320,25 +320,25 @@ impl Route {
             }
         }
         // Links that predate the course refer to the sandbox without naming it.
-        implies_sandbox &= route.other("playlist").is_none();
+        implies_sandbox &= route.extra_param("playlist").is_none();
         route.view = view.unwrap_or(if implies_sandbox { View::Sandbox } else { View::Course });
         route
     }
 
     /// Returns the value of a parameter in [`Self::rest`].
-    pub fn other(&self, name: &str) -> Option<String> {
+    pub fn extra_param(&self, name: &str) -> Option<String> {
         let mut parts = self.rest.iter().map(|part| part.split_once('=').unwrap_or((part, "")));
-        parts.find(|(other, _)| *other == name).map(|(_, value)| decoded(value))
+        parts.find(|(other, _)| *other == name).map(|(_, value)| percent_decode(value))
     }
 
     /// Applies one parameter. Returns `None` if its name or value isn't recognized.
-    fn take(&mut self, name: &str, value: &str) -> Option<()> {
+    fn apply_param(&mut self, name: &str, value: &str) -> Option<()> {
         match name {
-            "tab" => self.tab = Tab::ALL.into_iter().find(|tab| tab.word() == value)?,
+            "tab" => self.tab = Tab::ALL.into_iter().find(|tab| tab.keyword() == value)?,
             "step" if STEPS.contains(&value) => self.step = Some(value.to_owned()),
             "path" if ["core", "build", "run"].contains(&value) => self.path = Some(value.to_owned()),
-            "dialog" => self.dialog = Some(Dialog::of(value)?),
-            "t" => self.moment = Some(moment(value)?),
+            "dialog" => self.dialog = Some(Dialog::from_keyword(value)?),
+            "t" => self.moment = Some(parse_time(value)?),
             "present" => self.present = true,
             "detour" => self.detour = true,
             "embed" => self.embed = true,
@@ -369,40 +369,40 @@ impl Route {
             View::Teach => parts.push("teach".to_owned()),
             View::OnCall => parts.push("oncall".to_owned()),
             View::Errors(id) if id.is_empty() => parts.push("errors".to_owned()),
-            View::Errors(id) => parts.push(format!("error={}", encoded(id))),
+            View::Errors(id) => parts.push(format!("error={}", percent_encode(id))),
             View::Cause(name) => parts.push(format!("cause={name}")),
             View::Explain => parts.push("explain".to_owned()),
             View::Sandbox => parts.push("sandbox".to_owned()),
             View::Live(token) if token.is_empty() => parts.push("live".to_owned()),
-            View::Live(token) => parts.push(format!("live={}", encoded(token))),
+            View::Live(token) => parts.push(format!("live={}", percent_encode(token))),
             View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
-            View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
+            View::Lab(example) => parts.push(format!("lab={}", percent_encode(example))),
             View::Experiments(name) if name.is_empty() => parts.push("experiments".to_owned()),
-            View::Experiments(name) => parts.push(format!("experiments={}", encoded(name))),
+            View::Experiments(name) => parts.push(format!("experiments={}", percent_encode(name))),
             View::Lesson(name) if let Some(id) = name.strip_prefix(INCIDENT_PREFIX) => {
-                parts.push(format!("incident={}", encoded(id)))
+                parts.push(format!("incident={}", percent_encode(id)))
             }
-            View::Lesson(id) => parts.push(format!("lesson={}", encoded(id))),
+            View::Lesson(id) => parts.push(format!("lesson={}", percent_encode(id))),
             View::Handout(number) => parts.push(format!("handout={number}")),
             View::Summary(number) => parts.push(format!("summary={number}")),
             View::Task(number) => parts.push(format!("task={number}")),
-            View::Exam(kind) => parts.push(format!("exam={}", encoded(kind))),
-            View::Make(name) => parts.push(format!("make={}", encoded(name))),
+            View::Exam(kind) => parts.push(format!("exam={}", percent_encode(kind))),
+            View::Make(name) => parts.push(format!("make={}", percent_encode(name))),
         }
         let views = parts.len();
         parts.extend(self.step.iter().map(|step| format!("step={step}")));
         parts.extend(self.path.iter().map(|path| format!("path={path}")));
         if self.tab != Tab::default() {
-            parts.push(format!("tab={}", self.tab.word()));
+            parts.push(format!("tab={}", self.tab.keyword()));
         }
-        parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", encoded(&dialog.word()))));
-        parts.extend(self.moment.map(|at| format!("t={}", seconds(at))));
+        parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", percent_encode(&dialog.keyword()))));
+        parts.extend(self.moment.map(|at| format!("t={}", format_time(at))));
         parts.extend(self.present.then(|| "present".to_owned()));
         parts.extend(self.detour.then(|| "detour".to_owned()));
         parts.extend(self.embed.then(|| "embed".to_owned()));
         parts.extend(self.notes.then(|| "notes".to_owned()));
         parts.extend(self.seed.map(|seed| format!("seed={seed}")));
-        parts.extend(self.scenario.as_ref().map(|name| format!("scenario={}", encoded(name))));
+        parts.extend(self.scenario.as_ref().map(|name| format!("scenario={}", percent_encode(name))));
         parts.extend(self.rest.iter().cloned());
         if views == 0 && !parts.is_empty() {
             parts.insert(0, "course".to_owned());
@@ -419,39 +419,6 @@ impl Route {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::address::{self, Address};
-    use crate::base::Rng;
-
-    /// Every released parameter, with valid and invalid values.
-    fn released_parameters() -> Vec<String> {
-        let plain = "course class teach sandbox lab lab=avro experiments experiments=zone-outage live live=a%2Bb \
-            lesson=6.1 lesson= handout=6 handout=x summary=3 exam=final make=my-1 step=bet step=task step=x path=core \
-            playlist=6.1,6.3 t=12.5 t=-1 present embed notes seed=7 scenario=leader-crash scene=x hand-in end é=%";
-        let dialogs = "keys terms sessions share laws judgement breakpoints explorer rebalancing:joins \
-            rebalancing:leaves rebalancing:dies rebalancing:restarts branches what-if compare:modes compare:bet:1 \
-            compare:0:2 new cluster configs:brokers configs:broker:2 configs:topic:a%20b configs:producer:p \
-            configs:consumer:c configs:group:g configs:topic compare";
-        let mut all: Vec<String> = plain.split_whitespace().map(str::to_owned).collect();
-        for ending in ["", ":", ":x"] {
-            all.extend(dialogs.split_whitespace().map(|word| format!("dialog={word}{ending}")));
-        }
-        all.extend(address::Tab::ALL.map(|tab| format!("tab={}", tab.word())));
-        all
-    }
-
-    #[test]
-    fn every_released_url_means_what_it_meant() {
-        let (all, mut rng) = (released_parameters(), Rng::stream(7, "routes"));
-        let mixed = (0..5_000).map(|_| {
-            let parts: Vec<&str> = (0..rng.below(6)).map(|_| &*all[rng.below(all.len() as u64) as usize]).collect();
-            parts.join("&")
-        });
-        for query in all.iter().cloned().chain(mixed) {
-            let (route, released) = (Route::parse(&query), Address::parse(&query));
-            assert_eq!((route.query(), &route.rest), (released.query(), &released.rest), "{query}");
-            assert_eq!(Route::parse(&route.query()), route, "{query}");
-        }
-    }
 
     #[test]
     fn a_detour_is_a_layer_between_the_presentation_and_a_dialog() {

@@ -81,8 +81,8 @@ impl Scenario {
 /// Returns the scenarios whose section, title, or description contains each word of `query`.
 pub fn search(query: &str) -> Vec<&'static Scenario> {
     let query = query.to_lowercase().replace('’', "'");
-    let matches = |it: &&Scenario| {
-        let text = [it.name, it.group.unwrap_or(""), it.title(), &it.text()].join(" ").to_lowercase();
+    let matches = |scenario: &&Scenario| {
+        let text = [scenario.name, scenario.group.unwrap_or(""), scenario.title(), &scenario.text()].join(" ").to_lowercase();
         query.split_whitespace().all(|word| text.contains(word))
     };
     SCENARIOS.iter().filter(matches).collect()
@@ -125,10 +125,10 @@ impl<'a> BuiltIn<'a> {
     /// Recognizes any version of a scenario. Unlike [`Scenario::of`], this doesn't link every script into the wasm.
     pub fn of(script: &'a str) -> Option<Self> {
         static KNOWN: [(u64, &str, bool); SCENARIOS.len()] = {
-            let (mut known, mut at) = ([(0, "", false); SCENARIOS.len()], 0);
-            while at < known.len() {
-                known[at] = (fnv(SCENARIOS[at].script), SCENARIOS[at].name, SCENARIOS[at].group.is_some());
-                at += 1;
+            let (mut known, mut index) = ([(0, "", false); SCENARIOS.len()], 0);
+            while index < known.len() {
+                known[index] = (fnv(SCENARIOS[index].script), SCENARIOS[index].name, SCENARIOS[index].group.is_some());
+                index += 1;
             }
             known
         };

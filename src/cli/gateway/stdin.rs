@@ -8,12 +8,12 @@ use std::io::{BufRead as _, Write as _};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use terrarium_gateway::Commands;
+use terrarium_gateway::CommandSplitter;
 
 /// How many commands are read ahead. That reveals the end of the input during a long command.
 const READ_AHEAD: usize = 1_000;
 
-const PARENT_CHECK: Duration = Duration::from_millis(100);
+const PARENT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 type Command = Result<String, Refusal>;
 
@@ -26,7 +26,7 @@ pub(super) struct Stdin {
 
 impl Stdin {
     /// Starts reading. With `until_eof`, the remaining commands still run after the end, unless the parent process dies.
-    pub(super) fn read(until_eof: bool) -> Self {
+    pub(super) fn start_reading(until_eof: bool) -> Self {
         let (sender, commands) = sync_channel(READ_AHEAD);
         let stdin = Self { commands, until_eof, gateway: Arc::default() };
         let (gateway, parent) = (stdin.gateway.clone(), parent_id());
@@ -36,7 +36,7 @@ impl Stdin {
                 return;
             }
             while parent_id() == parent {
-                std::thread::sleep(PARENT_CHECK);
+                std::thread::sleep(PARENT_CHECK_INTERVAL);
             }
             match gateway.get() {
                 Some(gateway) => gateway.stop(),
@@ -50,9 +50,9 @@ impl Stdin {
         self.gateway.get_or_init(|| commander.clone());
         std::thread::spawn(move || {
             for command in self.commands {
-                let answer = answer_line(&command.and_then(|line| commander.command(&line)));
+                let response = answer_line(&command.and_then(|line| commander.command(&line)));
                 // It's fine if nothing is reading the responses.
-                let _ = std::io::stdout().write_all(answer.as_bytes());
+                let _ = std::io::stdout().write_all(response.as_bytes());
             }
             if self.until_eof {
                 commander.stop();
@@ -62,16 +62,16 @@ impl Stdin {
 }
 
 fn read_commands(sender: SyncSender<Command>) {
-    let (mut stdin, mut read, mut is_open) = (std::io::stdin().lock(), Commands::default(), true);
+    let (mut stdin, mut buffer, mut is_open) = (std::io::stdin().lock(), CommandSplitter::default(), true);
     while is_open {
         let mut line = Vec::new();
         is_open = stdin.read_until(b'\n', &mut line).is_ok_and(|n| n > 0);
-        read.extend(&line);
-        if !is_open && !read.pending().is_empty() {
+        buffer.extend(&line);
+        if !is_open && !buffer.pending().is_empty() {
             // Treat EOF as the end of the last line.
-            read.extend(b"\n");
+            buffer.extend(b"\n");
         }
-        while let Some(command) = read.take() {
+        while let Some(command) = buffer.take() {
             is_open &= sender.send(command).is_ok();
         }
     }

@@ -1,68 +1,68 @@
 //! Plays an incident at a prompt. Time passes only while a command runs.
 
 use crate::cli::Console;
-use crate::cli::keyboard::{self, Key};
+use crate::cli::keyboard::{self, InputEvent};
 use std::sync::mpsc::{Receiver, channel};
 use terrarium_model::incident::{AREAS, Attempt, Briefing, Marker, Postmortem};
 use terrarium_sim::script::{Continuation, Error};
 use terrarium_watch::incident::OnCall;
 
-const CONTROLS: &str = "Type `charts` for the dashboard, `run 1m` to wait, `help`, `hint`, `give up`, or `exit`.\n";
+const CONTROLS_HELP: &str = "Type `charts` for the dashboard, `run 1m` to wait, `help`, `hint`, `give up`, or `exit`.\n";
 
 /// The simulated seconds after which a tool is interrupted.
-const TOOL_TIMEOUT: u32 = 90;
+const TOOL_TIMEOUT_SECONDS: u32 = 90;
 
 pub(super) fn play(file: &str, seed: u64, console: &mut Console<'_>) -> Result<(), Error> {
     let mut incident = OnCall::open(file, &Attempt { seed, ..Attempt::default() })?;
     let briefing = incident.briefing.clone();
-    let (sender, keys) = channel();
-    keyboard::lines(move |key| sender.send(key).is_ok());
+    let (sender, inputs) = channel();
+    keyboard::on_input(move |key| sender.send(key).is_ok());
     console.out(&format!("{} (seed {seed})\n{}\n{}\n\n", briefing.title, briefing.background, briefing.goal));
-    console.out(&(dashboard(&mut incident) + CONTROLS));
+    console.out(&(dashboard(&mut incident) + CONTROLS_HELP));
     let mut hints = briefing.hints.iter();
     while !incident.state().is_over() {
-        match next_command(&keys, console).as_deref().map(str::trim) {
+        match next_command(&inputs, console).as_deref().map(str::trim) {
             None | Some("exit" | "quit") => return Ok(()),
             Some("") => {}
             Some("give up") => incident.give_up(),
             Some("hint") => console.out(&format!("{}\n", hints.next().map_or("There are no more hints.", |it| it))),
             Some("charts") => console.out(&dashboard(&mut incident)),
-            Some("help") => console.out(&(output(&mut incident, "help") + CONTROLS)),
-            Some(command) => console.out(&output(&mut incident, command)),
+            Some("help") => console.out(&(run_command(&mut incident, "help") + CONTROLS_HELP)),
+            Some(command) => console.out(&run_command(&mut incident, command)),
         }
     }
     console.out(&format!("\n{}\nWhat caused it? Type a number.\n", dashboard(&mut incident)));
     let mut numbers = 1..;
     for (area, causes) in AREAS.iter().zip(&briefing.causes) {
         let list: String = causes.iter().zip(&mut numbers).map(|(cause, n)| format!("{n:>4}  {cause}\n")).collect();
-        console.out(&format!("{}\n{list}", terrarium_model::text::capital(area)));
+        console.out(&format!("{}\n{list}", terrarium_model::text::capitalize(area)));
     }
-    let number = next_command(&keys, console).and_then(|text| text.trim().parse::<usize>().ok()?.checked_sub(1));
+    let number = next_command(&inputs, console).and_then(|text| text.trim().parse::<usize>().ok()?.checked_sub(1));
     let postmortem = incident.postmortem()?;
     let is_right = number.and_then(|n| briefing.causes.iter().flatten().nth(n)) == Some(&postmortem.cause);
     console.out(if is_right { "\nYou found it: " } else { "\nThe cause: " });
-    console.out(&review(&postmortem, &briefing));
+    console.out(&format_postmortem(&postmortem, &briefing));
     Ok(())
 }
 
-fn next_command(keys: &Receiver<Key>, console: &mut Console<'_>) -> Option<String> {
+fn next_command(inputs: &Receiver<InputEvent>, console: &mut Console<'_>) -> Option<String> {
     let (mut text, mut command) = (String::new(), Continuation::default());
     loop {
         if keyboard::is_terminal() {
             console.out(if text.is_empty() { "$ " } else { "> " });
         }
-        let Key::Line(line) = keys.recv().ok()? else { return None };
+        let InputEvent::Line(line) = inputs.recv().ok()? else { return None };
         text.extend([&line, "\n"]);
-        if !command.goes_on(&line) {
+        if !command.continues_after(&line) {
             return Some(text);
         }
     }
 }
 
-fn output(incident: &mut OnCall, command: &str) -> String {
+fn run_command(incident: &mut OnCall, command: &str) -> String {
     let entry = incident.console().attempt.commands.len();
     incident.command(command);
-    for _ in 0..TOOL_TIMEOUT {
+    for _ in 0..TOOL_TIMEOUT_SECONDS {
         if incident.is_waiting() {
             incident.advance(1);
         }
@@ -70,25 +70,25 @@ fn output(incident: &mut OnCall, command: &str) -> String {
     let mut note = String::new();
     if incident.is_waiting() {
         incident.command("interrupt");
-        note = format!("(Interrupted after {TOOL_TIMEOUT} seconds.)\n");
+        note = format!("(Interrupted after {TOOL_TIMEOUT_SECONDS} seconds.)\n");
     }
     let terminal = incident.console().terminal.expect("the command added an entry");
     format!("{}\n{note}", terminal[entry].1)
 }
 
 fn dashboard(incident: &mut OnCall) -> String {
-    let now = incident.console();
-    let mut text = format!("{}\n", now.status);
-    for (label, value, is_rising) in &now.impact {
+    let view = incident.console();
+    let mut text = format!("{}\n", view.status);
+    for (label, value, is_rising) in &view.impact {
         text += &format!("  {value} {label}{}\n", if *is_rising { ", and rising" } else { "" });
     }
-    for chart in &now.charts {
+    for chart in &view.charts {
         for line in &chart.lines {
             text += format!("  {} {}: {} {}", sparkline(&line.path), chart.title, line.latest, line.label).trim_end();
             text.push('\n');
         }
     }
-    text + &timeline(&now.markers, &incident.briefing)
+    text + &format_timeline(&view.markers, &incident.briefing)
 }
 
 /// Redraws a chart's SVG path as one line of text.
@@ -104,19 +104,19 @@ fn sparkline(path: &str) -> String {
     columns.iter().collect()
 }
 
-fn timeline(markers: &[Marker], briefing: &Briefing) -> String {
-    let entry = |it: &Marker| format!("{} {}\n         {}", briefing.clock(it.at), it.title, it.note.replace('*', ""));
+fn format_timeline(markers: &[Marker], briefing: &Briefing) -> String {
+    let entry = |marker: &Marker| format!("{} {}\n         {}", briefing.clock(marker.at), marker.title, marker.note.replace('*', ""));
     markers.iter().map(|it| format!("{}\n", entry(it).trim_end())).collect()
 }
 
-fn review(postmortem: &Postmortem, briefing: &Briefing) -> String {
+fn format_postmortem(postmortem: &Postmortem, briefing: &Briefing) -> String {
     let Postmortem { cause, explanation, headline, damage, table, advice, lessons, errors, source, .. } = postmortem;
     let mut lines = vec![format!("{cause}.\n{explanation}\n"), headline.replace('*', "")];
     lines.extend(damage.iter().cloned());
     lines.extend(
         table.iter().map(|row| row.iter().map(|cell| format!("{cell:<21} ")).collect::<String>().trim_end().into()),
     );
-    lines.push(format!("\n{}", timeline(&postmortem.timeline, briefing)));
+    lines.push(format!("\n{}", format_timeline(&postmortem.timeline, briefing)));
     for (heading, text, commands) in advice.iter().filter(|(_, text, _)| text != explanation) {
         lines.push(format!("{heading}\n  {}\n  {text}", commands.replace('\n', "\n  ")));
     }

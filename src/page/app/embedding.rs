@@ -3,7 +3,7 @@
 //! They must not do anything that this page's own controls can't. docs/teach/embedding.md lists them.
 
 use crate::widgets::cluster::embedding::{NAME, parent};
-use crate::widgets::cluster::{Action, Opening};
+use crate::widgets::cluster::{Action, OpenRequest};
 use crate::widgets::shell::Shell;
 use gloo::events::EventListener;
 use gloo::utils::window;
@@ -18,13 +18,13 @@ use yew::Callback;
 pub(super) fn listener(is_embedded: bool, shell: &Shell, present: Callback<bool>) -> Option<EventListener> {
     let (parent, shell) = (JsValue::from(parent().filter(|_| is_embedded)?), shell.clone());
     Some(EventListener::new(&window(), "message", move |event| {
-        match parse(&get(event, "data")).filter(|_| get(event, "source") == parent) {
+        match parse(&get_property(event, "data")).filter(|_| get_property(event, "source") == parent) {
             Some(EmbedRequest::Lesson(id)) => shell.visit(View::Lesson(id)),
             Some(EmbedRequest::Scenario(scenario)) => {
                 shell.visit(View::Sandbox);
-                shell.open(Opening::Scenario(scenario));
+                shell.open(OpenRequest::Scenario(scenario));
             }
-            Some(EmbedRequest::Play(on)) => shell.to.cluster.send(Action::Play(on)),
+            Some(EmbedRequest::Play(on)) => shell.inboxes.cluster.send(Action::Play(on)),
             Some(EmbedRequest::Present(on)) => present.emit(on),
             None => {}
         }
@@ -42,17 +42,17 @@ enum EmbedRequest {
     Present(bool),
 }
 
-fn get(of: &JsValue, name: &str) -> JsValue {
-    Reflect::get(of, &name.into()).unwrap_or_default()
+fn get_property(object: &JsValue, name: &str) -> JsValue {
+    Reflect::get(object, &name.into()).unwrap_or_default()
 }
 
 /// Parses a request. Returns `None` if the message isn't a valid one.
 fn parse(message: &JsValue) -> Option<EmbedRequest> {
-    let text = |name| message.is_object().then(|| get(message, name).as_string()).flatten();
+    let text = |name| message.is_object().then(|| get_property(message, name).as_string()).flatten();
     if text("name")? != NAME {
         return None;
     }
-    let is_off = get(message, "on") == JsValue::FALSE;
+    let is_off = get_property(message, "on") == JsValue::FALSE;
     Some(match text("do")?.as_str() {
         "open" => match text("lesson") {
             Some(id) => EmbedRequest::Lesson(lesson(&id)?.id.clone()),

@@ -4,7 +4,7 @@ use crate::widgets::dialog;
 use terrarium_model::stage::Tool;
 use yew::prelude::*;
 
-const TIME: [(&str, &str); 9] = [
+const PLAYBACK_SHORTCUTS: [(&str, &str); 9] = [
     ("Space", "Play or pause"),
     ("← →", "Previous or next step (or event, if there are no steps or a panel is open)"),
     ("PageUp PageDown", "Previous or next step of a scenario"),
@@ -16,7 +16,7 @@ const TIME: [(&str, &str); 9] = [
     ("Home End", "On the timeline: go to the start or the end"),
 ];
 
-const STAGE: [(&str, &str); 7] = [
+const STAGE_SHORTCUTS: [(&str, &str); 7] = [
     ("← → ↑ ↓", "On the stage: move the selection"),
     ("Home End", "On the stage: select the first or last item in the row"),
     ("Enter", "On the stage: open the selection’s actions"),
@@ -26,7 +26,7 @@ const STAGE: [(&str, &str); 7] = [
     ("Esc", "Close a menu or dialog, cancel a tool, leave a detour, or exit presenter mode"),
 ];
 
-const PAGE: [(&str, &str); 8] = [
+const PAGE_SHORTCUTS: [(&str, &str); 8] = [
     ("E", "Explain the focused term. Tab moves into the card, and Esc closes it"),
     ("1 to 9", "Open a tab below the stage"),
     ("/", "Go to the terminal"),
@@ -40,7 +40,7 @@ const PAGE: [(&str, &str); 8] = [
     ("?", "Show these shortcuts"),
 ];
 
-const LESSON: [(&str, &str); 10] = [
+const LESSON_SHORTCUTS: [(&str, &str); 10] = [
     ("A to D", "Choose an answer"),
     ("Space", "Continue. During the run, play or pause"),
     ("← →", "Previous or next step of the run. PageUp and PageDown work too"),
@@ -56,17 +56,17 @@ const LESSON: [(&str, &str); 10] = [
     ),
 ];
 
-pub(super) fn help(close: Callback<()>) -> Html {
-    let shut = close.reform(drop);
+pub(super) fn shortcuts_dialog(close: Callback<()>) -> Html {
+    let on_close_click = close.reform(drop);
     let tools: Vec<(String, &str)> = Tool::ALL.map(|tool| (tool.key().to_string(), tool.label())).into();
-    let rows = |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, what)| row(key, what)).collect() };
+    let rows = |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, description)| row(key, description)).collect() };
     let body = html! {
         <div class="keymap">
-            <h3>{ "In a lesson" }</h3><dl>{ rows(&LESSON) }</dl>
-            <h3>{ "Playback" }</h3><dl>{ rows(&TIME) }</dl>
-            <h3>{ "Stage" }</h3><dl>{ rows(&STAGE) }</dl>
+            <h3>{ "In a lesson" }</h3><dl>{ rows(&LESSON_SHORTCUTS) }</dl>
+            <h3>{ "Playback" }</h3><dl>{ rows(&PLAYBACK_SHORTCUTS) }</dl>
+            <h3>{ "Stage" }</h3><dl>{ rows(&STAGE_SHORTCUTS) }</dl>
             <h3>{ "Faults (applied to the selection)" }</h3><dl>{ for tools.iter().map(|(key, what)| row(key, what)) }</dl>
-            <h3>{ "Page" }</h3><dl>{ rows(&PAGE) }</dl>
+            <h3>{ "Page" }</h3><dl>{ rows(&PAGE_SHORTCUTS) }</dl>
             <p class="q">{ "You can turn off single-letter shortcuts under Help." }</p>
         </div>
     };
@@ -74,10 +74,10 @@ pub(super) fn help(close: Callback<()>) -> Html {
         "Keyboard shortcuts",
         close,
         body,
-        html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> },
+        html! { <button class="btn line first" onclick={on_close_click}>{ "Close" }</button> },
     )
 }
 
-fn row(key: &str, what: &str) -> Html {
-    html! { <div key={format!("{key}{what}")}><dt><kbd>{ key }</kbd></dt><dd>{ what }</dd></div> }
+fn row(key: &str, description: &str) -> Html {
+    html! { <div key={format!("{key}{description}")}><dt><kbd>{ key }</kbd></dt><dd>{ description }</dd></div> }
 }

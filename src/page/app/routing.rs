@@ -2,7 +2,7 @@
 
 use super::navigation::Navigation;
 use super::topbar::Section;
-use crate::store::{classes, incidents, own, playlist};
+use crate::store::{classes, incidents, custom_lessons, playlist};
 use crate::views::presenter::is_on_cover;
 use crate::widgets::detour::Detour;
 use crate::widgets::links::module_title;
@@ -42,8 +42,8 @@ impl Screen {
             _ if is_on_cover(route) => Self::Cover,
             View::Lesson(name) if let Some(scenario) = Scenario::named(name) => Self::Scenario(scenario),
             view if incidents::id(view).is_some() => Self::Incident,
-            View::Lesson(id) if own::heading(id).is_some() => Self::Lesson,
-            View::Make(name) if own::text(name).is_some() => Self::Maker,
+            View::Lesson(id) if custom_lessons::heading(id).is_some() => Self::Lesson,
+            View::Make(name) if custom_lessons::text(name).is_some() => Self::Maker,
             View::Task(_) => Self::Task,
             View::Cause(_) => Self::Cause,
             // The sandbox says which lesson is missing.
@@ -126,8 +126,8 @@ impl Router {
         // Each seed of an incident is a separate attempt.
         let seed = self.route.seed.filter(|_| self.screen() == Screen::Incident);
         // A corrected link can replace the lesson that's open.
-        let version = if let View::Lesson(id) = &self.route.view { own::version(id) } else { None };
-        let rest = version.into_iter().chain(self.route.other("homework")).collect();
+        let version = if let View::Lesson(id) = &self.route.view { custom_lessons::version(id) } else { None };
+        let rest = version.into_iter().chain(self.route.extra_param("homework")).collect();
         Route { seed, rest, ..self.route.view.clone().into() }.query()
     }
 
@@ -135,7 +135,7 @@ impl Router {
     pub(super) fn section(&self) -> Section {
         match (self.screen(), &self.route.view) {
             (Screen::Lesson, View::Lesson(id)) if case_seed(id).is_some() => Section::OnCall,
-            (Screen::Scenario(_), _) if playlist::of(&self.route).is_some() => Section::Learn,
+            (Screen::Scenario(_), _) if playlist::for_route(&self.route).is_some() => Section::Learn,
             (Screen::Teach | Screen::Maker | Screen::Cover, _) | (_, View::Handout(0)) => Section::Teach,
             (Screen::Learn | Screen::Lesson | Screen::Task, _) => Section::Learn,
             (Screen::Sandbox | Screen::Scenario(_) | Screen::Live, _) => Section::Sandbox,
@@ -168,8 +168,8 @@ impl Router {
         }
     }
 
-    pub(super) fn moved(&mut self) {
-        let mut route = self.navigation.moved(&self.route);
+    pub(super) fn on_history_move(&mut self) {
+        let mut route = self.navigation.on_history_move(&self.route);
         let wants_detour = route.detour;
         self.redirect(&mut route);
         if wants_detour && !route.detour {
@@ -207,7 +207,7 @@ impl Router {
             Screen::Experiments => self.experiments = self.view_route(),
             _ => {}
         }
-        self.navigation.follow(&self.route);
+        self.navigation.sync(&self.route);
         document().set_title(&title(&self.route.view));
     }
 
@@ -217,8 +217,8 @@ impl Router {
             // A link to a merged lesson opens its replacement.
             View::Lesson(id) if let Some(lesson) = terrarium_course::lesson(id) => id.clone_from(&lesson.id),
             // Editing a lesson from a link makes a copy.
-            View::Make(name) if let Some(text) = own::text(name).filter(|_| own::is_received(name)) => {
-                *name = own::add(&text);
+            View::Make(name) if let Some(text) = custom_lessons::text(name).filter(|_| custom_lessons::is_received(name)) => {
+                *name = custom_lessons::add(&text);
             }
             View::Task(module) if module_title(*module).is_empty() => route.view = View::Course,
             View::Live(token) if token.is_empty() => token.clone_from(&self.live_token),
@@ -226,9 +226,9 @@ impl Router {
             _ => {}
         }
         // A teacher's address opens as the student's view in other browsers.
-        let is_foreign = route.other(classes::PARAMETER).is_some() && classes::of(route).is_none();
+        let is_foreign = route.extra_param(classes::PARAMETER).is_some() && classes::for_route(route).is_none();
         route.present &= playlist::homework(route).is_none() && !is_foreign;
-        let is_missing = matches!(&route.view, View::Lesson(id) if own::heading(id).is_none());
+        let is_missing = matches!(&route.view, View::Lesson(id) if custom_lessons::heading(id).is_none());
         if playlist::read(route).is_some_and(|list| list.is_err() || is_missing) {
             // The overview says what's wrong.
             route.view = View::Course;
@@ -241,7 +241,7 @@ impl Router {
 /// The browser tab's title for a view.
 fn title(view: &View) -> String {
     let name = match view {
-        View::Lesson(id) => own::heading(id).map(|(title, _)| title.replace('`', "")),
+        View::Lesson(id) => custom_lessons::heading(id).map(|(title, _)| title.replace('`', "")),
         View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
         View::Task(module) => Some(format!("Open task: {}", module_title(*module))),
         View::Teach => Some("Teach".into()),
@@ -252,7 +252,7 @@ fn title(view: &View) -> String {
         View::Handout(module) => Some(format!("Handout: {}", module_title(*module))),
         View::Experiments(_) => Some("Experiments".into()),
         View::Live(_) => Some("Live".into()),
-        View::Exam(kind) => Some(ExamKind::of(kind).title().to_owned()),
+        View::Exam(kind) => Some(ExamKind::from_keyword(kind).title().to_owned()),
         View::Course | View::Sandbox | View::Lab(_) | View::Make(_) => None,
     };
     name.map_or_else(|| "Kafka Terrarium".to_owned(), |name| format!("{name} · Kafka Terrarium"))

@@ -25,17 +25,17 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
     // The query, and the highlighted result. `None` while the search is closed.
     let state = use_state_eq(|| None::<(String, usize)>);
     let setter = state.setter();
-    let set = Callback::from(move |value| setter.set(value));
-    let close = set.reform(|()| None);
-    let shade = use_popup(state.is_some(), ".search input", close.clone());
+    let set_state = Callback::from(move |value| setter.set(value));
+    let close = set_state.reform(|()| None);
+    let backdrop = use_popup(state.is_some(), ".search input", close.clone());
     let (query, current) = (*state).clone().unwrap_or_default();
     let fragments = use_error_fragments(state.is_some());
     let hits = search(&query, &fragments);
 
-    let typed = |event: &Event| event.target_unchecked_into::<HtmlInputElement>().value();
-    let oninput = set.reform(move |event: InputEvent| Some((typed(&event), 0)));
+    let input_value = |event: &Event| event.target_unchecked_into::<HtmlInputElement>().value();
+    let oninput = set_state.reform(move |event: InputEvent| Some((input_value(&event), 0)));
     let count = hits.len().max(1);
-    let select = set.clone();
+    let select = set_state.clone();
     let onkeydown = move |event: KeyboardEvent| {
         let next = match event.key().as_str() {
             "ArrowDown" => (current + 1) % count,
@@ -49,15 +49,15 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
             _ => return,
         };
         event.prevent_default();
-        select.emit(Some((typed(&event), next)));
+        select.emit(Some((input_value(&event), next)));
     };
     let onpaste = {
         let (shell, close) = (shell.clone(), close.clone());
         move |event: Event| {
-            if let Some(log) = clipboard::pasted(&event).filter(|text| text.trim().contains('\n')) {
+            if let Some(log) = clipboard::pasted_text(&event).filter(|text| text.trim().contains('\n')) {
                 event.prevent_default();
                 close.emit(());
-                shell.explain(log);
+                shell.explain_log(log);
             }
         }
     };
@@ -76,11 +76,11 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
         (Kind::Lesson, "Lessons"),
         (Kind::Scenario, "Scenarios"),
     ];
-    let (glossary, opened) = (glossary.clone(), Some((query.clone(), current)));
-    let open = set.reform(move |_: MouseEvent| opened.clone());
+    let (glossary, open_state) = (glossary.clone(), Some((query.clone(), current)));
+    let open = set_state.reform(move |_: MouseEvent| open_state.clone());
     html! {
         <div class={classes!("search", state.is_some().then_some("open"))} role="search">
-            { shade }
+            { backdrop }
             <button class="btn" onclick={open.clone()}>{ icon("search", 18) }{ "Search" }</button>
             <label>
                 { icon("search", 18) }

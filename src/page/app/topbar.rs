@@ -48,7 +48,7 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
     let setter = open.setter();
     let set_open = Callback::from(move |menu| setter.set(menu));
     let close = set_open.reform(|()| None);
-    let shade = use_popup(open.is_some(), ".topbar.open [aria-current]", close.clone());
+    let backdrop = use_popup(open.is_some(), ".topbar.open [aria-current]", close.clone());
     let is_open = |menu| *open == Some(menu);
     let toggle = |menu| {
         let next = (!is_open(menu)).then_some(menu);
@@ -56,7 +56,7 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
     };
     let entry = |(n, (name, symbol, description)): (usize, (&'static str, &str, &'static str))| {
         html! {
-            <a class="item" href={href(&routes[n])} onclick={shell.follow(routes[n].clone())}
+            <a class="item" href={href(&routes[n])} onclick={shell.link_callback(routes[n].clone())}
                 aria-current={(n == *section as usize).then_some("page")}>
                 { icon(symbol, 22) }<b>{ name }</b><small>{ description }</small>
             </a>
@@ -65,7 +65,7 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
     let home = html! { <>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></> };
     html! {
         <>
-            { shade }
+            { backdrop }
             <header class={classes!("topbar", is_open(Menu::Views).then_some("open"))}>
                 { shell.link(Route::default(), "brand", home) }
                 <button class="views-toggle" onclick={toggle(Menu::Views)} aria-expanded={is_open(Menu::Views).to_string()}>
@@ -76,13 +76,13 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
                 </nav>
                 <Search shell={shell.clone()} glossary={open_dialog(page, Dialog::Terms)} />
                 <div class="utilities">
-                    <button class="btn" onclick={shell.prefer(Preference::Theme)} aria-label="Dark theme"
-                        aria-pressed={page.preferences.dark.to_string()}>{ icon("theme", 18) }{ "Theme" }</button>
+                    <button class="btn" onclick={shell.preference_callback(Preference::Theme)} aria-label="Dark theme"
+                        aria-pressed={page.preferences.is_dark.to_string()}>{ icon("theme", 18) }{ "Theme" }</button>
                     <button class="btn" onclick={toggle(Menu::Help)} aria-expanded={is_open(Menu::Help).to_string()}>
                         { icon("help", 18) }{ "Help" }
                     </button>
                 </div>
-                if is_open(Menu::Help) { { help(page, &close) } }
+                if is_open(Menu::Help) { { help_menu(page, &close) } }
             </header>
         </>
     }
@@ -93,11 +93,11 @@ fn open_dialog(page: &ViewProps, dialog: Dialog) -> Callback<()> {
     page.shell.callback(move |shell| shell.send(ShellAction::Update(route.clone())))
 }
 
-fn help(page: &ViewProps, close: &Callback<()>) -> Html {
+fn help_menu(page: &ViewProps, close: &Callback<()>) -> Html {
     let ViewProps { shell, preferences, .. } = page;
     let switches = [
-        ("say", "Announcements", "Screen readers read each new caption.", Preference::Mute, !preferences.muted),
-        ("keys", "Letter shortcuts", "Single letters add and break things.", Preference::Letters, preferences.letters),
+        ("say", "Announcements", "Screen readers read each new caption.", Preference::Mute, !preferences.is_muted),
+        ("keys", "Letter shortcuts", "Single letters add and break things.", Preference::Letters, preferences.letter_shortcuts),
         (
             "flag",
             "Suggestions",
@@ -107,7 +107,7 @@ fn help(page: &ViewProps, close: &Callback<()>) -> Html {
         ),
     ];
     let switch = |(symbol, label, description, change, is_on)| {
-        Tool::new(symbol, label, description, shell.prefer(change)).pressed(is_on).button(&Callback::noop())
+        Tool::new(symbol, label, description, shell.preference_callback(change)).pressed(is_on).button(&Callback::noop())
     };
     html! {
         <div class="popup help" role="group" aria-label="Help">

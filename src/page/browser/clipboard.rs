@@ -9,26 +9,26 @@ use wasm_bindgen_futures::JsFuture;
 /// Browsers block the Clipboard API if the user has denied it or the page isn't served over HTTPS. The fallback uses
 /// the browser's Copy command.
 pub(crate) async fn copy(text: &str) -> bool {
-    let is_written = match written(text) {
+    let is_copied = match write_text(text) {
         Some(promise) => JsFuture::from(promise).await.is_ok(),
         None => false,
     };
-    is_written || copy_with_command(text).unwrap_or(false)
+    is_copied || copy_with_command(text).unwrap_or(false)
 }
 
-fn get(of: &JsValue, name: &str) -> Option<JsValue> {
-    Reflect::get(of, &name.into()).ok().filter(|value| !value.is_undefined() && !value.is_null())
+fn get_property(object: &JsValue, name: &str) -> Option<JsValue> {
+    Reflect::get(object, &name.into()).ok().filter(|value| !value.is_undefined() && !value.is_null())
 }
 
-fn written(text: &str) -> Option<Promise> {
-    let clipboard = get(&get(&gloo::utils::window(), "navigator")?, "clipboard")?;
-    let write: Function = get(&clipboard, "writeText")?.dyn_into().ok()?;
+fn write_text(text: &str) -> Option<Promise> {
+    let clipboard = get_property(&get_property(&gloo::utils::window(), "navigator")?, "clipboard")?;
+    let write: Function = get_property(&clipboard, "writeText")?.dyn_into().ok()?;
     write.call1(&clipboard, &text.into()).ok()?.dyn_into().ok()
 }
 
 fn copy_with_command(text: &str) -> Option<bool> {
     let document = gloo::utils::document();
-    let command: Function = get(&document, "execCommand")?.dyn_into().ok()?;
+    let command: Function = get_property(&document, "execCommand")?.dyn_into().ok()?;
     let focused = super::dom::find(":focus");
     let field: web_sys::HtmlTextAreaElement = document.create_element("textarea").ok()?.unchecked_into();
     field.set_attribute("style", "position: fixed; top: 0; opacity: 0").ok()?;
@@ -47,19 +47,18 @@ fn copy_with_command(text: &str) -> Option<bool> {
     is_copied.ok()?.as_bool()
 }
 
-/// Returns the text of a paste event.
-pub(crate) fn pasted(event: &web_sys::Event) -> Option<String> {
+pub(crate) fn pasted_text(event: &web_sys::Event) -> Option<String> {
     let data = Reflect::get(event, &"clipboardData".into()).ok()?;
-    let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
-    get.call1(&data, &"text/plain".into()).ok()?.as_string()
+    let get_data: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
+    get_data.call1(&data, &"text/plain".into()).ok()?.as_string()
 }
 
 /// Whether the user has selected text on the page.
 pub(crate) fn has_selection() -> bool {
     let window = gloo::utils::window();
     let is_collapsed = || {
-        let get: Function = Reflect::get(&window, &"getSelection".into()).ok()?.dyn_into().ok()?;
-        Reflect::get(&get.call0(&window).ok()?, &"isCollapsed".into()).ok()?.as_bool()
+        let get_selection: Function = Reflect::get(&window, &"getSelection".into()).ok()?.dyn_into().ok()?;
+        Reflect::get(&get_selection.call0(&window).ok()?, &"isCollapsed".into()).ok()?.as_bool()
     };
     is_collapsed() == Some(false)
 }

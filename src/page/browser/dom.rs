@@ -86,7 +86,7 @@ pub(crate) fn window_size() -> (f64, f64) {
 }
 
 /// Scrolls a positioned list so that an item is in its middle, or at its top if the item is taller.
-pub(crate) fn center(item: &str, list: &str) {
+pub(crate) fn scroll_to_center(item: &str, list: &str) {
     if let (Some(item), Some(list)) = (find(item), find(list)) {
         list.set_scroll_top(item.offset_top() - (list.client_height() - item.offset_height()).max(0) / 2);
     }

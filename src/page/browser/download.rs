@@ -6,16 +6,16 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlAnchorElement;
 
 /// Downloads bytes as a file called `name`.
-pub(crate) fn offer(name: &str, bytes: &[u8]) {
-    offer_url(name, ObjectUrl::from(Blob::new_with_options(bytes, Some("application/octet-stream"))));
+pub(crate) fn save_bytes(name: &str, bytes: &[u8]) {
+    save_url(name, ObjectUrl::from(Blob::new_with_options(bytes, Some("application/octet-stream"))));
 }
 
 /// Downloads a blob as a file called `name`.
-pub(crate) fn offer_blob(name: &str, blob: web_sys::Blob) {
-    offer_url(name, ObjectUrl::from(blob));
+pub(crate) fn save_blob(name: &str, blob: web_sys::Blob) {
+    save_url(name, ObjectUrl::from(blob));
 }
 
-fn offer_url(name: &str, url: ObjectUrl) {
+fn save_url(name: &str, url: ObjectUrl) {
     let anchor = document().create_element("a").ok().and_then(|a| a.dyn_into::<HtmlAnchorElement>().ok());
     if let Some(anchor) = anchor {
         anchor.set_href(&url);

@@ -20,18 +20,18 @@ extern "C" {
 }
 
 /// Downloads a file from `www/lessons`, and passes its text or an error message to `then`.
-pub(crate) fn course_file(name: &str, then: impl FnOnce(Result<String, String>) + 'static) {
-    static_file(&format!("lessons/{name}"), then);
+pub(crate) fn fetch_course_file(name: &str, then: impl FnOnce(Result<String, String>) + 'static) {
+    fetch_static_file(&format!("lessons/{name}"), then);
 }
 
-/// Like [`course_file`], but for a path in `www`.
-pub(crate) fn static_file(path: &str, then: impl FnOnce(Result<String, String>) + 'static) {
+/// Like [`fetch_course_file`], but for a path in `www`.
+pub(crate) fn fetch_static_file(path: &str, then: impl FnOnce(Result<String, String>) + 'static) {
     download(path.to_owned(), Box::new(then));
 }
 
 fn download(path: String, then: Box<dyn FnOnce(Result<String, String>)>) {
     spawn_local(async move {
-        let text = static_text(&path).await;
+        let text = fetch_static_text(&path).await;
         then(text.ok_or_else(|| {
             "Cannot download this part of the course. Check your connection and reload the page.".into()
         }));
@@ -39,11 +39,11 @@ fn download(path: String, then: Box<dyn FnOnce(Result<String, String>)>) {
 }
 
 /// Downloads a file from `www`.
-pub(crate) async fn static_text(path: &str) -> Option<String> {
-    text_at(&format!("www/{path}{}", version())).await
+pub(crate) async fn fetch_static_text(path: &str) -> Option<String> {
+    fetch_text(&format!("www/{path}{}", version_query())).await
 }
 
-pub(crate) async fn text_at(url: &str) -> Option<String> {
+pub(crate) async fn fetch_text(url: &str) -> Option<String> {
     let response: Response = JsFuture::from(fetch(url)).await.ok()?.unchecked_into();
     if response.status() != 200 {
         return None;
@@ -53,13 +53,13 @@ pub(crate) async fn text_at(url: &str) -> Option<String> {
 
 /// Returns the query string that a hosted build adds to each file's URL, so that files from two versions are never
 /// mixed.
-pub(crate) fn version() -> String {
+pub(crate) fn version_query() -> String {
     let version = gloo::utils::document().query_selector("meta[name=version]").ok().flatten();
     version.and_then(|meta| meta.get_attribute("content")).map(|it| format!("?v={it}")).unwrap_or_default()
 }
 
 /// Returns the file that was chosen in a file input, and resets the input so that the same file can be chosen again.
-pub(crate) fn chosen(event: &Event) -> Option<File> {
+pub(crate) fn take_chosen_file(event: &Event) -> Option<File> {
     let input: HtmlInputElement = event.target_dyn_into()?;
     let file = input.files()?.get(0);
     input.set_value("");
@@ -67,7 +67,7 @@ pub(crate) fn chosen(event: &Event) -> Option<File> {
 }
 
 /// Returns a property of a drag event's data, such as `files`.
-pub(crate) fn transferred(event: &Event, name: &str) -> Option<JsValue> {
+pub(crate) fn drag_data(event: &Event, name: &str) -> Option<JsValue> {
     let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
     js_sys::Reflect::get(&data, &name.into()).ok()
 }

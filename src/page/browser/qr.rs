@@ -6,10 +6,10 @@ use std::fmt::Write;
 use yew::prelude::*;
 
 /// The width of the quiet zone that scanners need, in modules.
-const QUIET: i32 = 4;
+const QUIET_ZONE: i32 = 4;
 
 /// The longest text, in bytes. It needs 137 modules per side, or four pixels per module on a 720p projector.
-const LONGEST: usize = 1_700;
+const MAX_TEXT_LEN: usize = 1_700;
 
 thread_local! {
     /// The last text and its code. A dense code takes too long to encode on every render.
@@ -18,7 +18,7 @@ thread_local! {
 
 /// Returns `true` if `text` is short enough for a QR code.
 pub(crate) fn fits(text: &str) -> bool {
-    text.len() <= LONGEST
+    text.len() <= MAX_TEXT_LEN
 }
 
 /// Returns the size in modules, and the path of the dark ones.
@@ -28,15 +28,15 @@ fn encode(text: &str) -> Option<(i32, String)> {
     for y in 0..size {
         let mut x = 0;
         while x < size {
-            let long = (x..size).take_while(|x| code.get_module(*x, y)).count() as i32;
-            if long > 0 {
+            let run_len = (x..size).take_while(|x| code.get_module(*x, y)).count() as i32;
+            if run_len > 0 {
                 // Writing to a `String` can't fail.
-                let _ = write!(path, "M{} {}h{long}v1h-{long}z", x + QUIET, y + QUIET);
+                let _ = write!(path, "M{} {}h{run_len}v1h-{run_len}z", x + QUIET_ZONE, y + QUIET_ZONE);
             }
-            x += long.max(1);
+            x += run_len.max(1);
         }
     }
-    Some((size + 2 * QUIET, path))
+    Some((size + 2 * QUIET_ZONE, path))
 }
 
 /// Returns the markup of a QR code, or `None` if `text` is too long. `label` is the accessible name.
@@ -55,6 +55,6 @@ fn svg(text: &str, label: &str) -> Option<String> {
 }
 
 /// Renders `text` as a QR code, or nothing if it's too long.
-pub(crate) fn code(text: &str, label: &str) -> Html {
+pub(crate) fn render(text: &str, label: &str) -> Html {
     svg(text, label).map(|svg| Html::from_html_unchecked(svg.into())).unwrap_or_default()
 }

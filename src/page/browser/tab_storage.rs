@@ -1,6 +1,6 @@
 //! Values that survive a reload, and end with the browser tab.
 
-use super::keep;
+use super::local_storage;
 use gloo::storage::{SessionStorage, Storage};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -11,12 +11,12 @@ fn is_allowed() -> bool {
 }
 
 pub(crate) fn get<T: DeserializeOwned>(name: &str) -> Option<T> {
-    is_allowed().then(|| SessionStorage::get(keep::own(name)).ok()).flatten()
+    is_allowed().then(|| SessionStorage::get(local_storage::scoped_key(name)).ok()).flatten()
 }
 
 /// Stores a value, and returns whether that worked.
 pub(crate) fn set(name: &str, value: impl Serialize) -> bool {
-    is_allowed() && SessionStorage::set(keep::own(name), value).is_ok()
+    is_allowed() && SessionStorage::set(local_storage::scoped_key(name), value).is_ok()
 }
 
 /// Stores a value. If it doesn't fit, this removes the old one, so that a reload can't bring that back.
@@ -28,6 +28,6 @@ pub(crate) fn replace(name: &str, value: impl Serialize) {
 
 pub(crate) fn remove(name: &str) {
     if is_allowed() {
-        SessionStorage::delete(keep::own(name));
+        SessionStorage::delete(local_storage::scoped_key(name));
     }
 }

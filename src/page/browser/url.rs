@@ -1,17 +1,17 @@
 //! Reads the page's URL, and makes links to the page.
 
 use crate::base::link::{link_in, part_of};
-use crate::browser::keep;
+use crate::browser::local_storage;
 use gloo::utils::window;
 use terrarium_model::lesson::{Step, lesson_in, link_of_lesson};
 use terrarium_model::route::{Route, View};
 use wasm_bindgen::JsValue;
 
 /// The storage key for the address of a hosted copy of the page.
-const PUBLIC: &str = "terrarium-public-address";
+const PUBLIC_ADDRESS_KEY: &str = "terrarium-public-address";
 
 /// Returns the encoded session in the page's URL, if there is one.
-pub(crate) fn link() -> Option<String> {
+pub(crate) fn session_link() -> Option<String> {
     link_in(&window().location().hash().ok()?).map(str::to_owned)
 }
 
@@ -27,69 +27,68 @@ pub(crate) fn lessons_link() -> Option<String> {
 
 /// Returns the URL at which other devices can open the page. If it runs locally, that's the one that the user entered.
 pub(crate) fn public_page() -> String {
-    keep::get::<String>(PUBLIC)
-        .filter(|url| !url.is_empty() && terrarium_course::is_local(&page()))
+    local_storage::get::<String>(PUBLIC_ADDRESS_KEY)
+        .filter(|url| !url.is_empty() && terrarium_course::is_local_url(&page()))
         .unwrap_or_else(page)
 }
 
 /// Stores the address of a hosted copy of the page. An empty one removes it.
-pub(crate) fn set_public_page(typed: &str) -> Result<(), &'static str> {
-    let url = if typed.trim().is_empty() { String::new() } else { terrarium_course::public_address(typed)? };
-    keep::set(PUBLIC, url.as_str())
+pub(crate) fn set_public_page(input: &str) -> Result<(), &'static str> {
+    let url = if input.trim().is_empty() { String::new() } else { terrarium_course::public_address(input)? };
+    local_storage::set(PUBLIC_ADDRESS_KEY, url.as_str())
         .then_some(())
         .ok_or("This browser is blocking storage, so it can’t keep the address.")
 }
 
 /// Returns `true` if other devices can't open the links that the page makes.
 pub(crate) fn is_local() -> bool {
-    terrarium_course::is_local(&public_page())
+    terrarium_course::is_local_url(&public_page())
 }
 
 /// Returns a URL that contains one of the user's own lessons.
-pub(crate) fn address_of_lesson(text: &str) -> String {
+pub(crate) fn lesson_url(text: &str) -> String {
     format!("{}#lesson={}", public_page(), link_of_lesson(text))
 }
 
 /// Returns a session's URL. A session shared from the code lab opens there.
-pub(crate) fn address_of(link: &str) -> String {
-    let view = if matches!(current().view, View::Lab(_)) { "lab" } else { "sandbox" };
+pub(crate) fn session_url(link: &str) -> String {
+    let view = if matches!(page_route().view, View::Lab(_)) { "lab" } else { "sandbox" };
     format!("{}?{view}#session={link}", page())
 }
 
 /// Returns the URL of a lesson's step.
-pub(crate) fn address_of_step(id: &str, step: Step) -> String {
-    let step = (step != Step::SetUp).then(|| step.word().to_owned());
+pub(crate) fn step_url(id: &str, step: Step) -> String {
+    let step = (step != Step::SetUp).then(|| step.css_class().to_owned());
     // A build for hosting has a static page for each lesson, which gives the link a preview.
-    if step.is_none() && terrarium_course::lesson(id).is_some() && !crate::browser::files::version().is_empty() {
+    if step.is_none() && terrarium_course::lesson(id).is_some() && !crate::browser::files::version_query().is_empty() {
         return format!("{}/lesson-{id}.html", page().rsplit_once('/').map_or("", |(folder, _)| folder));
     }
-    page_at(&Route { view: View::Lesson(id.to_owned()), step, ..Route::default() })
+    route_url(&Route { view: View::Lesson(id.to_owned()), step, ..Route::default() })
 }
 
 /// Returns the URL of a view's speaker notes. For a lesson, `seed` selects the run.
-pub(crate) fn address_of_notes(view: &View, seed: Option<u64>) -> String {
-    page_at(&Route { view: view.clone(), notes: true, seed, ..Route::default() })
+pub(crate) fn notes_url(view: &View, seed: Option<u64>) -> String {
+    route_url(&Route { view: view.clone(), notes: true, seed, ..Route::default() })
 }
 
-/// Returns the full URL for `route`.
-pub(crate) fn page_at(route: &Route) -> String {
+pub(crate) fn route_url(route: &Route) -> String {
     format!("{}{}", page(), route.query())
 }
 
 /// Returns whether this window was opened to show the speaker notes.
-pub(crate) fn asks_for_notes() -> bool {
-    current().notes
+pub(crate) fn is_notes_window() -> bool {
+    page_route().notes
 }
 
 /// Replaces the URL of the current history entry.
-pub(crate) fn rename(route: &Route) {
+pub(crate) fn replace_route(route: &Route) {
     let Ok(history) = window().history() else { return };
     // Browsers reject more than 100 updates in 30 seconds. The page still works without them.
-    let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&page_at(route)));
+    let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&route_url(route)));
 }
 
 /// Removes the session from the URL. It's stored now, so a reload must not start it over.
-pub(crate) fn leave_link() {
+pub(crate) fn clear_fragment() {
     let Ok(history) = window().history() else { return };
     let url = format!("{}{}", page(), window().location().search().unwrap_or_default());
     // This fails only for a cross-origin URL.
@@ -108,7 +107,7 @@ pub(crate) fn page() -> String {
 }
 
 /// Returns the route in the page's URL.
-pub(crate) fn current() -> Route {
+pub(crate) fn page_route() -> Route {
     Route::parse(&window().location().search().unwrap_or_default())
 }
 

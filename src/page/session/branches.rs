@@ -16,12 +16,12 @@ pub(super) struct Branching {
     /// The branch and the time that the user was at, while a what-if is being computed.
     origin: Cell<Option<(u32, SimTime)>>,
     /// The comparison view's callback.
-    comparer: RefCell<Callback<Option<PairResponse>>>,
+    comparison_listener: RefCell<Callback<Option<PairResponse>>>,
 }
 
 impl Branching {
     /// Resets the state for a new session or worker.
-    pub(super) fn begin(&self) {
+    pub(super) fn reset(&self) {
         self.origin.take();
     }
 }
@@ -33,7 +33,7 @@ impl Session {
     }
 
     pub(crate) fn cancel_script(&self) {
-        self.command(CANCEL_SCRIPT);
+        self.run_command(CANCEL_SCRIPT);
     }
 
     /// Whether the user has changed the cluster.
@@ -59,60 +59,57 @@ impl Session {
     pub(crate) fn branches(&self) -> BranchList {
         let mut list = self.branching.list.borrow().clone();
         if let Some(open) = list.all.iter_mut().find(|view| view.branch.id == list.open) {
-            open.end.0 = self.with(Player::end).unwrap_or_default() as u64;
+            open.end.0 = self.with_player(Player::end).unwrap_or_default() as u64;
         }
         list
     }
 
-    pub(super) fn has_branches(&self, list: BranchList) {
+    pub(super) fn on_branches(&self, list: BranchList) {
         self.branching.list.replace(list);
         self.emit(&Event::Changed);
     }
 
     /// Renames or removes a branch.
     pub(crate) fn edit_branch(&self, edit: BranchEdit) {
-        self.ask(&ToWorker::EditBranch(edit));
+        self.send(&ToWorker::EditBranch(edit));
     }
 
-    /// Sends the worker's comparison updates to `comparer` from now on, and `None` when another session opens.
-    pub(crate) fn hear_pair(&self, comparer: Callback<Option<PairResponse>>) {
-        self.branching.comparer.replace(comparer);
+    /// Sends the worker's comparison updates to `listener` from now on, and `None` when another session opens.
+    pub(crate) fn set_comparison_listener(&self, listener: Callback<Option<PairResponse>>) {
+        self.branching.comparison_listener.replace(listener);
     }
 
-    pub(super) fn tell_pair(&self, news: Option<PairResponse>) {
-        let comparer = self.branching.comparer.borrow().clone();
-        comparer.emit(news);
+    pub(super) fn notify_comparison_listener(&self, response: Option<PairResponse>) {
+        let listener = self.branching.comparison_listener.borrow().clone();
+        listener.emit(response);
     }
 
-    /// Sends a request about a comparison.
-    pub(crate) fn ask_pair(&self, action: PairRequest) {
-        self.ask(&ToWorker::Pair(action));
+    pub(crate) fn send_comparison_request(&self, request: PairRequest) {
+        self.send(&ToWorker::Pair(request));
     }
 
-    /// Pauses playback if it's running.
-    pub(crate) fn stand_still(&self) {
-        if self.playing() {
-            self.play(false);
+    pub(crate) fn pause_if_playing(&self) {
+        if self.is_playing() {
+            self.set_playing(false);
         }
     }
 
     /// Computes a what-if in a new branch. The user stays where they are.
-    pub(crate) fn what_if(&self, what: WhatIf) {
-        self.stand_still();
+    pub(crate) fn start_what_if(&self, what_if: WhatIf) {
+        self.pause_if_playing();
         self.branching.origin.set(Some((self.branches().open, SimTime(self.playhead() as u64))));
-        self.ask(&ToWorker::WhatIf(what));
+        self.send(&ToWorker::WhatIf(what_if));
         self.emit(&Event::Changed);
     }
 
-    /// Whether a what-if is being computed.
-    pub(crate) fn computes_what_if(&self) -> bool {
+    pub(crate) fn is_computing_what_if(&self) -> bool {
         self.branching.origin.get().is_some()
     }
 
     /// Cancels the what-if in progress.
     pub(crate) fn cancel_what_if(&self) {
-        if self.computes_what_if() {
-            self.pull_back();
+        if self.is_computing_what_if() {
+            self.rewind_to_playhead();
         }
     }
 }

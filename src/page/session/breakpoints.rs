@@ -7,31 +7,31 @@ use terrarium_model::playback::Player;
 
 #[derive(Default)]
 pub(super) struct Breakpoints {
-    all: RefCell<Vec<String>>,
+    conditions: RefCell<Vec<String>>,
     hit: RefCell<Option<Hit<String>>>,
 }
 
 impl Breakpoints {
     /// Clears the breakpoints for a new session.
-    pub(super) fn begin(&self) {
-        self.all.take();
+    pub(super) fn reset(&self) {
+        self.conditions.take();
         self.hit.take();
     }
 
-    pub(super) fn set(&self, all: Vec<String>) {
-        self.all.replace(all);
+    pub(super) fn set(&self, conditions: Vec<String>) {
+        self.conditions.replace(conditions);
     }
 }
 
 impl Session {
     /// Returns each breakpoint's condition: the text after `break when`.
     pub(crate) fn breakpoints(&self) -> Vec<String> {
-        self.breakpoints.all.borrow().clone()
+        self.breakpoints.conditions.borrow().clone()
     }
 
     /// Returns the breakpoint that playback is stopped at, if any.
-    pub(crate) fn hit(&self) -> Option<Hit<String>> {
-        let now = self.with(Player::now).filter(|_| !self.playing())?;
+    pub(crate) fn breakpoint_hit(&self) -> Option<Hit<String>> {
+        let now = self.with_player(Player::now).filter(|_| !self.is_playing())?;
         self.breakpoints.hit.borrow().clone().filter(|hit| hit.at.0 == now as u64)
     }
 
@@ -39,9 +39,9 @@ impl Session {
     pub(super) fn pause_at_breakpoint(&self) {
         let Some(hit) = self.player.borrow_mut().as_mut().and_then(Player::take_hit) else { return };
         self.breakpoints.hit.replace(Some(hit));
-        self.stop_passing();
-        if self.playing() {
-            self.play(false);
+        self.stop_fast_forward();
+        if self.is_playing() {
+            self.set_playing(false);
         }
         self.emit(&Event::Changed);
     }

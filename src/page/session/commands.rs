@@ -7,7 +7,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::link::{CommandRejection, ToWorker};
 use terrarium_model::playback::Player;
-use terrarium_model::terminal::Pacing;
+use terrarium_model::terminal::TimeCommand;
 use terrarium_model::terminal::changes;
 use wasm_bindgen::JsValue;
 
@@ -19,37 +19,37 @@ pub(crate) struct TerminalEntry {
     /// The simulated time at which it was entered.
     pub(crate) at: SimTime,
     /// The result, once it has arrived.
-    pub(crate) answer: Option<Result<String, CommandRejection>>,
+    pub(crate) result: Option<Result<String, CommandRejection>>,
     /// When the same command last ran, and the output split into changed (`true`) and unchanged pieces.
-    pub(crate) changed: Option<(SimTime, Vec<(bool, String)>)>,
+    pub(crate) diff: Option<(SimTime, Vec<(bool, String)>)>,
     /// The time that it fast-forwards to, if any.
     pub(crate) until: Option<SimTime>,
     /// Whether it's a tool that has started running.
-    pub(crate) started: bool,
+    pub(crate) is_started: bool,
     /// The tool's output so far.
-    pub(crate) printed: String,
+    pub(crate) output: String,
     /// The lines typed into the tool.
-    pub(crate) typed: Vec<String>,
+    pub(crate) input_lines: Vec<String>,
 }
 
 /// How many commands the terminal keeps, with their output.
-const KEPT: usize = 200;
+const MAX_ENTRIES: usize = 200;
 
 /// The commands from this visit.
 #[derive(Default)]
-pub(super) struct Lines {
-    typed: RefCell<Vec<Rc<TerminalEntry>>>,
+pub(super) struct CommandHistory {
+    entries: RefCell<Vec<Rc<TerminalEntry>>>,
     last_id: Cell<u32>,
     promises: RefCell<SortedMap<u32, (Function, Function)>>,
 }
 
-impl Lines {
-    fn push(&self, typed: TerminalEntry) {
-        let mut all = self.typed.borrow_mut();
-        if all.len() == KEPT {
-            all.remove(0);
+impl CommandHistory {
+    fn push(&self, entry: TerminalEntry) {
+        let mut entries = self.entries.borrow_mut();
+        if entries.len() == MAX_ENTRIES {
+            entries.remove(0);
         }
-        all.push(Rc::new(typed));
+        entries.push(Rc::new(entry));
     }
 
     /// The ID that the next line will get.
@@ -58,118 +58,116 @@ impl Lines {
     }
 
     pub(super) fn clear(&self) {
-        self.typed.borrow_mut().clear();
+        self.entries.borrow_mut().clear();
     }
 
     /// Removes the lines up to `last`, which belong to the previous session. Promises that wait for its tools are rejected.
     pub(super) fn leave_session(&self, last: u32) {
-        let old: Vec<Rc<TerminalEntry>> = self.typed.borrow_mut().extract_if(.., |typed| typed.id <= last).collect();
-        let running = old.iter().filter(|typed| typed.started && typed.answer.is_none());
-        for (_, reject) in running.filter_map(|typed| self.promised(typed.id)) {
+        let old: Vec<Rc<TerminalEntry>> = self.entries.borrow_mut().extract_if(.., |entry| entry.id <= last).collect();
+        let running = old.iter().filter(|entry| entry.is_started && entry.result.is_none());
+        for (_, reject) in running.filter_map(|entry| self.take_promise(entry.id)) {
             // A promise's reject function doesn't throw.
             let _ = reject.call1(&JsValue::NULL, &js_sys::Error::new("another session was opened").into());
         }
     }
 
     /// Fails every pending command because the worker is gone. Returns their promises' callbacks.
-    pub(super) fn forget(&self, reason: &str) -> Vec<(Function, Function)> {
-        for typed in self.typed.borrow_mut().iter_mut().filter(|typed| typed.answer.is_none()) {
-            Rc::make_mut(typed).answer = Some(Err(CommandRejection { message: reason.to_owned(), column: None }));
+    pub(super) fn fail_pending(&self, reason: &str) -> Vec<(Function, Function)> {
+        for entry in self.entries.borrow_mut().iter_mut().filter(|entry| entry.result.is_none()) {
+            Rc::make_mut(entry).result = Some(Err(CommandRejection { message: reason.to_owned(), column: None }));
         }
         std::mem::take(&mut *self.promises.borrow_mut()).into_values().collect()
     }
 
     /// Takes the resolve and reject functions of the promise that's waiting for request `id`.
-    pub(super) fn promised(&self, id: u32) -> Option<(Function, Function)> {
+    pub(super) fn take_promise(&self, id: u32) -> Option<(Function, Function)> {
         self.promises.borrow_mut().remove(&id)
     }
 }
 
 impl Session {
-    pub(super) fn commanded(&self, id: u32, result: Result<Option<String>, CommandRejection>) {
-        let answer = match result {
-            Ok(None) => return self.works(id),
+    pub(super) fn on_command_result(&self, id: u32, result: Result<Option<String>, CommandRejection>) {
+        let outcome = match result {
+            Ok(None) => return self.mark_started(id),
             Ok(Some(text)) => Ok(text),
-            Err(refusal) => Err(refusal),
+            Err(rejection) => Err(rejection),
         };
-        if answer.is_ok() {
+        if outcome.is_ok() {
             self.count_command();
         }
-        if let Some((done, refused)) = self.commands.promised(id) {
+        if let Some((resolve, reject)) = self.commands.take_promise(id) {
             // A promise's resolve and reject functions don't throw.
-            let _ = match &answer {
-                Ok(text) => done.call1(&JsValue::NULL, &text.as_str().into()),
-                Err(refusal) => refused.call1(&JsValue::NULL, &js_sys::Error::new(&plain(refusal)).into()),
+            let _ = match &outcome {
+                Ok(text) => resolve.call1(&JsValue::NULL, &text.as_str().into()),
+                Err(rejection) => reject.call1(&JsValue::NULL, &js_sys::Error::new(&format_rejection(rejection)).into()),
             };
         }
-        self.answered(id, answer);
-        self.end_errand();
+        self.record_result(id, outcome);
+        self.end_auto_play();
         self.emit(&Event::Changed);
     }
 
-    /// Records a command's result.
-    pub(super) fn answered(&self, id: u32, mut answer: Result<String, CommandRejection>) {
-        let mut all = self.commands.typed.borrow_mut();
-        let Some(at) = all.iter().position(|typed| typed.id == id) else { return };
-        if let (Err(refusal), false) = (&mut answer, all[at].asks_for_help()) {
-            refusal.message += &self.prompt.stop_paste(id).unwrap_or_default();
+    pub(super) fn record_result(&self, id: u32, mut result: Result<String, CommandRejection>) {
+        let mut entries = self.commands.entries.borrow_mut();
+        let Some(index) = entries.iter().position(|entry| entry.id == id) else { return };
+        if let (Err(rejection), false) = (&mut result, entries[index].is_help_request()) {
+            rejection.message += &self.prompt.stop_paste(id).unwrap_or_default();
         }
-        let said = |typed: &TerminalEntry| Some((typed.at, typed.answer.as_ref()?.as_ref().ok()?.clone()));
-        let same = all[..at].iter().rev().find(|typed| typed.line == all[at].line);
-        let before = same.and_then(|typed| said(typed));
-        let typed = Rc::make_mut(&mut all[at]);
-        if let (Some((since, before)), Ok(now)) = (before, &answer) {
-            typed.changed = changes(&before, now).map(|pieces| (since, pieces));
+        let output_of = |entry: &TerminalEntry| Some((entry.at, entry.result.as_ref()?.as_ref().ok()?.clone()));
+        let same = entries[..index].iter().rev().find(|entry| entry.line == entries[index].line);
+        let before = same.and_then(|entry| output_of(entry));
+        let entry = Rc::make_mut(&mut entries[index]);
+        if let (Some((since, before)), Ok(now)) = (before, &result) {
+            entry.diff = changes(&before, now).map(|pieces| (since, pieces));
         }
-        if typed.until.is_some() && typed.answer.is_none() {
-            self.prompt.pass(Some(id));
+        if entry.until.is_some() && entry.result.is_none() {
+            self.prompt.set_fast_forwarding(Some(id));
         }
-        typed.answer = Some(answer);
+        entry.result = Some(result);
     }
 
     /// Marks a command as a running tool whose result will come later.
-    fn works(&self, id: u32) {
-        let mut all = self.commands.typed.borrow_mut();
-        let Some(typed) = all.iter_mut().find(|typed| typed.id == id) else { return };
-        Rc::make_mut(typed).started = true;
-        let typed = typed.clone();
-        drop(all);
-        self.started(&typed);
+    fn mark_started(&self, id: u32) {
+        let mut entries = self.commands.entries.borrow_mut();
+        let Some(entry) = entries.iter_mut().find(|entry| entry.id == id) else { return };
+        Rc::make_mut(entry).is_started = true;
+        let entry = entry.clone();
+        drop(entries);
+        self.on_tool_started(&entry);
     }
 
     /// Replaces a running tool's output from byte `from` onward with `text`.
-    pub(super) fn prints(&self, id: u32, from: usize, text: &str) {
-        let mut all = self.commands.typed.borrow_mut();
-        if let Some(typed) = all.iter_mut().find(|typed| typed.id == id) {
-            let typed = Rc::make_mut(typed);
-            let from = typed.printed.floor_char_boundary(from);
-            typed.printed.truncate(from);
-            typed.printed += text;
+    pub(super) fn update_output(&self, id: u32, from: usize, text: &str) {
+        let mut entries = self.commands.entries.borrow_mut();
+        if let Some(entry) = entries.iter_mut().find(|entry| entry.id == id) {
+            let entry = Rc::make_mut(entry);
+            let from = entry.output.floor_char_boundary(from);
+            entry.output.truncate(from);
+            entry.output += text;
         }
     }
 
-    /// Clears the terminal.
-    pub(crate) fn clear(&self) {
+    pub(crate) fn clear_terminal(&self) {
         self.commands.clear();
         self.emit(&Event::Changed);
     }
 
     /// Prints a command and its output in the terminal without involving the worker.
-    pub(crate) fn tell(&self, line: &str, text: String) {
-        let id = self.note(line);
-        self.answered(id, Ok(text));
+    pub(crate) fn print_locally(&self, line: &str, text: String) {
+        let id = self.add_terminal_entry(line);
+        self.record_result(id, Ok(text));
         self.emit(&Event::Changed);
     }
 
     /// Lists what an opened script printed, as if its commands had been typed.
     pub(super) fn show_script_output(&self, lines: Vec<(SimTime, String, Result<String, CommandRejection>)>) {
-        let skipped = lines.len().saturating_sub(KEPT);
-        for (at, line, answer) in lines.into_iter().skip(skipped) {
+        let skipped = lines.len().saturating_sub(MAX_ENTRIES);
+        for (at, line, result) in lines.into_iter().skip(skipped) {
             self.commands.push(TerminalEntry {
-                id: self.fresh_id(),
+                id: self.next_request_id(),
                 line,
                 at,
-                answer: Some(answer),
+                result: Some(result),
                 ..TerminalEntry::default()
             });
         }
@@ -177,46 +175,46 @@ impl Session {
     }
 
     /// Runs a script command. In the past, a command that changes anything starts a branch.
-    pub(crate) fn command(&self, line: &str) {
-        if self.looks_around(line) {
+    pub(crate) fn run_command(&self, line: &str) {
+        if self.try_run_on_copy(line) {
             // It ran on a copy of the cluster.
-        } else if self.teaches.is_some() {
-            if let Some(Pacing::Run(span)) = Pacing::of(line) {
-                let id = self.note(line);
-                self.let_pass(span);
-                self.answered(id, Ok(String::new()));
+        } else if self.lesson_state.is_some() {
+            if let Some(TimeCommand::Run(span)) = TimeCommand::parse(line) {
+                let id = self.add_terminal_entry(line);
+                self.fast_forward(span);
+                self.record_result(id, Ok(String::new()));
             } else {
                 // In a lesson, the learner can always try again from the past.
-                self.run(line, true);
+                self.send_command(line, true);
             }
         } else {
-            self.run(line, true);
+            self.send_command(line, true);
         }
     }
 
-    /// Runs a script command and returns its ID. In the past, it runs only if `anew` is set.
-    pub(crate) fn run(&self, line: &str, anew: bool) -> u32 {
-        if self.playing() {
-            self.aim(None);
+    /// Runs a script command and returns its ID. In the past, it runs only if `starts_branch` is set.
+    pub(crate) fn send_command(&self, line: &str, starts_branch: bool) -> u32 {
+        if self.is_playing() {
+            self.set_stop(None);
             // Commands apply at the playhead, so a fast-forward has to start there too.
-            if line.trim_start().starts_with("run ") { self.play(false) } else { self.pull_back() }
+            if line.trim_start().starts_with("run ") { self.set_playing(false) } else { self.rewind_to_playhead() }
         }
-        let id = self.note(line);
+        let id = self.add_terminal_entry(line);
         self.record_challenge_command(line);
-        self.ask(&match Pacing::of(line) {
-            Some(Pacing::Break) => ToWorker::Break { id, line: line.into() },
-            _ => ToWorker::Command { id, line: line.into(), anew },
+        self.send(&match TimeCommand::parse(line) {
+            Some(TimeCommand::Break) => ToWorker::Break { id, line: line.into() },
+            _ => ToWorker::Command { id, line: line.into(), anew: starts_branch },
         });
         self.emit(&Event::Changed);
         id
     }
 
     /// Adds a command to the terminal and returns its ID.
-    pub(super) fn note(&self, line: &str) -> u32 {
-        let (id, at) = (self.fresh_id(), SimTime(self.with(Player::now).unwrap_or_default() as u64));
-        let until = match Pacing::of(line) {
+    pub(super) fn add_terminal_entry(&self, line: &str) -> u32 {
+        let (id, at) = (self.next_request_id(), SimTime(self.with_player(Player::now).unwrap_or_default() as u64));
+        let until = match TimeCommand::parse(line) {
             // On a copy of the cluster, it finishes immediately.
-            Some(Pacing::Run(span)) if !self.only_looks() => Some(at + span),
+            Some(TimeCommand::Run(span)) if !self.is_before_prediction() => Some(at + span),
             _ => None,
         };
         if !self.is_typed_into_tool(line) {
@@ -228,40 +226,39 @@ impl Session {
     /// Returns whether `line` is input for a running tool. If it's text, it's recorded with that tool.
     fn is_typed_into_tool(&self, line: &str) -> bool {
         if matches!(line, "interrupt" | "input --end") {
-            return self.runner().is_some();
+            return self.running_tool().is_some();
         }
-        let (Some(text), Some(tool)) = (line.strip_prefix("input "), self.reader()) else { return false };
-        let mut all = self.commands.typed.borrow_mut();
-        let found = all.iter_mut().find(|typed| typed.id == tool.id);
-        found.into_iter().for_each(|typed| Rc::make_mut(typed).typed.push(text.to_owned()));
+        let (Some(text), Some(tool)) = (line.strip_prefix("input "), self.input_tool()) else { return false };
+        let mut entries = self.commands.entries.borrow_mut();
+        let found = entries.iter_mut().find(|entry| entry.id == tool.id);
+        found.into_iter().for_each(|entry| Rc::make_mut(entry).input_lines.push(text.to_owned()));
         true
     }
 
     /// Stores a promise's callbacks until the response to request `id` arrives.
-    pub(crate) fn promise(&self, id: u32, done: Function, refused: Function) {
-        self.commands.promises.borrow_mut().insert(id, (done, refused));
+    pub(crate) fn register_promise(&self, id: u32, resolve: Function, reject: Function) {
+        self.commands.promises.borrow_mut().insert(id, (resolve, reject));
     }
 
-    pub(super) fn fresh_id(&self) -> u32 {
+    pub(super) fn next_request_id(&self) -> u32 {
         let id = self.commands.next_id();
         self.commands.last_id.set(id);
         id
     }
 
-    /// Returns the terminal's commands.
-    pub(crate) fn typed(&self) -> Vec<Rc<TerminalEntry>> {
-        self.commands.typed.borrow().clone()
+    pub(crate) fn terminal_entries(&self) -> Vec<Rc<TerminalEntry>> {
+        self.commands.entries.borrow().clone()
     }
 
-    pub(super) fn in_past(&self) -> bool {
-        self.with(|player| player.tip().is_some()).unwrap_or(false)
+    pub(super) fn is_in_past(&self) -> bool {
+        self.with_player(|player| player.tip().is_some()).unwrap_or(false)
     }
 }
 
 /// Formats an error, with its column if it has one.
-pub(crate) fn plain(refusal: &CommandRejection) -> String {
-    match refusal.column {
-        Some(column) => format!("column {column}: {}", refusal.message),
-        None => refusal.message.clone(),
+pub(crate) fn format_rejection(rejection: &CommandRejection) -> String {
+    match rejection.column {
+        Some(column) => format!("column {column}: {}", rejection.message),
+        None => rejection.message.clone(),
     }
 }

@@ -24,7 +24,7 @@ pub(super) struct Copies {
 
 impl Copies {
     /// Drops the pending requests after the worker has stopped.
-    pub(super) fn forget(&self) {
+    pub(super) fn drop_pending(&self) {
         self.links.take();
         self.file.take();
     }
@@ -64,17 +64,17 @@ impl Session {
     pub(crate) fn in_tab(key: String, link: Option<String>, script: String, seed: Option<u64>) -> Rc<Self> {
         let is_fork = link.is_some();
         let link = RefCell::new(tab_storage::get(&key).or(link));
-        let options = SessionOptions { seed, scenario: None, alone: true, is_aside: true };
+        let options = SessionOptions { seed, scenario: None, is_ephemeral: true, is_illustration: true };
         Rc::new_cyclic(|me| Self {
             tab: Some(TabSession { key, is_fork, script, link, status: Cell::new(None) }),
-            ..Self::bare(me.clone(), false, options)
+            ..Self::with_defaults(me.clone(), false, options)
         })
     }
 
     /// Stores the current state in the browser tab, if the session lives there, and then answers the save `request`.
     pub(super) fn store_in_tab(&self, request: Option<u32>) {
-        if self.tab.is_none() || self.phase() != Phase::Open || self.computes_what_if() {
-            return self.answer_save(request);
+        if self.tab.is_none() || self.phase() != Phase::Open || self.is_computing_what_if() {
+            return self.resolve_save(request);
         }
         self.request_link(&Request::Session(Box::new(ToWorker::Share)), move |session, shared| {
             let Some(tab) = &session.tab else { return };
@@ -82,14 +82,14 @@ impl Session {
             tab_storage::set(&changed_key(&tab.key), session.has_changes());
             tab.status.set(Some(if is_stored { SaveStatus::Saved } else { SaveStatus::MemoryOnly }));
             tab.link.replace(Some(shared.link));
-            session.answer_save(request);
+            session.resolve_save(request);
         });
     }
 
-    fn answer_save(&self, request: Option<u32>) {
-        if let Some((done, _)) = request.and_then(|id| self.commands.promised(id)) {
+    fn resolve_save(&self, request: Option<u32>) {
+        if let Some((resolve, _)) = request.and_then(|id| self.commands.take_promise(id)) {
             // A promise's resolve function doesn't throw.
-            let _ = done.call1(&JsValue::NULL, &(self.save_status() == Some(SaveStatus::Saved)).into());
+            let _ = resolve.call1(&JsValue::NULL, &(self.save_status() == Some(SaveStatus::Saved)).into());
         }
     }
 
@@ -101,8 +101,8 @@ impl Session {
     /// Requests a link that opens the session at the playhead.
     pub(crate) fn share(&self) {
         self.copies.shared.take();
-        if self.playing() {
-            self.pull_back();
+        if self.is_playing() {
+            self.rewind_to_playhead();
         }
         self.request_link(&Request::Session(Box::new(ToWorker::Share)), |session, shared| {
             session.copies.shared.replace(Some(shared));
@@ -110,14 +110,14 @@ impl Session {
     }
 
     /// Returns the share link, once it's ready.
-    pub(crate) fn shared(&self) -> Option<Shared> {
+    pub(crate) fn share_link(&self) -> Option<Shared> {
         self.copies.shared.borrow().clone()
     }
 
     /// Calls `reply` with a link to a copy of the session that ends at the playhead, without the rest of its script.
     pub(crate) fn fork(&self, title: String, reply: impl FnOnce(Shared) + 'static) {
-        if self.playing() {
-            self.pull_back();
+        if self.is_playing() {
+            self.rewind_to_playhead();
         }
         self.request_link(&Request::Fork { title }, |_, shared| reply(shared));
     }
@@ -125,7 +125,7 @@ impl Session {
     fn request_link(&self, request: &Request, reply: impl FnOnce(&Self, Shared) + 'static) {
         if let Some(host) = self.host.borrow().as_ref().filter(|_| self.phase() == Phase::Open) {
             self.copies.links.borrow_mut().push_back(Box::new(reply));
-            host.send(request);
+            host.send_immediately(request);
         }
     }
 
@@ -138,9 +138,9 @@ impl Session {
     }
 
     /// Calls `reply` with the session as a save file.
-    pub(crate) fn to_file(&self, reply: impl FnOnce(Vec<u8>) + 'static) {
+    pub(crate) fn export_save_file(&self, reply: impl FnOnce(Vec<u8>) + 'static) {
         self.copies.file.set(Some(Box::new(reply)));
-        self.ask(&ToWorker::ExportCurrent);
+        self.send(&ToWorker::ExportCurrent);
     }
 
     pub(super) fn on_file(&self, key: String, bytes: Vec<u8>) {

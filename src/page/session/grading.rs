@@ -5,7 +5,7 @@ use js_sys::{Function, Promise, Reflect};
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::detour::Request;
-use terrarium_model::open_task::{Grade, OpenTask, RUNS};
+use terrarium_model::open_task::{Grade, OpenTask, REQUIRED_RUNS};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 
@@ -18,7 +18,7 @@ pub(super) struct Grading {
 
 impl Grading {
     /// Drops the tests of the previous session or worker.
-    pub(super) fn forget(&self) {
+    pub(super) fn reset(&self) {
         self.file.take();
         self.grades.take();
     }
@@ -27,10 +27,10 @@ impl Grading {
 impl Session {
     /// Starts the tests with this seed.
     pub(crate) async fn grade(self: Rc<Self>, file: String, seed: u64) {
-        self.grading.forget();
+        self.grading.reset();
         self.grading.file.replace(Some(file.clone()));
         self.emit(&Event::Changed);
-        let has_program = OpenTask::read(&file).is_some_and(|task| task.program().is_some());
+        let has_program = OpenTask::parse(&file).is_some_and(|task| task.program().is_some());
         if has_program && let Some(error) = deploy_edits().await {
             return self.on_grade(Grade {
                 seed,
@@ -38,7 +38,7 @@ impl Session {
                 link: None,
             });
         }
-        self.stand_still();
+        self.pause_if_playing();
         self.request_grade(file, seed);
     }
 
@@ -52,7 +52,7 @@ impl Session {
 
     pub(super) fn on_grade(&self, grade: Grade) {
         let Some(file) = self.grading.file.take() else { return };
-        if grade.failures.is_empty() && self.grading.grades.borrow().len() as u64 + 1 < RUNS {
+        if grade.failures.is_empty() && self.grading.grades.borrow().len() as u64 + 1 < REQUIRED_RUNS {
             self.request_grade(file, grade.seed + 1);
         }
         self.grading.grades.borrow_mut().push(grade);

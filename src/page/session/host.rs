@@ -1,13 +1,13 @@
 //! The page's connection to the worker.
 
-pub(crate) mod durable;
+pub(crate) mod persistent_storage;
 pub(super) mod engine;
 mod journal;
 mod page_cache;
 pub(crate) mod release;
 
-use crate::browser::files::version;
-use crate::browser::keep;
+use crate::browser::files::version_query;
+use crate::browser::local_storage;
 use gloo::events::EventListener;
 use journal::Journal;
 use std::cell::RefCell;
@@ -19,7 +19,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 /// Shown when the page and the worker were loaded from different releases.
-const DIFFERENT: &str = "Kafka Terrarium has been updated. Reload the page to continue.";
+const VERSION_MISMATCH_MESSAGE: &str = "Kafka Terrarium has been updated. Reload the page to continue.";
 
 /// The worker and its listeners.
 pub(crate) struct Host {
@@ -27,9 +27,9 @@ pub(crate) struct Host {
     /// `None` if the worker doesn't store its session.
     journal: Option<Rc<RefCell<Journal>>>,
     /// Requests queued until the worker is asked to open a session. `None` after that.
-    early: RefCell<Option<Vec<ToWorker>>>,
+    queued: RefCell<Option<Vec<ToWorker>>>,
     _engine: engine::Download,
-    _releases: release::Releases,
+    _releases: release::ReleaseListener,
     _page_cache: Option<EventListener>,
     _on_message: Closure<dyn Fn(MessageEvent)>,
     _on_error: Closure<dyn Fn(Event)>,
@@ -40,31 +40,31 @@ impl Drop for Host {
         self.worker.set_onmessage(None);
         self.worker.set_onerror(None);
         self.worker.terminate();
-        self.journal.iter().for_each(|journal| journal.borrow_mut().suspect());
+        self.journal.iter().for_each(|journal| journal.borrow_mut().drop_suspect_entries());
     }
 }
 
 impl Host {
-    /// Starts the worker. `notify` receives its messages, or a [`ToPage::Failed`] if it can't start. `stores` is whether
+    /// Starts the worker. `notify` receives its messages, or a [`ToPage::Failed`] if it can't start. `is_persistent` is whether
     /// it saves the session.
-    pub(crate) fn start(notify: impl Fn(ToPage) + Clone + 'static, stores: bool) -> Result<Self, JsValue> {
+    pub(crate) fn start(notify: impl Fn(ToPage) + Clone + 'static, is_persistent: bool) -> Result<Self, JsValue> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
-        options.set_name(&keep::folder());
-        let worker = Worker::new_with_options(&format!("www/worker.js{}", version()), &options)?;
-        let journal = stores.then(|| Rc::new(RefCell::new(Journal::read())));
-        let hear = {
+        options.set_name(&local_storage::folder());
+        let worker = Worker::new_with_options(&format!("www/worker.js{}", version_query()), &options)?;
+        let journal = is_persistent.then(|| Rc::new(RefCell::new(Journal::load())));
+        let deliver = {
             let (journal, notify) = (journal.clone(), notify.clone());
             move |message: ToPage| {
-                journal.iter().for_each(|journal| journal.borrow_mut().hears(&message));
+                journal.iter().for_each(|journal| journal.borrow_mut().on_message(&message));
                 notify(message);
             }
         };
-        let (fail, differ) = (hear.clone(), notify.clone());
+        let (fail, notify_mismatch) = (deliver.clone(), notify.clone());
         let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
             match decode(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
-                Some(message) => hear(message),
-                None => differ(ToPage::Failed { message: DIFFERENT.into() }),
+                Some(message) => deliver(message),
+                None => notify_mismatch(ToPage::Failed { message: VERSION_MISMATCH_MESSAGE.into() }),
             }
         });
         let crashed = worker.clone();
@@ -75,14 +75,14 @@ impl Host {
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
-        let _engine = engine::Download::hand_to(&worker, notify.clone());
-        let _releases = release::Releases::listen(notify);
-        let _page_cache = stores.then(|| page_cache::terminate_when_cached(worker.clone()));
-        let early = RefCell::new(Some(Vec::new()));
+        let _engine = engine::Download::post_to(&worker, notify.clone());
+        let _releases = release::ReleaseListener::listen(notify);
+        let _page_cache = is_persistent.then(|| page_cache::terminate_when_cached(worker.clone()));
+        let queued = RefCell::new(Some(Vec::new()));
         Ok(Self {
             worker,
             journal,
-            early,
+            queued,
             _engine,
             _releases,
             _page_cache,
@@ -92,23 +92,23 @@ impl Host {
     }
 
     /// Sends a request to the worker.
-    pub(crate) fn ask(&self, message: &ToWorker) {
-        let opens = message.opens();
-        if let (false, Some(early)) = (opens, self.early.borrow_mut().as_mut()) {
-            return early.push(message.clone());
+    pub(crate) fn send(&self, message: &ToWorker) {
+        let opens = message.initializes_worker();
+        if let (false, Some(queued)) = (opens, self.queued.borrow_mut().as_mut()) {
+            return queued.push(message.clone());
         }
         if let Some(journal) = &self.journal {
             if opens {
-                self.post(&journal.borrow().left());
+                self.post(&journal.borrow().leftover_request());
             }
-            journal.borrow_mut().asks(message);
+            journal.borrow_mut().record_request(message);
         }
         self.post(message);
-        for message in self.early.take().into_iter().flatten() {
-            self.ask(&message);
+        for message in self.queued.take().into_iter().flatten() {
+            self.send(&message);
         }
         if self.journal.is_some() && matches!(message, ToWorker::Command { .. }) {
-            durable::ask_once();
+            persistent_storage::request_once();
         }
     }
 
@@ -118,15 +118,15 @@ impl Host {
     }
 
     fn post(&self, message: &ToWorker) {
-        self.send(&Request::Session(Box::new(message.clone())));
+        self.send_immediately(&Request::Session(Box::new(message.clone())));
     }
 
     /// Sends a request immediately, without journaling it.
-    pub(crate) fn send(&self, message: &Request) {
+    pub(crate) fn send_immediately(&self, message: &Request) {
         let bytes = js_sys::Uint8Array::from(encode(message).as_slice());
-        let handed_over = js_sys::Array::of1(&bytes.buffer());
+        let transferred = js_sys::Array::of1(&bytes.buffer());
         // This fails only for a value that isn't transferable, and an `ArrayBuffer` is.
-        let _ = self.worker.post_message_with_transfer(&bytes, &handed_over);
+        let _ = self.worker.post_message_with_transfer(&bytes, &transferred);
     }
 }
 

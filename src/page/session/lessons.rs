@@ -1,16 +1,16 @@
 //! Sessions for lessons. Their worker runs one lesson at a time and stores nothing.
 
-use super::making::MakerReports;
+use super::maker_reports::MakerReports;
 use super::{Event, Phase, Session, SessionOptions};
 use crate::base::{SimDuration, SimTime};
-use crate::browser::files::course_file;
-use crate::store::own;
+use crate::browser::files::fetch_course_file;
+use crate::store::custom_lessons;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_course::Outline;
 use terrarium_model::lesson::ResolvedLesson;
-use terrarium_model::lesson::{chosen, named};
+use terrarium_model::lesson::{substitute_choices, text_for_seed};
 use terrarium_model::link::LessonDetails;
 use terrarium_model::link::{Question, ToWorker};
 use terrarium_model::playback::{Goal, Player};
@@ -20,7 +20,7 @@ use terrarium_model::presentation::Subject;
 #[derive(Default)]
 pub(super) struct LessonState {
     /// How many commands the learner has used to find the cause.
-    commands_before_bet: Cell<u32>,
+    commands_before_prediction: Cell<u32>,
     details: RefCell<LessonDetails>,
     id: RefCell<String>,
     seed: Cell<u64>,
@@ -32,18 +32,17 @@ pub(super) struct LessonState {
     /// The value that the learner chose for each of the file's variables.
     picks: RefCell<Vec<usize>>,
     /// The state of a lesson that's being edited instead of taken.
-    pub(super) making: MakerReports,
-    /// Whether the user prefers reduced motion.
-    still: Cell<bool>,
+    pub(super) maker: MakerReports,
+    reduced_motion: Cell<bool>,
     /// Whether the learner has made a prediction. Until then, commands run on a throwaway copy of the cluster.
-    has_bet: Cell<bool>,
+    has_prediction: Cell<bool>,
     lesson: RefCell<Option<Rc<ResolvedLesson>>>,
     /// Whether the learner has started the task.
-    in_task: Cell<bool>,
+    is_in_task: Cell<bool>,
     /// The commands that ran in the challenge, until the view takes them.
     challenge_commands: RefCell<Vec<(SimTime, String)>>,
     /// The moments at which the worker has yet to evaluate the predicates, oldest first.
-    asked: RefCell<VecDeque<SimTime>>,
+    pending_samples: RefCell<VecDeque<SimTime>>,
     samples: RefCell<VecDeque<Sample>>,
     /// When the last `run until` that was asked about would finish.
     pub(super) until: Cell<Option<SimTime>>,
@@ -54,47 +53,47 @@ pub(crate) type Sample = (SimTime, Vec<(String, bool)>);
 
 impl LessonState {
     /// The request to send to the worker. `None` while the lesson is still downloading.
-    pub(super) fn wanted(&self) -> Option<ToWorker> {
-        self.making.listens.set(true);
-        if let Some((text, at_end)) = self.making.text.borrow().clone() {
+    pub(super) fn open_request(&self) -> Option<ToWorker> {
+        self.maker.is_worker_ready.set(true);
+        if let Some((text, at_end)) = self.maker.text.borrow().clone() {
             return Some(ToWorker::Make { text, at_end });
         }
         let picks = self.picks.borrow();
         let text =
-            self.text.borrow().as_ref().map(|text| if picks.is_empty() { text.clone() } else { chosen(text, &picks) });
-        let (id, seed, still) = (self.id.borrow().clone(), self.seed.get(), self.still.get());
-        (!self.is_downloading.get()).then_some(ToWorker::Teach { id, seed, still, text })
+            self.text.borrow().as_ref().map(|text| if picks.is_empty() { text.clone() } else { substitute_choices(text, &picks) });
+        let (id, seed, reduced_motion) = (self.id.borrow().clone(), self.seed.get(), self.reduced_motion.get());
+        (!self.is_downloading.get()).then_some(ToWorker::Teach { id, seed, still: reduced_motion, text })
     }
 
     /// Resets the state for another lesson.
-    pub(super) fn forget(&self) {
-        self.has_bet.set(false);
-        self.in_task.set(false);
+    pub(super) fn reset(&self) {
+        self.has_prediction.set(false);
+        self.is_in_task.set(false);
         self.lesson.take();
     }
 
     /// Whether the run is on the stage, as opposed to the setup or the task.
     pub(super) fn shows_run(&self) -> bool {
-        self.making.text.borrow().is_some() || self.has_bet.get() && !self.in_task.get()
+        self.maker.text.borrow().is_some() || self.has_prediction.get() && !self.is_in_task.get()
     }
 
     /// Starts the lesson's session, which plays its setup and then waits for the prediction.
-    pub(super) fn begin(&self, player: &mut Player) {
+    pub(super) fn start(&self, player: &mut Player) {
         self.is_opening.set(self.lesson.borrow().is_none());
         self.challenge_commands.take();
-        self.asked.take();
+        self.pending_samples.take();
         self.samples.take();
         if let Some(lesson) = &*self.lesson.borrow() {
-            player.let_pass(&lesson.moments.pauses);
+            player.set_pauses(&lesson.moments.pauses);
         }
-        if self.making.text.borrow().is_some() {
+        if self.maker.text.borrow().is_some() {
             return;
         }
         if let Some(lesson) = &*self.lesson.borrow() {
             player.stop_at(Some(lesson.moments.bet));
             player.show_only_records(matches!(lesson.stage, Subject::Topic(_)));
         }
-        if !self.still.get() {
+        if !self.reduced_motion.get() {
             player.play();
         }
     }
@@ -102,85 +101,85 @@ impl LessonState {
 
 impl Session {
     /// The lesson's setup text, for the time until the engine has run it.
-    pub(crate) fn early_text(&self) -> Vec<String> {
+    pub(crate) fn early_setup_text(&self) -> Vec<String> {
         let outline =
-            |teaching: &LessonState| Outline::read(&named(teaching.text.borrow().as_ref()?, teaching.seed.get()));
-        self.teaches.as_ref().and_then(outline).map(|outline| outline.setup).unwrap_or_default()
+            |state: &LessonState| Outline::read(&text_for_seed(state.text.borrow().as_ref()?, state.seed.get()));
+        self.lesson_state.as_ref().and_then(outline).map(|outline| outline.setup).unwrap_or_default()
     }
 
     pub(super) fn set_lesson_details(&self, details: LessonDetails) {
-        self.teaches.iter().for_each(|teaching| teaching.details.borrow_mut().clone_from(&details));
+        self.lesson_state.iter().for_each(|state| state.details.borrow_mut().clone_from(&details));
     }
 
     /// The lesson's commands and par.
     pub(crate) fn lesson_details(&self) -> LessonDetails {
-        self.teaches.as_ref().map(|teaching| teaching.details.borrow().clone()).unwrap_or_default()
+        self.lesson_state.as_ref().map(|state| state.details.borrow().clone()).unwrap_or_default()
     }
 
     /// Counts a command toward par, if it ran before the prediction.
     pub(super) fn count_command(&self) {
-        if let Some(teaching) = self.teaches.as_ref().filter(|_| self.only_looks()) {
-            teaching.commands_before_bet.update(|count| count + 1);
+        if let Some(state) = self.lesson_state.as_ref().filter(|_| self.is_before_prediction()) {
+            state.commands_before_prediction.update(|count| count + 1);
         }
     }
 
-    /// Creates a session for lessons. [`Session::teach`] starts the first one.
+    /// Creates a session for lessons. [`Session::start_lesson`] starts the first one.
     pub(crate) fn for_lessons() -> Rc<Self> {
-        Rc::new_cyclic(|me| Self {
-            teaches: Some(LessonState::default()),
-            ..Self::bare(me.clone(), true, SessionOptions::default())
+        Rc::new_cyclic(|weak_self| Self {
+            lesson_state: Some(LessonState::default()),
+            ..Self::with_defaults(weak_self.clone(), true, SessionOptions::default())
         })
     }
 
     pub(crate) fn is_for_lessons(&self) -> bool {
-        self.teaches.is_some()
+        self.lesson_state.is_some()
     }
 
-    /// Starts a lesson. With `still`, its setup isn't played.
-    pub(crate) fn teach(&self, id: &str, seed: u64, still: bool) {
-        let Some(teaching) = &self.teaches else { return };
+    /// Starts a lesson. With `reduced_motion`, its setup isn't played.
+    pub(crate) fn start_lesson(&self, id: &str, seed: u64, reduced_motion: bool) {
+        let Some(state) = &self.lesson_state else { return };
         self.replace_failed_worker();
-        let is_same = teaching.id.replace(id.to_owned()) == id && teaching.text.borrow().is_some();
-        let is_of_course = terrarium_course::lesson(id).is_some();
-        teaching.seed.set(seed);
-        teaching.still.set(still);
-        teaching.commands_before_bet.set(0);
-        teaching.picks.take();
-        teaching.is_downloading.set(is_of_course && !is_same);
-        if !is_of_course || !is_same {
-            teaching.text.replace(own::text(id));
+        let is_same = state.id.replace(id.to_owned()) == id && state.text.borrow().is_some();
+        let is_in_course = terrarium_course::lesson(id).is_some();
+        state.seed.set(seed);
+        state.reduced_motion.set(reduced_motion);
+        state.commands_before_prediction.set(0);
+        state.picks.take();
+        state.is_downloading.set(is_in_course && !is_same);
+        if !is_in_course || !is_same {
+            state.text.replace(custom_lessons::text(id));
         }
-        teaching.making.text.take();
-        teaching.forget();
-        if teaching.is_downloading.get() {
-            let (session, id) = (self.me.clone(), id.to_owned());
-            course_file(&format!("{id}.lesson"), move |text| {
-                session.upgrade().iter().for_each(|it| it.has_file(&id, &text))
+        state.maker.text.take();
+        state.reset();
+        if state.is_downloading.get() {
+            let (session, id) = (self.weak_self.clone(), id.to_owned());
+            fetch_course_file(&format!("{id}.lesson"), move |text| {
+                session.upgrade().iter().for_each(|session| session.on_lesson_file(&id, &text))
             });
         }
         self.open_lesson();
     }
 
-    fn has_file(&self, id: &str, text: &Result<String, String>) {
-        let is_wanted = |teaching: &&LessonState| *teaching.id.borrow() == id && teaching.is_downloading.get();
-        let Some(teaching) = self.teaches.as_ref().filter(is_wanted) else { return };
+    fn on_lesson_file(&self, id: &str, text: &Result<String, String>) {
+        let is_wanted = |state: &&LessonState| *state.id.borrow() == id && state.is_downloading.get();
+        let Some(state) = self.lesson_state.as_ref().filter(is_wanted) else { return };
         match text {
             Ok(text) => {
-                teaching.text.replace(Some(text.clone()));
-                teaching.is_downloading.set(false);
+                state.text.replace(Some(text.clone()));
+                state.is_downloading.set(false);
                 self.open_lesson();
             }
-            Err(message) => self.enter(Phase::Failed(message.clone())),
+            Err(message) => self.set_phase(Phase::Failed(message.clone())),
         }
     }
 
     fn open_lesson(&self) {
-        let Some(teaching) = &self.teaches else { return };
-        teaching.is_opening.set(true);
+        let Some(state) = &self.lesson_state else { return };
+        state.is_opening.set(true);
         // A worker that is still starting asks for the lesson when it's ready.
-        if matches!(self.phase(), Phase::Open) || teaching.making.listens.get() {
+        if matches!(self.phase(), Phase::Open) || state.maker.is_worker_ready.get() {
             self.commands.clear();
-            teaching.wanted().iter().for_each(|message| self.ask(message));
+            state.open_request().iter().for_each(|message| self.send(message));
         }
         self.start_once();
         self.emit(&Event::Changed);
@@ -188,161 +187,160 @@ impl Session {
 
     /// Runs the same lesson again, without anything that the learner did. Its text stays on the page in the meantime.
     pub(crate) fn reopen_lesson(&self) {
-        self.play(false);
-        self.teaches.iter().for_each(|teaching| teaching.still.set(true));
+        self.set_playing(false);
+        self.lesson_state.iter().for_each(|state| state.reduced_motion.set(true));
         self.open_lesson();
     }
 
     /// Runs the same lesson with these values for its variables.
-    pub(crate) fn teach_with(&self, picks: &[usize]) {
-        self.teaches.iter().for_each(|teaching| picks.clone_into(&mut teaching.picks.borrow_mut()));
+    pub(crate) fn reopen_lesson_with(&self, picks: &[usize]) {
+        self.lesson_state.iter().for_each(|state| picks.clone_into(&mut state.picks.borrow_mut()));
         self.reopen_lesson();
     }
 
     /// Whether the player is showing the lesson that was asked for last.
     pub(crate) fn is_lesson_open(&self) -> bool {
-        self.phase() == Phase::Open && self.teaches.as_ref().is_some_and(|teaching| !teaching.is_opening.get())
+        self.phase() == Phase::Open && self.lesson_state.as_ref().is_some_and(|state| !state.is_opening.get())
     }
 
     /// The lesson's file.
     pub(crate) fn lesson_file(&self) -> Option<String> {
-        self.teaches.as_ref()?.text.borrow().clone()
+        self.lesson_state.as_ref()?.text.borrow().clone()
     }
 
-    pub(super) fn taught(&self, lesson: ResolvedLesson) {
+    pub(super) fn on_lesson(&self, lesson: ResolvedLesson) {
         // The user may have moved on while the worker was running it.
-        let is_wanted = |it: &&LessonState| it.making.text.borrow().is_some() || *it.id.borrow() == lesson.id;
-        if let Some(teaching) = self.teaches.as_ref().filter(is_wanted) {
-            teaching.lesson.replace(Some(Rc::new(lesson)));
+        let is_wanted = |state: &&LessonState| state.maker.text.borrow().is_some() || *state.id.borrow() == lesson.id;
+        if let Some(state) = self.lesson_state.as_ref().filter(is_wanted) {
+            state.lesson.replace(Some(Rc::new(lesson)));
         }
     }
 
     /// Returns the lesson, once it's ready.
     pub(crate) fn lesson(&self) -> Option<Rc<ResolvedLesson>> {
-        self.teaches.as_ref()?.lesson.borrow().clone()
+        self.lesson_state.as_ref()?.lesson.borrow().clone()
     }
 
     /// Locks in the prediction and clears the terminal. What happens from now on is the lesson's run.
-    pub(crate) fn place_bet(&self) {
-        if let Some(teaching) = self.teaches.as_ref().filter(|teaching| !teaching.has_bet.replace(true)) {
-            teaching.in_task.set(false);
+    pub(crate) fn lock_prediction(&self) {
+        if let Some(state) = self.lesson_state.as_ref().filter(|state| !state.has_prediction.replace(true)) {
+            state.is_in_task.set(false);
             self.commands.clear();
         }
     }
 
     /// Returns whether commands run on a throwaway copy of the lesson's cluster.
-    pub(super) fn only_looks(&self) -> bool {
-        self.teaches.as_ref().is_some_and(|teaching| !teaching.has_bet.get())
+    pub(super) fn is_before_prediction(&self) -> bool {
+        self.lesson_state.as_ref().is_some_and(|state| !state.has_prediction.get())
     }
 
     /// Runs a command on a copy of the lesson's cluster, unless the prediction has been made. Returns whether it ran.
-    pub(super) fn looks_around(&self, line: &str) -> bool {
-        if !self.only_looks() {
+    pub(super) fn try_run_on_copy(&self, line: &str) -> bool {
+        if !self.is_before_prediction() {
             return false;
         }
-        let id = self.note(line);
-        self.ask(&ToWorker::LookAround { id, line: line.into() });
+        let id = self.add_terminal_entry(line);
+        self.send(&ToWorker::LookAround { id, line: line.into() });
         self.emit(&Event::Changed);
         true
     }
 
     /// Returns how many commands the learner has used to find the cause.
-    pub(crate) fn commands_before_bet(&self) -> u32 {
-        self.teaches.as_ref().map_or(0, |teaching| teaching.commands_before_bet.get())
+    pub(crate) fn commands_before_prediction(&self) -> u32 {
+        self.lesson_state.as_ref().map_or(0, |state| state.commands_before_prediction.get())
     }
 
     /// The part of a lesson that can be played now: its setup or its run. `None` if there are no limits.
-    pub(super) fn playable(&self) -> Option<(SimTime, SimTime)> {
-        let (teaching, lesson) = (self.teaches.as_ref().filter(|teaching| !teaching.in_task.get())?, self.lesson()?);
+    pub(super) fn playable_range(&self) -> Option<(SimTime, SimTime)> {
+        let (state, lesson) = (self.lesson_state.as_ref().filter(|state| !state.is_in_task.get())?, self.lesson()?);
         let moments = &lesson.moments;
-        Some(if teaching.shows_run() { (moments.bet, moments.end) } else { (moments.begin, moments.bet) })
+        Some(if state.shows_run() { (moments.bet, moments.end) } else { (moments.begin, moments.bet) })
     }
 
     /// Fast-forwards by `span` and then keeps playing. Returns the time at which the fast-forward ends.
-    pub(crate) fn let_pass(&self, span: SimDuration) -> SimTime {
-        let now = SimTime(self.with(Player::now).unwrap_or_default() as u64);
-        self.player.borrow_mut().iter_mut().for_each(|player| player.let_pass(&[(now, now + span)]));
-        self.play(true);
+    pub(crate) fn fast_forward(&self, span: SimDuration) -> SimTime {
+        let now = SimTime(self.with_player(Player::now).unwrap_or_default() as u64);
+        self.player.borrow_mut().iter_mut().for_each(|player| player.set_pauses(&[(now, now + span)]));
+        self.set_playing(true);
         now + span
     }
 
     /// Fast-forwards to a moment, and pauses there.
-    pub(crate) fn pass_until(&self, until: SimTime) {
-        self.let_pass(until.since(SimTime(self.playhead() as u64)));
-        self.aim(Some(until));
+    pub(crate) fn fast_forward_to(&self, until: SimTime) {
+        self.fast_forward(until.since(SimTime(self.playhead() as u64)));
+        self.set_stop(Some(until));
     }
 
     /// Finishes the fast-forward to `until` within a second, instead of slowing down for what happens on the way.
-    pub(crate) fn rush(&self, until: SimTime) {
+    pub(crate) fn rush_fast_forward(&self, until: SimTime) {
         self.player.borrow_mut().iter_mut().for_each(|player| player.rush(until, 1_000.0));
     }
 
     /// Sets whether the learner is in the challenge, where time can go past the end of the run.
-    pub(crate) fn set_in_task(&self, in_task: bool) {
-        self.teaches.iter().for_each(|teaching| teaching.in_task.set(in_task));
+    pub(crate) fn set_in_task(&self, is_in_task: bool) {
+        self.lesson_state.iter().for_each(|state| state.is_in_task.set(is_in_task));
     }
 
     /// Records a command that runs at the playhead, if it's part of a challenge.
     pub(super) fn record_challenge_command(&self, line: &str) {
-        if let Some(teaching) = self.teaches.as_ref().filter(|teaching| teaching.in_task.get()) {
-            teaching.challenge_commands.borrow_mut().push((SimTime(self.playhead() as u64), line.to_owned()));
+        if let Some(state) = self.lesson_state.as_ref().filter(|state| state.is_in_task.get()) {
+            state.challenge_commands.borrow_mut().push((SimTime(self.playhead() as u64), line.to_owned()));
         }
     }
 
     /// Takes the commands that ran in the challenge since the last call, with their times.
     pub(crate) fn take_challenge_commands(&self) -> Vec<(SimTime, String)> {
-        self.teaches.iter().flat_map(|teaching| teaching.challenge_commands.take()).collect()
+        self.lesson_state.iter().flat_map(|state| state.challenge_commands.take()).collect()
     }
 
-    /// Returns whether any command is still waiting for its result.
-    pub(crate) fn waits_for_answer(&self) -> bool {
-        self.typed().iter().any(|typed| typed.answer.is_none())
+    pub(crate) fn has_pending_command(&self) -> bool {
+        self.terminal_entries().iter().any(|entry| entry.result.is_none())
     }
 
     /// Goes to a moment in the lesson and pauses there.
-    pub(crate) fn rest_at(&self, moment: SimTime) {
+    pub(crate) fn pause_at(&self, moment: SimTime) {
         self.seek(Goal::Time(moment));
     }
 
     /// Asks which predicates are true now, unless the last question is still open. Returns whether it asked.
-    pub(crate) fn ask_whether(&self, all: Vec<String>) -> bool {
-        let Some(teaching) = self.teaches.as_ref().filter(|_| !self.is_sampling()) else { return false };
-        teaching.asked.borrow_mut().push_back(SimTime(self.playhead() as u64));
-        self.question(Question::Holds(all));
+    pub(crate) fn request_sample(&self, predicates: Vec<String>) -> bool {
+        let Some(state) = self.lesson_state.as_ref().filter(|_| !self.is_sampling()) else { return false };
+        state.pending_samples.borrow_mut().push_back(SimTime(self.playhead() as u64));
+        self.send_query(Question::Holds(predicates));
         true
     }
 
     /// Asks which predicates were true at a moment that playback has passed.
-    pub(crate) fn ask_whether_at(&self, at: SimTime, all: Vec<String>) {
-        let Some(teaching) = &self.teaches else { return };
-        teaching.asked.borrow_mut().push_back(at);
-        self.ask(&ToWorker::Ask(Question::At(at, Box::new(Question::Holds(all)))));
+    pub(crate) fn request_sample_at(&self, at: SimTime, predicates: Vec<String>) {
+        let Some(state) = &self.lesson_state else { return };
+        state.pending_samples.borrow_mut().push_back(at);
+        self.send(&ToWorker::Ask(Question::At(at, Box::new(Question::Holds(predicates)))));
     }
 
-    /// Whether [`Self::ask_whether`] is waiting for the worker.
+    /// Whether [`Self::request_sample`] is waiting for the worker.
     pub(crate) fn is_sampling(&self) -> bool {
-        self.teaches.as_ref().is_some_and(|teaching| !teaching.asked.borrow().is_empty())
+        self.lesson_state.as_ref().is_some_and(|state| !state.pending_samples.borrow().is_empty())
     }
 
-    pub(super) fn whether(&self, all: Vec<(String, bool)>) {
-        if let Some(teaching) = &self.teaches {
-            teaching.samples.borrow_mut().extend(teaching.asked.borrow_mut().pop_front().map(|at| (at, all)));
+    pub(super) fn on_sample(&self, results: Vec<(String, bool)>) {
+        if let Some(state) = &self.lesson_state {
+            state.samples.borrow_mut().extend(state.pending_samples.borrow_mut().pop_front().map(|at| (at, results)));
         }
     }
 
-    /// Takes the oldest answer to [`Self::ask_whether`], if one has arrived.
+    /// Takes the oldest answer to [`Self::request_sample`], if one has arrived.
     pub(crate) fn take_sample(&self) -> Option<Sample> {
-        self.teaches.as_ref()?.samples.borrow_mut().pop_front()
+        self.lesson_state.as_ref()?.samples.borrow_mut().pop_front()
     }
 
     /// Asks when a `run until` line would finish.
-    pub(crate) fn ask_until(&self, line: &str) {
-        self.take_until();
-        self.question(Question::Until(line.to_owned()));
+    pub(crate) fn request_until_time(&self, line: &str) {
+        self.take_until_time();
+        self.send_query(Question::Until(line.to_owned()));
     }
 
-    /// Takes the answer to [`Self::ask_until`], if it has arrived.
-    pub(crate) fn take_until(&self) -> Option<SimTime> {
-        self.teaches.as_ref()?.until.take()
+    /// Takes the answer to [`Self::request_until_time`], if it has arrived.
+    pub(crate) fn take_until_time(&self) -> Option<SimTime> {
+        self.lesson_state.as_ref()?.until.take()
     }
 }

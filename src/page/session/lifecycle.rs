@@ -25,63 +25,62 @@ pub(super) enum WorkerStage {
 pub(super) struct WorkerHealth {
     pub(super) stage: Cell<WorkerStage>,
     /// Whether the worker is opening the session in the page's URL.
-    pub(super) follows_link: Cell<bool>,
+    pub(super) is_opening_link: Cell<bool>,
     /// Whether the next worker sets the saved session aside.
-    skips_save: Cell<bool>,
+    should_skip_save: Cell<bool>,
     /// When the page started waiting for a response, in `performance.now()` milliseconds. `None` if it isn't waiting.
-    owes: Cell<Option<f64>>,
+    waiting_since_ms: Cell<Option<f64>>,
     /// How much of the engine has arrived, in thousandths, while it's downloading.
-    download: Cell<Option<u16>>,
-    /// Whether the worker has been pinged.
-    pinged: Cell<bool>,
+    download_permille: Cell<Option<u16>>,
+    is_pinged: Cell<bool>,
     /// Whether a replacement is about to start.
-    recovering: Cell<bool>,
+    is_recovering: Cell<bool>,
     /// When the worker was last replaced.
-    recovered: Cell<Option<f64>>,
+    last_recovery_ms: Cell<Option<f64>>,
 }
 
 impl WorkerHealth {
     /// Starts the response timer if `message` needs a response and the timer isn't already running.
-    pub(super) fn asked(&self, message: &ToWorker) {
-        if self.owes.get().is_none() && owes_an_answer(message) {
-            self.owes.set(Some(now_ms()));
+    pub(super) fn on_request(&self, message: &ToWorker) {
+        if self.waiting_since_ms.get().is_none() && expects_response(message) {
+            self.waiting_since_ms.set(Some(now_ms()));
         }
     }
 
     /// Resets the response timer.
-    pub(super) fn heard(&self) {
-        self.owes.set(None);
-        self.pinged.set(false);
+    pub(super) fn on_response(&self) {
+        self.waiting_since_ms.set(None);
+        self.is_pinged.set(false);
     }
 }
 
 /// After this many milliseconds without a response, the worker is pinged. After twice as many, it's considered dead.
-const SILENCE_MS: f64 = 5_000.0;
+const PING_AFTER_MS: f64 = 5_000.0;
 
 /// A worker that dies this soon after the last replacement isn't replaced again.
-const TOO_SOON_MS: f64 = 20_000.0;
+const MIN_RECOVERY_INTERVAL_MS: f64 = 20_000.0;
 
 impl Session {
-    pub(super) fn downloaded(&self, permille: u16) {
-        self.lifecycle.download.set(Some(permille).filter(|permille| *permille < 1_000));
+    pub(super) fn on_download_progress(&self, permille: u16) {
+        self.lifecycle.download_permille.set(Some(permille).filter(|permille| *permille < 1_000));
         self.emit(&Event::Changed);
     }
 
     /// How much of the engine has arrived, in thousandths, if it's still downloading.
-    pub(crate) fn download(&self) -> Option<u16> {
-        self.lifecycle.download.get()
+    pub(crate) fn download_progress(&self) -> Option<u16> {
+        self.lifecycle.download_permille.get()
     }
 
     /// Starts the worker unless it has already started.
     pub(crate) fn start_once(&self) {
         if self.host.borrow().is_none() && self.phase() == Phase::Starting {
-            self.me.upgrade().iter().for_each(Self::start);
+            self.weak_self.upgrade().iter().for_each(Self::start);
         }
     }
 
     pub(crate) fn start(self: &Rc<Self>) {
         #[cfg(feature = "gallery")]
-        if self.exhibit() {
+        if self.show_gallery_scene() {
             return;
         }
         let session = Rc::downgrade(self);
@@ -94,58 +93,58 @@ impl Session {
             Ok(host) => {
                 self.host.replace(Some(host));
             }
-            Err(error) => self.enter(Phase::Failed(format!("Cannot start a web worker in this browser: {error:?}"))),
+            Err(error) => self.set_phase(Phase::Failed(format!("Cannot start a web worker in this browser: {error:?}"))),
         }
     }
 
     /// Whether the session is saved in the browser.
     pub(super) fn is_stored(&self) -> bool {
-        self.teaches.is_none() && !self.wanted.alone
+        self.lesson_state.is_none() && !self.options.is_ephemeral
     }
 
     /// Asks a worker that has just started to open the session.
-    pub(super) fn ready(&self) {
+    pub(super) fn on_ready(&self) {
         self.lifecycle.stage.set(WorkerStage::Opening);
-        if self.lifecycle.skips_save.take() {
+        if self.lifecycle.should_skip_save.take() {
             self.host.borrow().iter().for_each(Host::skip_saved_session);
         }
         let link = self.tab.as_ref().and_then(|tab| tab.link.borrow().clone());
         if let (Some(host), Some(link)) = (&*self.host.borrow(), link) {
-            host.send(&Request::Resume { link });
+            host.send_immediately(&Request::Resume { link });
         }
-        if let Some(message) = self.opening() {
-            self.ask(&message);
+        if let Some(message) = self.open_request() {
+            self.send(&message);
         }
     }
 
     /// Handles a worker failure. A saved session continues with a new worker, unless that would fail the same way.
     ///
     /// Only the first report counts, because later ones are just the browser repeating it.
-    pub(super) fn fail(&self, message: String) {
+    pub(super) fn on_worker_failure(&self, message: String) {
         let now = now_ms();
-        let too_soon = self.lifecycle.recovered.get().is_some_and(|before| now < before + TOO_SOON_MS);
-        if self.lifecycle.recovering.get() || matches!(self.phase(), Phase::Failed(_)) {
+        let is_too_soon = self.lifecycle.last_recovery_ms.get().is_some_and(|before| now < before + MIN_RECOVERY_INTERVAL_MS);
+        if self.lifecycle.is_recovering.get() || matches!(self.phase(), Phase::Failed(_)) {
             return;
         }
         let stage = self.lifecycle.stage.get();
         // A reload must not open the same link again.
-        if stage == WorkerStage::Opened && self.lifecycle.follows_link.take() {
-            url::leave_link();
+        if stage == WorkerStage::Opened && self.lifecycle.is_opening_link.take() {
+            url::clear_fragment();
         }
         let was_request = stage == WorkerStage::Opened || stage == WorkerStage::Opening && self.parsing.is_waiting();
-        if !was_request || !(self.is_stored() || self.tab.is_some()) || too_soon {
-            self.let_play(false);
+        if !was_request || !(self.is_stored() || self.tab.is_some()) || is_too_soon {
+            self.set_player_playing(false);
             self.abandon_requests(&message);
-            self.enter(Phase::Failed(message));
+            self.set_phase(Phase::Failed(message));
             if was_request {
                 self.emit(&Event::Crashed);
             }
             return;
         }
-        self.lifecycle.recovering.set(true);
-        self.lifecycle.recovered.set(Some(now));
+        self.lifecycle.is_recovering.set(true);
+        self.lifecycle.last_recovery_ms.set(Some(now));
         // Replace the worker later, because its own listener is calling this.
-        let session = self.me.clone();
+        let session = self.weak_self.clone();
         let recover = move || {
             if let Some(session) = session.upgrade() {
                 session.recover(message);
@@ -157,9 +156,9 @@ impl Session {
 
     /// Starts a new worker, which resumes from the last save.
     pub(super) fn recover(&self, reason: String) {
-        self.lifecycle.recovering.set(false);
+        self.lifecycle.is_recovering.set(false);
         self.abandon_requests(&reason);
-        self.notice(Notice::Recovered { reason });
+        self.show_notice(Notice::Recovered { reason });
         self.replace_worker();
     }
 
@@ -184,8 +183,8 @@ impl Session {
 
     /// Sets the saved session aside, and starts a new one in a new worker.
     pub(crate) fn start_over(&self) {
-        self.lifecycle.skips_save.set(true);
-        self.lifecycle.recovered.take();
+        self.lifecycle.should_skip_save.set(true);
+        self.lifecycle.last_recovery_ms.take();
         self.abandon_requests("A new session has started.");
         self.replace_worker();
     }
@@ -200,40 +199,40 @@ impl Session {
     fn replace_worker(&self) {
         self.host.replace(None);
         self.lifecycle.stage.take();
-        self.parsing.forget();
-        self.copies.forget();
-        if let Some(teaching) = &self.teaches {
-            teaching.making.listens.set(false);
+        self.parsing.drop_pending();
+        self.copies.drop_pending();
+        if let Some(state) = &self.lesson_state {
+            state.maker.is_worker_ready.set(false);
         }
-        self.enter(Phase::Starting);
+        self.set_phase(Phase::Starting);
         self.start_once();
     }
 
     /// Rejects the requests that the worker will never respond to.
     fn abandon_requests(&self, reason: &str) {
-        self.lifecycle.owes.set(None);
-        self.stay();
-        self.branching.begin();
-        for (_, refused) in self.commands.forget(reason).into_iter().chain(self.playback.forget()) {
+        self.lifecycle.waiting_since_ms.set(None);
+        self.abandon_switch();
+        self.branching.reset();
+        for (_, reject) in self.commands.fail_pending(reason).into_iter().chain(self.playback.drop_pending()) {
             // A promise's reject function doesn't throw.
-            let _ = refused.call1(&JsValue::NULL, &js_sys::Error::new(reason).into());
+            let _ = reject.call1(&JsValue::NULL, &js_sys::Error::new(reason).into());
         }
     }
 
     /// Pings the worker if it's slow to respond, and replaces it if it has stopped responding.
-    pub(super) fn watch_over(&self) {
-        let Some(since) = self.lifecycle.owes.get().filter(|_| self.phase() == Phase::Open) else { return };
-        let silent = now_ms() - since;
-        if silent > 2.0 * SILENCE_MS {
-            self.fail("The simulator stopped responding.".into());
-        } else if silent > SILENCE_MS && !self.lifecycle.pinged.replace(true) {
-            self.ask(&ToWorker::Ping);
+    pub(super) fn check_worker_health(&self) {
+        let Some(since) = self.lifecycle.waiting_since_ms.get().filter(|_| self.phase() == Phase::Open) else { return };
+        let waited_ms = now_ms() - since;
+        if waited_ms > 2.0 * PING_AFTER_MS {
+            self.on_worker_failure("The simulator stopped responding.".into());
+        } else if waited_ms > PING_AFTER_MS && !self.lifecycle.is_pinged.replace(true) {
+            self.send(&ToWorker::Ping);
         }
     }
 }
 
 /// Returns whether a healthy worker responds to `message` promptly.
-fn owes_an_answer(message: &ToWorker) -> bool {
+fn expects_response(message: &ToWorker) -> bool {
     matches!(
         message,
         ToWorker::Advance { .. }

@@ -23,7 +23,7 @@ impl Parsing {
     }
 
     /// Drops the pending requests after the worker has stopped.
-    pub(super) fn forget(&self) {
+    pub(super) fn drop_pending(&self) {
         self.waiting.take();
     }
 }
@@ -41,10 +41,10 @@ impl Session {
     /// Has the worker parse something, and calls `reply` with the answer.
     pub(crate) fn parse(&self, request: Parse, reply: impl FnOnce(Parsed) + 'static) {
         self.parsing.waiting.borrow_mut().push_back(Box::new(reply));
-        self.ask(&ToWorker::Parse(request));
+        self.send(&ToWorker::Parse(request));
     }
 
-    pub(super) fn parsed(&self, parsed: Parsed) {
+    pub(super) fn on_parsed(&self, parsed: Parsed) {
         let reply = self.parsing.waiting.borrow_mut().pop_front();
         if let Some(reply) = reply {
             reply(parsed);
@@ -63,5 +63,5 @@ pub(crate) fn use_parsed(session: &Rc<Session>, request: Option<Parse>) -> (Opti
         None => setter.set(None),
     });
     let latest = latest.as_ref().filter(|_| request.is_some());
-    (latest.map(|(_, parsed)| parsed.clone()), latest.map(|(asked, _)| asked) == request.as_ref())
+    (latest.map(|(_, parsed)| parsed.clone()), latest.map(|(requested, _)| requested) == request.as_ref())
 }

@@ -12,14 +12,14 @@ use terrarium_model::playback::Player;
 pub(super) struct Programs {
     instances: RefCell<Rc<Vec<Instance>>>,
     /// The scene version that was last queried.
-    asked: Cell<Option<u64>>,
+    requested_version: Cell<Option<u64>>,
 }
 
 impl Programs {
     /// Drops the previous session's programs.
-    pub(super) fn begin(&self) {
+    pub(super) fn reset(&self) {
         self.set(Vec::new());
-        self.asked.take();
+        self.requested_version.take();
     }
 
     pub(super) fn set(&self, instances: Vec<Instance>) {
@@ -31,10 +31,10 @@ impl Programs {
 
 impl Session {
     /// Requests the programs' instances if the scene has changed since the last request.
-    pub(crate) fn ask_of_programs(&self) {
-        let version = self.with(Player::version);
-        if self.programs.asked.replace(version) != version {
-            self.question(Question::Programs);
+    pub(crate) fn request_programs(&self) {
+        let version = self.with_player(Player::version);
+        if self.programs.requested_version.replace(version) != version {
+            self.send_query(Question::Programs);
         }
     }
 
@@ -45,9 +45,9 @@ impl Session {
 
     /// Allows programs with this source to run during this visit, because the user clicked Run. Returns the request's
     /// ID.
-    pub(crate) fn allow(&self, source: &str) -> u32 {
-        let id = self.fresh_id();
-        self.ask(&ToWorker::Allow { id, source: source.into() });
+    pub(crate) fn allow_program(&self, source: &str) -> u32 {
+        let id = self.next_request_id();
+        self.send(&ToWorker::Allow { id, source: source.into() });
         id
     }
 }

@@ -21,45 +21,44 @@ pub(super) struct Prompt {
     /// The lines whose output the user or a program is waiting for. Toolbox buttons don't count.
     awaited: RefCell<SortedSet<u32>>,
     /// Whether an errand starts as soon as the time that was asked for has passed.
-    postponed: Cell<bool>,
+    is_auto_play_postponed: Cell<bool>,
     /// Whether playback is running only for a tool, and will pause when the tool exits.
-    errand: Cell<bool>,
+    is_auto_playing: Cell<bool>,
     /// The ID of the command that's fast-forwarding, if any.
-    passing: Cell<Option<u32>>,
+    fast_forwarding: Cell<Option<u32>>,
     /// The simulated time until which playback runs faster, because a tool has just started or received input.
-    lively: Cell<f64>,
+    boost_until: Cell<f64>,
 }
 
 /// How many simulated microseconds run at the faster pace after a tool starts, and after it receives input. A consumer
 /// takes three seconds to join its group, and a producer takes one to send a line.
-const STARTS: f64 = 5e6;
+const START_BOOST_MICROS: f64 = 5e6;
 
-const SENDS: f64 = 2e6;
+const INPUT_BOOST_MICROS: f64 = 2e6;
 
 /// The faster pace, in simulated seconds per real second.
-const LIVELY: f64 = 6.0;
+const BOOST_SPEED: f64 = 6.0;
 
 impl Prompt {
     /// Resets the state for a new session.
-    pub(super) fn begin(&self) {
-        self.forget();
-        self.forget_errand();
-        self.passing.set(None);
+    pub(super) fn reset(&self) {
+        self.clear_waiting();
+        self.cancel_auto_play();
+        self.fast_forwarding.set(None);
     }
 
-    /// Drops the lines that are waiting.
-    pub(super) fn forget(&self) {
+    pub(super) fn clear_waiting(&self) {
         self.waiting.take();
     }
 
     /// Leaves playback to the user. Returns `true` if time was passing, or about to pass, only for a tool.
-    pub(super) fn forget_errand(&self) -> bool {
-        self.postponed.take() | self.errand.take()
+    pub(super) fn cancel_auto_play(&self) -> bool {
+        self.is_auto_play_postponed.take() | self.is_auto_playing.take()
     }
 
     /// Lets the errand continue after the time that was asked for has passed.
-    pub(super) fn postpone_errand(&self) {
-        self.postponed.set(true);
+    pub(super) fn postpone_auto_play(&self) {
+        self.is_auto_play_postponed.set(true);
     }
 
     /// Stops the paste because line `id` failed. Returns a sentence for the error if that skips any lines.
@@ -73,72 +72,72 @@ impl Prompt {
     }
 
     /// Sets or clears the command that's fast-forwarding.
-    pub(super) fn pass(&self, line: Option<u32>) {
-        self.passing.set(line);
+    pub(super) fn set_fast_forwarding(&self, id: Option<u32>) {
+        self.fast_forwarding.set(id);
     }
 }
 
 impl TerminalEntry {
     /// Whether the line asks a tool for help. Kafka's tools print it and exit with an error status.
-    pub(crate) fn asks_for_help(&self) -> bool {
+    pub(crate) fn is_help_request(&self) -> bool {
         self.line.split_whitespace().any(|word| matches!(word, "--help" | "-h"))
     }
 
     /// Returns whether this is a running tool that continues until it's stopped.
-    fn runs(&self) -> bool {
-        self.is_one_of(&["-console-", "-verifiable-"])
+    fn runs_until_stopped(&self) -> bool {
+        self.is_running_one_of(&["-console-", "-verifiable-"])
     }
 
     /// Returns whether this is a running tool that produces or consumes records.
     fn has_records(&self) -> bool {
-        self.is_one_of(&["-console-", "-verifiable-", "-perf-"])
+        self.is_running_one_of(&["-console-", "-verifiable-", "-perf-"])
     }
 
-    fn is_one_of(&self, kinds: &[&str]) -> bool {
-        let tool = if self.started && self.answer.is_none() { tool_called(&self.line) } else { None };
+    fn is_running_one_of(&self, kinds: &[&str]) -> bool {
+        let tool = if self.is_started && self.result.is_none() { tool_called(&self.line) } else { None };
         tool.is_some_and(|tool| kinds.iter().any(|kind| tool.contains(kind)))
     }
 
     /// Returns whether this is a running tool that sends typed lines, as opposed to reading a file or a pipe.
-    fn reads(&self) -> bool {
+    fn reads_input(&self) -> bool {
         let is_typed = !self.line.contains(['<', '|']);
-        is_typed && self.runs() && reads_lines(&self.line)
+        is_typed && self.runs_until_stopped() && reads_lines(&self.line)
     }
 }
 
 impl Session {
     /// Handles a line typed at the prompt.
-    pub(crate) fn type_in(&self, line: &str) {
+    pub(crate) fn submit_line(&self, line: &str) {
         match line.trim() {
-            "clear" => return self.clear(),
+            "clear" => return self.clear_terminal(),
             "help" if self.vocabulary().commands.is_empty() => {
-                return self.tell(line, "The simulator is still loading.".into());
+                return self.print_locally(line, "The simulator is still loading.".into());
             }
             _ => {}
         }
         // While a console producer is reading, `help me` is a record.
-        let asks_terminal = self.reader().is_none() || line.trim() == "help";
-        if let Some(help) = asks_terminal.then(|| self.vocabulary().help_for(line)).flatten() {
-            return self.tell(line, help);
+        let is_for_terminal = self.input_tool().is_none() || line.trim() == "help";
+        if let Some(help) = is_for_terminal.then(|| self.vocabulary().help_for(line)).flatten() {
+            return self.print_locally(line, help);
         }
-        let text = match self.reader() {
+        let text = match self.input_tool() {
             Some(_) if !is_command(line) => format!("input {}", line.strip_prefix('>').unwrap_or(line)),
             _ => line.to_owned(),
         };
         self.await_next_line();
-        self.command(&text);
-        if self.reader().is_some() {
-            self.expect_much(SENDS);
-            self.begin_errand();
+        self.run_command(&text);
+        if self.input_tool().is_some() {
+            self.boost_speed_for(INPUT_BOOST_MICROS);
+            self.start_auto_play();
         }
     }
 
     /// Runs a line for a program that waits for its output, and returns the line's ID. As at the prompt, time passes for a
     /// tool even if playback is paused.
-    pub(crate) fn run_awaited(&self, line: &str, anew: bool) -> u32 {
-        self.watch(true);
+    pub(crate) fn run_awaited(&self, line: &str, starts_branch: bool) -> u32 {
+        self.set_visible(true);
         self.await_next_line();
-        self.run(line, anew)
+        self.send_command(line, starts_branch)
     }
 
     fn await_next_line(&self) {
@@ -151,97 +150,96 @@ impl Session {
             self.prompt.pasted_from.set(self.commands.next_id());
         }
         self.prompt.waiting.borrow_mut().extend(lines);
-        self.type_next();
+        self.run_next_pasted_line();
     }
 
     /// Runs the next waiting line, if the earlier ones have finished.
-    pub(super) fn type_next(&self) {
+    pub(super) fn run_next_pasted_line(&self) {
         if self.prompt.waiting.borrow().is_empty() {
             return;
         }
-        let works = |typed: &Rc<TerminalEntry>| typed.answer.is_none() && !typed.runs();
-        let is_busy = self.prompt.passing.get().is_some() || self.typed().last().is_some_and(works);
+        let is_pending = |entry: &Rc<TerminalEntry>| entry.result.is_none() && !entry.runs_until_stopped();
+        let is_busy = self.prompt.fast_forwarding.get().is_some() || self.terminal_entries().last().is_some_and(is_pending);
         let next = if is_busy { None } else { self.prompt.waiting.borrow_mut().pop_front() };
-        next.into_iter().for_each(|line| self.type_in(&line));
+        next.into_iter().for_each(|line| self.submit_line(&line));
     }
 
     /// Returns the running tool that sends typed lines, if any.
-    pub(crate) fn reader(&self) -> Option<Rc<TerminalEntry>> {
-        self.typed().into_iter().rfind(|typed| typed.reads())
+    pub(crate) fn input_tool(&self) -> Option<Rc<TerminalEntry>> {
+        self.terminal_entries().into_iter().rfind(|entry| entry.reads_input())
     }
 
     /// Returns the most recently started tool that's still running.
-    pub(crate) fn runner(&self) -> Option<Rc<TerminalEntry>> {
-        self.typed().into_iter().rfind(|typed| typed.started && typed.answer.is_none())
+    pub(crate) fn running_tool(&self) -> Option<Rc<TerminalEntry>> {
+        self.terminal_entries().into_iter().rfind(|entry| entry.is_started && entry.result.is_none())
     }
 
     /// Handles the start of a tool. If playback is paused and its output is awaited, time passes until the tool exits.
-    pub(super) fn started(&self, typed: &TerminalEntry) {
-        self.expect_much(STARTS);
-        if self.prompt.awaited.borrow_mut().remove(&typed.id) {
-            self.begin_errand();
+    pub(super) fn on_tool_started(&self, entry: &TerminalEntry) {
+        self.boost_speed_for(START_BOOST_MICROS);
+        if self.prompt.awaited.borrow_mut().remove(&entry.id) {
+            self.start_auto_play();
         }
     }
 
-    fn expect_much(&self, span: f64) {
-        self.prompt.lively.set(self.with(Player::now).unwrap_or_default() + span);
+    fn boost_speed_for(&self, span: f64) {
+        self.prompt.boost_until.set(self.with_player(Player::now).unwrap_or_default() + span);
     }
 
-    fn begin_errand(&self) {
-        if self.playing() || self.in_past() {
+    fn start_auto_play(&self) {
+        if self.is_playing() || self.is_in_past() {
             return;
         }
         if self.playback.is_busy() {
-            return self.prompt.postpone_errand();
+            return self.prompt.postpone_auto_play();
         }
-        self.prompt.errand.set(true);
-        self.let_play(true);
+        self.prompt.is_auto_playing.set(true);
+        self.set_player_playing(true);
     }
 
     /// Starts a postponed errand if a tool is still running.
-    pub(super) fn resume_errand(&self) {
-        if self.prompt.postponed.take() && self.runner().is_some() {
-            self.begin_errand();
+    pub(super) fn resume_auto_play(&self) {
+        if self.prompt.is_auto_play_postponed.take() && self.running_tool().is_some() {
+            self.start_auto_play();
         }
     }
 
     /// Pauses again if time was passing only for a tool.
-    pub(super) fn end_errand(&self) {
-        let works = self.typed().iter().any(|typed| typed.answer.is_none());
-        if !works && self.prompt.errand.take() && self.playing() {
-            self.let_play(false);
-            self.pull_back();
+    pub(super) fn end_auto_play(&self) {
+        let is_pending = self.terminal_entries().iter().any(|entry| entry.result.is_none());
+        if !is_pending && self.prompt.is_auto_playing.take() && self.is_playing() {
+            self.set_player_playing(false);
+            self.rewind_to_playhead();
         }
     }
 
     /// Keeps playback at real time or faster while a tool is producing or consuming, and speeds it up right after a
     /// start or input.
-    pub(super) fn keep_pace(&self) {
-        let runs = self.typed().iter().any(|typed| typed.has_records());
-        let lively = self.with(Player::now).unwrap_or_default() < self.prompt.lively.get();
-        self.set_least(if !runs {
+    pub(super) fn update_min_speed(&self) {
+        let has_records = self.terminal_entries().iter().any(|entry| entry.has_records());
+        let is_boosted = self.with_player(Player::now).unwrap_or_default() < self.prompt.boost_until.get();
+        self.set_min_speed(if !has_records {
             0.0
-        } else if lively {
-            LIVELY
+        } else if is_boosted {
+            BOOST_SPEED
         } else {
             1.0
         });
     }
 
     /// Returns a command's fast-forward progress from 0 to 1, while it's in progress.
-    pub(crate) fn passed(&self, typed: &TerminalEntry) -> Option<f64> {
-        let until = typed.until.filter(|_| self.prompt.passing.get() == Some(typed.id))?;
-        let now = self.with(Player::now)?;
-        Some(((now - typed.at.0 as f64) / until.since(typed.at).0.max(1) as f64).clamp(0.0, 1.0))
+    pub(crate) fn fast_forward_progress(&self, entry: &TerminalEntry) -> Option<f64> {
+        let until = entry.until.filter(|_| self.prompt.fast_forwarding.get() == Some(entry.id))?;
+        let now = self.with_player(Player::now)?;
+        Some(((now - entry.at.0 as f64) / until.since(entry.at).0.max(1) as f64).clamp(0.0, 1.0))
     }
 
-    /// Stops the current fast-forward.
-    pub(crate) fn stop_passing(&self) {
-        let Some(id) = self.prompt.passing.take() else { return };
-        self.prompt.forget();
-        self.pull_back();
-        let now = SimTime(self.with(Player::now).unwrap_or_default() as u64);
-        self.answered(id, Ok(format!("stopped at {:.1} s", now.0 as f64 / 1e6)));
+    pub(crate) fn stop_fast_forward(&self) {
+        let Some(id) = self.prompt.fast_forwarding.take() else { return };
+        self.prompt.clear_waiting();
+        self.rewind_to_playhead();
+        let now = SimTime(self.with_player(Player::now).unwrap_or_default() as u64);
+        self.record_result(id, Ok(format!("stopped at {:.1} s", now.0 as f64 / 1e6)));
         self.emit(&Event::Changed);
     }
 }

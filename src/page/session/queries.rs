@@ -1,7 +1,7 @@
 //! Queries to the worker about the current moment, and their cached results.
 
 use super::{Event, Session};
-use crate::base::reports::{Judgement, Rebalancing, RunMetrics, Trial, TrialResult};
+use crate::base::reports::{HistoryAnalysis, Rebalancing, RunMetrics, Trial, TrialResult};
 use crate::base::{EventId, SimTime, TopicPartition};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,43 +12,42 @@ use terrarium_model::link::{Answer, Question, ToWorker};
 
 /// The worker's latest response to each kind of query.
 #[derive(Default)]
-pub(super) struct Answers {
+pub(super) struct QueryResults {
     dissection: RefCell<Option<Rc<Dissection>>>,
     query: RefCell<Option<Query>>,
     records: RefCell<Option<Rc<Records>>>,
     settings: RefCell<Option<Rc<Settings>>>,
-    catalogue: RefCell<Option<Rc<ConfigCatalog>>>,
+    catalog: RefCell<Option<Rc<ConfigCatalog>>>,
     setting: RefCell<Option<Setting>>,
     verdict: RefCell<Option<Rc<Verdict>>>,
-    why: RefCell<Option<Rc<Why>>>,
+    causes: RefCell<Option<Rc<Why>>>,
     rebalances: RefCell<Option<Rc<Rebalances>>>,
     record: RefCell<Option<Rc<RecordView>>>,
     /// The record whose tooltip is open, and its details.
-    peeking: RefCell<Option<(TopicPartition, i64)>>,
-    peeked: RefCell<Option<Rc<RecordView>>>,
+    tooltip_offset: RefCell<Option<(TopicPartition, i64)>>,
+    tooltip_record: RefCell<Option<Rc<RecordView>>>,
     /// A list with one item, because a chart takes a list.
     metrics: RefCell<Option<Rc<Vec<RunMetrics>>>>,
-    judgement: RefCell<Option<Rc<Judgement>>>,
+    analysis: RefCell<Option<Rc<HistoryAnalysis>>>,
     /// The membership change being compared, and the results so far.
     trial: Cell<Option<Trial>>,
-    courses: RefCell<Rc<Vec<(Rebalancing, TrialResult)>>>,
-    /// The event whose causes were last requested.
-    puzzled: Cell<Option<EventId>>,
+    trial_results: RefCell<Rc<Vec<(Rebalancing, TrialResult)>>>,
+    causes_requested_for: Cell<Option<EventId>>,
 }
 
 /// A queried config: its owner, name, and value.
 type Setting = (Owner, String, Option<Arc<str>>);
 
-impl Answers {
+impl QueryResults {
     /// Drops the results that refer to event IDs, which are no longer valid.
-    pub(super) fn renumber(&self) {
-        self.puzzled.set(None);
-        self.why.take();
+    pub(super) fn invalidate_event_ids(&self) {
+        self.causes_requested_for.set(None);
+        self.causes.take();
     }
 
     /// Drops the answers about the previous session.
-    pub(super) fn begin(&self) {
-        self.renumber();
+    pub(super) fn reset(&self) {
+        self.invalidate_event_ids();
         self.dissection.take();
         self.records.take();
         self.settings.take();
@@ -57,30 +56,30 @@ impl Answers {
         self.rebalances.take();
         self.record.take();
         self.metrics.take();
-        self.judgement.take();
+        self.analysis.take();
     }
 }
 
 impl Session {
     /// Stores the worker's response to a query.
-    pub(super) fn on_answer(&self, answer: Answer) {
-        match answer {
+    pub(super) fn on_query_response(&self, response: Answer) {
+        match response {
             Answer::Settings(settings) => drop(self.queries.settings.replace(Some(Rc::new(settings)))),
-            Answer::Catalogue(catalogue) => drop(self.queries.catalogue.replace(Some(Rc::new(catalogue)))),
+            Answer::Catalogue(catalog) => drop(self.queries.catalog.replace(Some(Rc::new(catalog)))),
             Answer::Setting(owner, name, value) => drop(self.queries.setting.replace(Some((owner, name, value)))),
             Answer::Verdict(verdict) => drop(self.queries.verdict.replace(Some(Rc::new(verdict)))),
-            Answer::Why(why) => drop(self.queries.why.replace(why.map(Rc::new))),
-            Answer::Record(record) if *self.queries.peeking.borrow() == Some((record.tp.clone(), record.offset)) => {
-                self.queries.peeking.take();
-                self.queries.peeked.replace(Some(Rc::new(record)));
+            Answer::Why(causes) => drop(self.queries.causes.replace(causes.map(Rc::new))),
+            Answer::Record(record) if *self.queries.tooltip_offset.borrow() == Some((record.tp.clone(), record.offset)) => {
+                self.queries.tooltip_offset.take();
+                self.queries.tooltip_record.replace(Some(Rc::new(record)));
             }
             Answer::Record(record) => drop(self.queries.record.replace(Some(Rc::new(record)))),
             Answer::Records(records) => drop(self.queries.records.replace(Some(Rc::new(records)))),
             Answer::Message(message) => drop(self.queries.dissection.replace(message.map(|it| Rc::new(*it)))),
             Answer::Programs(instances) => self.programs.set(instances),
             Answer::Metrics(metrics) => drop(self.queries.metrics.replace(Some(Rc::new(vec![*metrics])))),
-            Answer::Holds(all) => self.whether(all),
-            Answer::Until(_, at) => self.teaches.iter().for_each(|teaching| teaching.until.set(Some(at))),
+            Answer::Holds(results) => self.on_sample(results),
+            Answer::Until(_, at) => self.lesson_state.iter().for_each(|state| state.until.set(Some(at))),
             Answer::Rebalances(rebalances) => drop(self.queries.rebalances.replace(Some(Rc::new(rebalances)))),
         }
         self.emit(&Event::Changed);
@@ -89,11 +88,11 @@ impl Session {
     /// Requests a message's decoded fields and bytes.
     pub(crate) fn dissect(&self, id: EventId) {
         // Always ask, because the same ID is a different message on another branch.
-        self.question(Question::Message(id));
+        self.send_query(Question::Message(id));
     }
 
     /// Stores a decoded message.
-    pub(super) fn dissected(&self, dissection: Option<Dissection>) {
+    pub(super) fn on_dissection(&self, dissection: Option<Dissection>) {
         self.queries.dissection.replace(dissection.map(Rc::new));
         self.emit(&Event::Changed);
     }
@@ -106,18 +105,18 @@ impl Session {
     /// Requests records.
     pub(crate) fn browse(&self, query: Query) {
         self.queries.query.replace(Some(query.clone()));
-        self.question(Question::Records(query));
+        self.send_query(Question::Records(query));
     }
 
     /// Repeats the last request for records, because the log may have grown.
     pub(crate) fn browse_again(&self) {
         if let Some(query) = self.queries.query.borrow().clone() {
-            self.question(Question::Records(query));
+            self.send_query(Question::Records(query));
         }
     }
 
     /// Stores the requested records.
-    pub(super) fn browsed(&self, records: Records) {
+    pub(super) fn on_records(&self, records: Records) {
         self.queries.records.replace(Some(Rc::new(records)));
         self.emit(&Event::Changed);
     }
@@ -128,9 +127,9 @@ impl Session {
     }
 
     /// Sends a query about the moment at the playhead. The worker may have computed further ahead.
-    pub(crate) fn question(&self, question: Question) {
-        let now = self.with(|player| player.playing().then(|| SimTime(player.now() as u64))).flatten();
-        self.ask(&ToWorker::Ask(match now {
+    pub(crate) fn send_query(&self, question: Question) {
+        let now = self.with_player(|player| player.playing().then(|| SimTime(player.now() as u64))).flatten();
+        self.send(&ToWorker::Ask(match now {
             Some(now) => Question::At(now, Box::new(question)),
             None => question,
         }));
@@ -142,14 +141,14 @@ impl Session {
     }
 
     /// Returns the last requested list of available configs.
-    pub(crate) fn catalogue(&self) -> Option<Rc<ConfigCatalog>> {
-        self.queries.catalogue.borrow().clone()
+    pub(crate) fn catalog(&self) -> Option<Rc<ConfigCatalog>> {
+        self.queries.catalog.borrow().clone()
     }
 
     /// Returns a config's value once it has arrived. `Some(None)` means that it isn't set.
     pub(crate) fn setting(&self, owner: &Owner, name: &str) -> Option<Option<Arc<str>>> {
         let known = self.queries.setting.borrow();
-        known.as_ref().filter(|(of, called, _)| of == owner && called == name).map(|(.., value)| value.clone())
+        known.as_ref().filter(|(known_owner, known_name, _)| known_owner == owner && known_name == name).map(|(.., value)| value.clone())
     }
 
     /// Returns the worker's latest validation of what the user is typing.
@@ -158,16 +157,16 @@ impl Session {
     }
 
     /// Clears the validation result before the user types something else.
-    pub(crate) fn forget_verdict(&self) {
+    pub(crate) fn clear_verdict(&self) {
         self.queries.verdict.take();
     }
 
     /// Returns an event's causes once they have arrived. The first call requests them.
-    pub(crate) fn why(&self, id: EventId) -> Option<Rc<Why>> {
-        if self.queries.puzzled.replace(Some(id)) != Some(id) {
-            self.question(Question::Why(id));
+    pub(crate) fn causes(&self, id: EventId) -> Option<Rc<Why>> {
+        if self.queries.causes_requested_for.replace(Some(id)) != Some(id) {
+            self.send_query(Question::Why(id));
         }
-        self.queries.why.borrow().clone().filter(|why| why.id == id)
+        self.queries.causes.borrow().clone().filter(|causes| causes.id == id)
     }
 
     /// Returns the last requested measurements of the whole run.
@@ -186,52 +185,52 @@ impl Session {
     }
 
     /// Asks about the record whose tooltip is open.
-    pub(crate) fn peek(&self, record: Option<(TopicPartition, i64)>) {
-        self.queries.peeked.take();
-        self.queries.peeking.replace(record.clone());
+    pub(crate) fn request_tooltip_record(&self, record: Option<(TopicPartition, i64)>) {
+        self.queries.tooltip_record.take();
+        self.queries.tooltip_offset.replace(record.clone());
         if let Some((tp, offset)) = record {
-            self.question(Question::Record(tp, offset));
+            self.send_query(Question::Record(tp, offset));
         }
     }
 
     /// The record whose tooltip is open, once the worker has described it.
-    pub(crate) fn peeked(&self) -> Option<Rc<RecordView>> {
-        self.queries.peeked.borrow().clone()
+    pub(crate) fn tooltip_record(&self) -> Option<Rc<RecordView>> {
+        self.queries.tooltip_record.borrow().clone()
     }
 
     /// Requests a Jepsen-style check of the history.
-    pub(crate) fn judge(&self) {
-        self.queries.judgement.take();
-        self.ask(&ToWorker::Judge);
+    pub(crate) fn request_analysis(&self) {
+        self.queries.analysis.take();
+        self.send(&ToWorker::Judge);
     }
 
     /// Returns the result of the last history check, once it has arrived.
-    pub(crate) fn judgement(&self) -> Option<Rc<Judgement>> {
-        self.queries.judgement.borrow().clone()
+    pub(crate) fn analysis(&self) -> Option<Rc<HistoryAnalysis>> {
+        self.queries.analysis.borrow().clone()
     }
 
     /// Stores the result of a history check.
-    pub(super) fn judged(&self, judgement: Judgement) {
-        self.queries.judgement.replace(Some(Rc::new(judgement)));
+    pub(super) fn on_analysis(&self, analysis: HistoryAnalysis) {
+        self.queries.analysis.replace(Some(Rc::new(analysis)));
         self.emit(&Event::Changed);
     }
 
     /// Runs a membership change under each rebalance protocol, in a copy of `group` if there is one.
     pub(crate) fn run_trial(&self, trial: Trial, group: Option<String>) {
         self.queries.trial.set(Some(trial));
-        self.queries.courses.take();
-        self.ask(&group.map_or(ToWorker::Compare(trial), |group| ToWorker::CompareGroup(trial, group)));
+        self.queries.trial_results.take();
+        self.send(&group.map_or(ToWorker::Compare(trial), |group| ToWorker::CompareGroup(trial, group)));
     }
 
     /// Returns the trial's results so far, one per protocol.
-    pub(crate) fn courses(&self) -> Rc<Vec<(Rebalancing, TrialResult)>> {
-        self.queries.courses.borrow().clone()
+    pub(crate) fn trial_results(&self) -> Rc<Vec<(Rebalancing, TrialResult)>> {
+        self.queries.trial_results.borrow().clone()
     }
 
     /// Stores a trial's result for one protocol. Ignores a late result from an earlier trial.
-    pub(super) fn trial_ran(&self, trial: Trial, how: Rebalancing, course: TrialResult) {
+    pub(super) fn on_trial_result(&self, trial: Trial, protocol: Rebalancing, result: TrialResult) {
         if self.queries.trial.get() == Some(trial) {
-            Rc::make_mut(&mut self.queries.courses.borrow_mut()).push((how, course));
+            Rc::make_mut(&mut self.queries.trial_results.borrow_mut()).push((protocol, result));
             self.emit(&Event::Changed);
         }
     }

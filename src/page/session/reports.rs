@@ -13,13 +13,13 @@ use terrarium_model::metrics::LagHistory;
 use terrarium_model::playback::{Player, Position};
 
 /// How often each report is requested during playback, in milliseconds.
-const ACTIVITY_MS: f64 = 400.0;
+const ACTIVITY_INTERVAL_MS: f64 = 400.0;
 
-const METRICS_MS: f64 = 1_000.0;
+const METRICS_INTERVAL_MS: f64 = 1_000.0;
 
-const LOGS_MS: f64 = 500.0;
+const LOGS_INTERVAL_MS: f64 = 500.0;
 
-const LAG_MS: f64 = 3_000.0;
+const LAG_INTERVAL_MS: f64 = 3_000.0;
 
 /// Changes when a report is out of date.
 #[derive(Clone, Copy, PartialEq)]
@@ -42,7 +42,7 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Drops the reports on the previous session.
-    pub(super) fn begin(&self) {
+    pub(super) fn reset(&self) {
         self.activity.take();
         self.activity_version.take();
         self.operators.take();
@@ -57,16 +57,16 @@ impl Reports {
 impl Session {
     /// Returns the user's actions and their results. A lesson has none.
     pub(crate) fn activity(&self) -> Rc<Activity> {
-        let version = self.report_version(ACTIVITY_MS).filter(|_| !self.is_for_lessons());
+        let version = self.report_version(ACTIVITY_INTERVAL_MS).filter(|_| !self.is_for_lessons());
         if self.reports.activity_version.replace(version) != version && version.is_some() {
-            self.request_report(&Request::Activity(SimTime(self.with(Player::now).unwrap_or(0.0) as u64)));
+            self.request_report(&Request::Activity(SimTime(self.with_player(Player::now).unwrap_or(0.0) as u64)));
         }
         self.reports.activity.borrow().clone()
     }
 
     /// Returns a group's lag over time, once it has arrived.
     pub(crate) fn lag_history(&self, group: &str, partitions: Vec<TopicPartition>) -> Option<Rc<LagHistory>> {
-        let version = Some((self.report_version(LAG_MS)?, group.to_owned()));
+        let version = Some((self.report_version(LAG_INTERVAL_MS)?, group.to_owned()));
         if self.reports.lag_version.replace(version.clone()) != version {
             self.request_report(&Request::Lag(group.to_owned(), partitions));
         }
@@ -74,7 +74,7 @@ impl Session {
     }
 
     pub(crate) fn operator_metrics(&self) -> Rc<OperatorMetrics> {
-        let version = self.report_version(METRICS_MS);
+        let version = self.report_version(METRICS_INTERVAL_MS);
         if self.reports.operators_version.replace(version) != version && version.is_some() {
             self.request_report(&Request::OperatorMetrics);
         }
@@ -83,7 +83,7 @@ impl Session {
 
     /// Returns the log lines around the playhead.
     pub(crate) fn logs(&self, filter: &LogFilter) -> Rc<LogPage> {
-        let version = self.report_version(LOGS_MS).map(|version| (version, filter.clone()));
+        let version = self.report_version(LOGS_INTERVAL_MS).map(|version| (version, filter.clone()));
         if self.reports.logs_version.replace(version.clone()) != version && version.is_some() {
             self.request_report(&Request::Logs(SimTime(self.playhead() as u64), filter.clone()));
         }
@@ -118,7 +118,7 @@ impl Session {
     }
 
     fn report_version(&self, interval_ms: f64) -> Option<Version> {
-        let version = self.with(|player| match player.playing() {
+        let version = self.with_player(|player| match player.playing() {
             true => Version::Playing { interval: (now_ms() / interval_ms) as u64 },
             false => Version::Paused { branch: self.branches().open, position: player.position(), tip: player.tip() },
         });
@@ -127,7 +127,7 @@ impl Session {
 
     pub(super) fn request_report(&self, request: &Request) {
         if let Some(host) = self.host.borrow().as_ref() {
-            host.send(request);
+            host.send_immediately(request);
         }
     }
 }

@@ -10,7 +10,7 @@ use terrarium_model::tour::Tour;
 #[derive(Default)]
 pub(super) struct Stepping {
     /// The key frame that playback is heading for.
-    key: Cell<Option<SimTime>>,
+    target_key: Cell<Option<SimTime>>,
     /// Set if playback starts when the current seek finishes, with the key frame to stop at.
     after_seek: Cell<Option<Option<SimTime>>>,
     /// Whether playback ran straight through to the end of a lesson's run, and is still there.
@@ -22,16 +22,16 @@ pub(super) struct Stepping {
 impl Stepping {
     /// Drops every plan.
     pub(super) fn clear(&self) {
-        self.key.take();
+        self.target_key.take();
         self.after_seek.take();
         self.ran_through.take();
     }
 }
 
 impl Session {
-    fn with_tour<T>(&self, look: impl FnOnce(&Tour) -> T) -> Option<T> {
-        let is_available = self.teaches.as_ref().is_none_or(|teaching| teaching.shows_run());
-        self.with(|player| player.tour().filter(|tour| is_available && !tour.steps.is_empty()).map(look))?
+    fn with_tour<T>(&self, read: impl FnOnce(&Tour) -> T) -> Option<T> {
+        let is_available = self.lesson_state.as_ref().is_none_or(|state| state.shows_run());
+        self.with_player(|player| player.tour().filter(|tour| is_available && !tour.steps.is_empty()).map(read))?
     }
 
     /// The tour that the user can step through. A lesson has none before the prediction or during its task.
@@ -46,21 +46,21 @@ impl Session {
 
     /// Whether there is a tour, and the playhead is inside it.
     pub(crate) fn is_in_tour(&self) -> bool {
-        self.with_tour(|tour| is_inside(tour, self.playhead())) == Some(true)
+        self.with_tour(|tour| is_within_tour(tour, self.playhead())) == Some(true)
     }
 
     /// The index of the step whose caption applies. A lesson stays on its last step until the end of its run.
     pub(crate) fn current_step(&self) -> Option<usize> {
-        let now = self.with(Player::now)?;
-        self.with_tour(|tour| tour.step_at(now).filter(|_| self.is_for_lessons() || is_inside(tour, now)))?
+        let now = self.with_player(Player::now)?;
+        self.with_tour(|tour| tour.step_at(now).filter(|_| self.is_for_lessons() || is_within_tour(tour, now)))?
     }
 
-    /// Plays to the next key frame, or jumps there if playback is already heading for it or the user prefers `still`
+    /// Plays to the next key frame, or jumps there if playback is already heading for it or the user prefers `reduced_motion`
     /// pictures. Returns `false` if there is no next step.
-    pub(crate) fn next_step(&self, still: bool) -> bool {
+    pub(crate) fn next_step(&self, reduced_motion: bool) -> bool {
         let now = self.playhead();
         let Some((start, Some(key))) = self.with_tour(|tour| (tour.start, tour.next_key(now))) else { return false };
-        if still || self.stepping.key.get().or(self.stepping.after_seek.get().flatten()) == Some(key) {
+        if reduced_motion || self.stepping.target_key.get().or(self.stepping.after_seek.get().flatten()) == Some(key) {
             self.seek(Goal::Time(key));
         } else if now < start.0 as f64 {
             self.play_steps(start, key);
@@ -92,11 +92,11 @@ impl Session {
     }
 
     /// Plays straight through. At the end of a lesson's setup or run, this starts it over.
-    pub(crate) fn play_on(&self) {
-        match self.playable() {
+    pub(crate) fn resume(&self) {
+        match self.playable_range() {
             Some((from, to)) if self.playhead() >= to.0 as f64 => self.play_from(from),
             _ if self.is_seeking() => self.stepping.after_seek.set(Some(None)),
-            _ => self.play(true),
+            _ => self.set_playing(true),
         }
     }
 
@@ -106,30 +106,29 @@ impl Session {
     }
 
     fn play_until(&self, key: Option<SimTime>) {
-        self.play(true);
-        self.aim(key);
+        self.set_playing(true);
+        self.set_stop(key);
     }
 
     /// Makes playback stop at a key frame. Without one, it stops only where a lesson or an outage requires it.
-    pub(super) fn aim(&self, key: Option<SimTime>) {
+    pub(super) fn set_stop(&self, key: Option<SimTime>) {
         self.stepping.clear();
-        self.stepping.key.set(key);
+        self.stepping.target_key.set(key);
         let last = self.with_tour(|tour| tour.steps[tour.steps.len() - 1].key);
         let last = last.filter(|key| self.stepping.stops_at_last_step.get() && self.playhead() < key.0 as f64);
-        let stop = key.or(self.playable().map(|(_, to)| to)).or(last);
+        let stop = key.or(self.playable_range().map(|(_, to)| to)).or(last);
         self.player.borrow_mut().iter_mut().for_each(|player| player.stop_at(stop));
     }
 
-    /// A seek has finished.
-    pub(super) fn arrived(&self) {
+    pub(super) fn on_seek_finished(&self) {
         self.stepping.after_seek.take().into_iter().for_each(|key| self.play_until(key));
     }
 
     /// Pauses if playback has reached its stop, so that the player never claims to be playing while time is stopped.
     pub(super) fn pause_at_stop(&self) {
-        if self.with(|player| player.playing() && player.has_stopped()) == Some(true) {
-            let ran_through = self.stepping.key.get().is_none();
-            self.play(false);
+        if self.with_player(|player| player.playing() && player.has_stopped()) == Some(true) {
+            let ran_through = self.stepping.target_key.get().is_none();
+            self.set_playing(false);
             self.stepping.ran_through.set(ran_through);
         }
     }
@@ -141,6 +140,6 @@ impl Session {
 }
 
 /// Whether a time in microseconds is within a tour.
-pub(crate) fn is_inside(tour: &Tour, now: f64) -> bool {
+pub(crate) fn is_within_tour(tour: &Tour, now: f64) -> bool {
     (tour.start.0..=tour.end().0).contains(&(now as u64))
 }

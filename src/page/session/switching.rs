@@ -8,7 +8,7 @@ use crate::browser::url;
 use terrarium_model::link::ToWorker;
 
 /// How long a switch may take, in milliseconds, before the page says that it's working on it.
-const QUICK_MS: f64 = 1_000.0;
+const SLOW_SWITCH_MS: f64 = 1_000.0;
 
 /// A session switch in progress.
 #[derive(Clone, Copy)]
@@ -24,21 +24,21 @@ impl Session {
     pub(super) fn expect_switch(&self, message: &ToWorker) {
         use terrarium_model::link::ToWorker::{Follow, OpenKept, Restart, Teach};
         if matches!(message, Restart { .. } | OpenKept { .. } | Follow { .. } | Teach { .. }) {
-            self.switch.set(Some(Switch { last_line: self.fresh_id(), since_ms: now_ms(), is_slow: false }));
+            self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));
         }
     }
 
     /// Starts a switch if the worker is replaying a link that was sent before its first session had opened.
     pub(super) fn expect_replay(&self) {
         if self.switch.get().is_none() && self.lifecycle.stage.get() == WorkerStage::Opened {
-            self.switch.set(Some(Switch { last_line: self.fresh_id(), since_ms: now_ms(), is_slow: false }));
+            self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));
         }
     }
 
     /// Returns `true` while a switch is in progress, and tells the listeners when it becomes slow.
-    pub(super) fn waits_for_switch(&self) -> bool {
+    pub(super) fn poll_switch(&self) -> bool {
         let Some(switch) = self.switch.get() else { return false };
-        if !switch.is_slow && now_ms() > switch.since_ms + QUICK_MS {
+        if !switch.is_slow && now_ms() > switch.since_ms + SLOW_SWITCH_MS {
             self.switch.set(Some(Switch { is_slow: true, ..switch }));
             self.emit(&Event::Changed);
         }
@@ -55,8 +55,8 @@ impl Session {
     pub(crate) fn cancel_switch(&self) {
         if self.switch.get().is_some() {
             // A reload must not open the same link again.
-            if self.lifecycle.follows_link.take() {
-                url::leave_link();
+            if self.lifecycle.is_opening_link.take() {
+                url::clear_fragment();
             }
             self.recover("Canceled.".into());
         }

@@ -1,34 +1,34 @@
 //! The teacher's classes. They're stored only in this browser.
 
-use crate::browser::keep;
+use crate::browser::local_storage;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_course::ClassPlan;
 use terrarium_model::route::Route;
 
-const CLASSES: &str = "terrarium-classes";
+const CLASSES_KEY: &str = "terrarium-classes";
 
 /// The ID of the class that the Teach page shows.
-const OPEN: &str = "terrarium-open-class";
+const OPEN_CLASS_KEY: &str = "terrarium-open-class";
 
 /// The URL parameter with the ID of the class that's being presented.
 pub(crate) const PARAMETER: &str = "plan";
 
 thread_local! {
-    static ALL: RefCell<Vec<Rc<ClassPlan>>> = RefCell::new(keep::get(CLASSES).unwrap_or_default());
+    static ALL: RefCell<Vec<Rc<ClassPlan>>> = RefCell::new(local_storage::get(CLASSES_KEY).unwrap_or_default());
     static IS_UNSTORED: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Reads the classes again, because another tab may have written to them.
 fn latest() -> Vec<Rc<ClassPlan>> {
-    keep::get(CLASSES).filter(|_| !is_unstored()).unwrap_or_else(all)
+    local_storage::get(CLASSES_KEY).filter(|_| !is_unstored()).unwrap_or_else(all)
 }
 
-fn change(change: &mut dyn FnMut(&mut Vec<Rc<ClassPlan>>)) {
-    let mut all = latest();
-    change(&mut all);
-    IS_UNSTORED.set(!keep::set(CLASSES, &all));
-    ALL.set(all);
+fn modify(change: &mut dyn FnMut(&mut Vec<Rc<ClassPlan>>)) {
+    let mut classes = latest();
+    change(&mut classes);
+    IS_UNSTORED.set(!local_storage::set(CLASSES_KEY, &classes));
+    ALL.set(classes);
 }
 
 /// Returns `true` if the browser didn't store the last change, which then lasts only until the page closes.
@@ -45,8 +45,8 @@ pub(crate) fn get(id: u32) -> Option<Rc<ClassPlan>> {
 }
 
 /// Returns the class that a route presents, if this browser has it.
-pub(crate) fn of(route: &Route) -> Option<Rc<ClassPlan>> {
-    get(route.other(PARAMETER)?.parse().ok()?)
+pub(crate) fn for_route(route: &Route) -> Option<Rc<ClassPlan>> {
+    get(route.extra_param(PARAMETER)?.parse().ok()?)
 }
 
 /// Returns an empty class that isn't stored yet.
@@ -57,14 +57,14 @@ pub(crate) fn new() -> ClassPlan {
 
 /// Opens the class with this ID, or else the one that was open last. There's always at least one.
 pub(crate) fn open(id: Option<u32>) -> Rc<ClassPlan> {
-    change(&mut |all| {
-        if all.is_empty() {
-            all.push(Rc::new(if keep::get::<u32>(OPEN).is_none() { from_single_playlist() } else { new() }));
+    modify(&mut |classes| {
+        if classes.is_empty() {
+            classes.push(Rc::new(if local_storage::get::<u32>(OPEN_CLASS_KEY).is_none() { from_single_playlist() } else { new() }));
         }
     });
-    let class = id.or_else(|| keep::get(OPEN)).and_then(get).unwrap_or_else(|| all()[0].clone());
+    let class = id.or_else(|| local_storage::get(OPEN_CLASS_KEY)).and_then(get).unwrap_or_else(|| all()[0].clone());
     if !is_unstored() {
-        keep::set(OPEN, class.id);
+        local_storage::set(OPEN_CLASS_KEY, class.id);
     }
     class
 }
@@ -77,31 +77,31 @@ pub(crate) fn reload(id: u32) -> Rc<ClassPlan> {
 
 /// Makes a class from the playlist and the results that release 70eb1e39 stored.
 fn from_single_playlist() -> ClassPlan {
-    let results = keep::get("terrarium-class-results").unwrap_or_default();
-    let mut class = ClassPlan { id: new().id, results, ..keep::get("terrarium-playlist").unwrap_or_else(new) };
+    let results = local_storage::get("terrarium-class-results").unwrap_or_default();
+    let mut class = ClassPlan { id: new().id, results, ..local_storage::get("terrarium-playlist").unwrap_or_else(new) };
     class.rename_items(&str::to_owned);
     class
 }
 
 /// Stores a class, and returns its ID. If another class has that ID, this one gets a new ID.
 pub(crate) fn add(mut class: ClassPlan) -> u32 {
-    change(&mut |all| {
-        if all.iter().any(|other| other.id == class.id) {
+    modify(&mut |classes| {
+        if classes.iter().any(|other| other.id == class.id) {
             class.id = new().id;
         }
-        all.push(Rc::new(class.clone()));
+        classes.push(Rc::new(class.clone()));
     });
     class.id
 }
 
 pub(crate) fn update(id: u32, edit: &mut dyn FnMut(&mut ClassPlan)) {
-    change(&mut |all| {
-        if let Some(class) = all.iter_mut().find(|class| class.id == id) {
+    modify(&mut |classes| {
+        if let Some(class) = classes.iter_mut().find(|class| class.id == id) {
             edit(Rc::make_mut(class));
         }
     });
 }
 
 pub(crate) fn remove(id: u32) {
-    change(&mut |all| all.retain(|class| class.id != id));
+    modify(&mut |all| all.retain(|class| class.id != id));
 }

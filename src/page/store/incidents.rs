@@ -1,21 +1,21 @@
 //! The player's incidents: attempts, best results, and the files that came from a link or from disk.
 
-use crate::browser::keep;
+use crate::browser::local_storage;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
-use terrarium_course::{INCIDENTS, incident_heading, incident_id, own_incident_id};
+use terrarium_course::{INCIDENTS, incident_title, incident_id, custom_incident_id};
 use terrarium_model::incident::Attempt;
 use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
 
-const FILES: &str = "terrarium-incidents";
-const UNFINISHED: &str = "terrarium-incident-unfinished";
+const FILES_KEY: &str = "terrarium-incidents";
+const UNFINISHED_KEY: &str = "terrarium-incident-unfinished";
 
 /// The time to plan for an incident.
 pub(crate) const MINUTES: u32 = 10;
 
 thread_local! {
     /// Each custom incident's ID and text. This works even if the browser blocks storage.
-    static CUSTOM: RefCell<Vec<(String, String)>> = RefCell::new(keep::get(FILES).unwrap_or_default());
+    static CUSTOM: RefCell<Vec<(String, String)>> = RefCell::new(local_storage::get(FILES_KEY).unwrap_or_default());
 }
 
 /// Where a player is in an incident.
@@ -51,36 +51,36 @@ pub(crate) fn id(view: &View) -> Option<&str> {
 
 /// Returns the address of a route's attempt. A link with a seed and a playlist each have their own.
 fn address(route: &Route) -> String {
-    let rest = route.other("playlist").map_or(Vec::new(), |_| route.rest.clone());
+    let rest = route.extra_param("playlist").map_or(Vec::new(), |_| route.rest.clone());
     Route { seed: route.seed, rest, ..route.view.clone().into() }.query()
 }
 
 pub(crate) fn load(route: &Route) -> Option<Progress> {
-    keep::get(&format!("terrarium-incident {}", address(route)))
+    local_storage::get(&format!("terrarium-incident {}", address(route)))
 }
 
 /// Returns whether it was stored.
 pub(crate) fn save(route: &Route, progress: &Progress) -> bool {
     let address = address(route);
     if progress.answer.is_none() {
-        keep::set(UNFINISHED, address.as_str());
+        local_storage::set(UNFINISHED_KEY, address.as_str());
     }
-    keep::set(&format!("terrarium-incident {address}"), progress)
+    local_storage::set(&format!("terrarium-incident {address}"), progress)
 }
 
 /// Returns the latest incident, unless its postmortem has revealed the cause.
 pub(crate) fn unfinished() -> Option<Route> {
-    let route = Route::parse(&keep::get::<String>(UNFINISHED)?);
+    let route = Route::parse(&local_storage::get::<String>(UNFINISHED_KEY)?);
     load(&route)?.answer.is_none().then_some(route)
 }
 
 pub(crate) fn best(id: &str) -> Option<Outcome> {
-    keep::get(&format!("terrarium-incident-result {id}"))
+    local_storage::get(&format!("terrarium-incident-result {id}"))
 }
 
 pub(crate) fn record(id: &str, outcome: Outcome) {
     if best(id).is_none_or(|best| outcome < best) {
-        keep::set(&format!("terrarium-incident-result {id}"), outcome);
+        local_storage::set(&format!("terrarium-incident-result {id}"), outcome);
     }
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn custom_file(id: &str) -> Option<String> {
 
 /// Stores a custom incident, and returns its view.
 pub(crate) fn receive(text: &str) -> View {
-    let id = own_incident_id(text);
+    let id = custom_incident_id(text);
     replace(&id, Some(text));
     view(&id)
 }
@@ -102,19 +102,19 @@ pub(crate) fn receive(text: &str) -> View {
 /// Replaces or removes a custom incident.
 pub(crate) fn replace(id: &str, text: Option<&str>) {
     // Another tab may have added one.
-    let mut all = keep::get(FILES).unwrap_or_else(|| CUSTOM.take());
-    all.retain(|it| it.0 != id);
-    all.extend(text.map(|text| (id.into(), text.into())));
-    keep::set(FILES, &all);
-    CUSTOM.set(all);
+    let mut incidents = local_storage::get(FILES_KEY).unwrap_or_else(|| CUSTOM.take());
+    incidents.retain(|it| it.0 != id);
+    incidents.extend(text.map(|text| (id.into(), text.into())));
+    local_storage::set(FILES_KEY, &incidents);
+    CUSTOM.set(incidents);
 }
 
 pub(crate) fn title(id: &str) -> Option<String> {
     let custom = || {
-        CUSTOM.with_borrow(|all| {
-            let at = all.iter().position(|it| it.0 == id)?;
-            let title = incident_heading(&all[at].1)?;
-            Some(match all[..=at].iter().filter(|it| incident_heading(&it.1) == Some(title)).count() {
+        CUSTOM.with_borrow(|incidents| {
+            let index = incidents.iter().position(|it| it.0 == id)?;
+            let title = incident_title(&incidents[index].1)?;
+            Some(match incidents[..=index].iter().filter(|it| incident_title(&it.1) == Some(title)).count() {
                 1 => title.into(),
                 version => format!("{title} (version {version})"),
             })

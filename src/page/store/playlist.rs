@@ -2,61 +2,60 @@
 //!
 //! A scenario or an incident in a playlist has the view [`View::Lesson`], with its name.
 
-use super::{classes, incidents, own};
+use super::{classes, incidents, custom_lessons};
 use crate::browser::{tab_storage, url};
-use terrarium_course::{Playlist, identity, incident_id, link_of_lessons, short_link};
+use terrarium_course::{Playlist, stable_lesson_id, incident_id, encode_lessons_link, short_link};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::text;
 
 /// The parameter with which the Teach page adds one of the user's lessons to its playlist.
-pub(crate) const ADD: &str = "add";
+pub(crate) const ADD_PARAMETER: &str = "add";
 
 /// The time to plan for a scenario.
 pub(crate) const SCENARIO_MINUTES: u32 = 3;
 
 /// The parameter that names a presentation's text slide, or the item whose title slide is on screen.
-pub(crate) const SLIDE: &str = "slide";
+pub(crate) const SLIDE_PARAMETER: &str = "slide";
 
 /// Set in a browser tab that has presented a playlist.
-pub(crate) const HAS_PRESENTED: &str = "terrarium-has-presented";
+pub(crate) const HAS_PRESENTED_KEY: &str = "terrarium-has-presented";
 
-pub(crate) const MISSING: &str = "This link is missing a lesson that your teacher wrote. Scan that lesson’s QR code when \
+pub(crate) const MISSING_LESSON_MESSAGE: &str = "This link is missing a lesson that your teacher wrote. Scan that lesson’s QR code when \
     it comes up in class, or ask for the full link.";
 
 /// Reads the playlist in a route, without the items that this browser doesn't have.
 pub(crate) fn read(route: &Route) -> Option<Result<Playlist, String>> {
-    Some(Playlist::of(route)?.and_then(|mut list| {
-        list.items.retain(|item| own::heading(item).is_some());
-        if list.items.is_empty() { Err(MISSING.into()) } else { Ok(list) }
+    Some(Playlist::from_route(route)?.and_then(|mut list| {
+        list.items.retain(|item| custom_lessons::heading(item).is_some());
+        if list.items.is_empty() { Err(MISSING_LESSON_MESSAGE.into()) } else { Ok(list) }
     }))
 }
 
 /// Returns the ID of the class whose homework a route belongs to.
 pub(crate) fn homework(route: &Route) -> Option<u32> {
-    route.other("homework")?.parse().ok().filter(|id| *id < 1 << 30)
+    route.extra_param("homework")?.parse().ok().filter(|id| *id < 1 << 30)
 }
 
 /// Returns `false` for a student in a playlist, because the slides and the speaker notes have the answers.
 pub(crate) fn can_present(route: &Route) -> bool {
-    let is_teacher = || classes::of(route).is_some() || tab_storage::get(HAS_PRESENTED) == Some(true);
-    homework(route).is_none() && (route.other("playlist").is_none() || is_teacher())
+    let is_teacher = || classes::for_route(route).is_some() || tab_storage::get(HAS_PRESENTED_KEY) == Some(true);
+    homework(route).is_none() && (route.extra_param("playlist").is_none() || is_teacher())
 }
 
-/// Removes parameters from a route.
-pub(crate) fn without(mut route: Route, names: &[&str]) -> Route {
+pub(crate) fn without_parameters(mut route: Route, names: &[&str]) -> Route {
     route.rest.retain(|part| !names.contains(&part.split('=').next().unwrap_or_default()));
     route
 }
 
 /// Returns the playlist that the route follows.
-pub(crate) fn of(route: &Route) -> Option<Playlist> {
+pub(crate) fn for_route(route: &Route) -> Option<Playlist> {
     read(route)?.ok()
 }
 
 /// Returns `true` if the teacher turned off `challenges` or `codes`.
-pub(crate) fn skips(route: &Route, what: &str) -> bool {
-    route.other("skip").is_some_and(|all| all.contains(what))
+pub(crate) fn skips(route: &Route, feature: &str) -> bool {
+    route.extra_param("skip").is_some_and(|skipped| skipped.contains(feature))
 }
 
 /// Returns the scenario that a view shows as a playlist's item.
@@ -68,19 +67,19 @@ pub(crate) fn scenario(view: &View) -> Option<&'static Scenario> {
 pub(crate) fn route_of(from: &Route, item: Option<&String>) -> Route {
     let view = item.map_or(View::Course, |item| View::Lesson(item.clone()));
     let route = Route { view, rest: from.rest.clone(), present: from.present, embed: from.embed, ..Route::default() };
-    without(route, &["end", SLIDE])
+    without_parameters(route, &["end", SLIDE_PARAMETER])
 }
 
 /// Returns an item's name in other browsers.
 pub(crate) fn shared_name(item: &str) -> String {
-    own::text(item).map_or_else(|| item.to_owned(), |text| identity(&text))
+    custom_lessons::text(item).map_or_else(|| item.to_owned(), |text| stable_lesson_id(&text))
 }
 
 /// Returns the text of the custom lessons and incidents among `items`.
 pub(crate) fn custom_texts(items: &[String]) -> Vec<String> {
     let mut texts = Vec::new();
     for item in items {
-        let text = own::text(item).or_else(|| incidents::custom_file(incident_id(item)?));
+        let text = custom_lessons::text(item).or_else(|| incidents::custom_file(incident_id(item)?));
         texts.extend(text.filter(|text| !texts.contains(text)));
     }
     texts
@@ -89,15 +88,15 @@ pub(crate) fn custom_texts(items: &[String]) -> Vec<String> {
 /// Returns the URL fragment that carries the custom lessons and incidents among `items`.
 pub(crate) fn fragment(items: &[String]) -> String {
     let texts = custom_texts(items);
-    if texts.is_empty() { String::new() } else { format!("#lessons={}", link_of_lessons(&texts)) }
+    if texts.is_empty() { String::new() } else { format!("#lessons={}", encode_lessons_link(&texts)) }
 }
 
 /// Changes the name of each item in a route, and returns the names that they had.
-pub(crate) fn rename(route: &mut Route, rename: &dyn Fn(&str) -> String) -> Vec<String> {
-    let mut items = Playlist::of(route).and_then(Result::ok).unwrap_or_default().items;
+pub(crate) fn rename_items(route: &mut Route, rename: &dyn Fn(&str) -> String) -> Vec<String> {
+    let mut items = Playlist::from_route(route).and_then(Result::ok).unwrap_or_default().items;
     let renamed = Playlist { title: String::new(), items: items.iter().map(|item| rename(item)).collect() };
     if renamed.items != items {
-        *route = renamed.put_in(route);
+        *route = renamed.apply_to(route);
     }
     if let View::Lesson(id) = &mut route.view {
         items.push(std::mem::replace(id, rename(id)));
@@ -108,19 +107,19 @@ pub(crate) fn rename(route: &mut Route, rename: &dyn Fn(&str) -> String) -> Vec<
 /// Returns the query and the fragment that open a route in any browser.
 pub(crate) fn portable(route: &Route) -> (String, String) {
     let mut route = route.clone();
-    let items = rename(&mut route, &shared_name);
+    let items = rename_items(&mut route, &shared_name);
     (route.query(), fragment(&items))
 }
 
 /// Returns the link that opens a route on another device.
 pub(crate) fn shared_link(route: &Route) -> String {
-    let (query, fragment) = portable(&without(route.clone(), &[classes::PARAMETER]));
+    let (query, fragment) = portable(&without_parameters(route.clone(), &[classes::PARAMETER]));
     format!("{}{}{fragment}", url::public_page(), query.replacen("?course&", "?", 1))
 }
 
 /// Returns the short link of a route's class, if it has one.
 pub(crate) fn class_link(route: &Route) -> Option<String> {
-    short_link(&classes::of(route)?.short_link)
+    short_link(&classes::for_route(route)?.short_link)
 }
 
 /// Returns whether a link is short enough to type. One with a fragment contains the text of a custom lesson.
@@ -133,14 +132,14 @@ pub(crate) fn join_link(route: &Route) -> String {
     class_link(route).unwrap_or_else(|| {
         let link = shared_link(&Route { present: false, embed: false, ..route_of(route, None) });
         // Students need at least one item that they can open.
-        let items = of(route).unwrap_or_default().items;
+        let items = for_route(route).unwrap_or_default().items;
         let needed = usize::from(!items.is_empty() && custom_texts(&items).len() == items.len());
         link.split('#').next().unwrap_or_default().to_owned() + &fragment(&items[..needed])
     })
 }
 
 /// Describes a playlist's size, such as "5 lessons and 1 scenario".
-pub(crate) fn count(list: &Playlist) -> String {
+pub(crate) fn describe_size(list: &Playlist) -> String {
     let count = |is_kind: fn(&str) -> bool| list.items.iter().filter(|item| is_kind(item)).count();
     let (lessons, incidents) = (count(is_lesson), count(|item| incident_id(item).is_some()));
     let kinds = [(lessons, "lesson"), (list.items.len() - lessons - incidents, "scenario"), (incidents, "incident")];

@@ -1,14 +1,14 @@
 //! The user's preferences.
 
-use crate::browser::keep;
+use crate::browser::local_storage;
 use gloo::utils::{document_element, window};
 use terrarium_model::picture::Detail;
 
-const THEME: &str = "terrarium-theme";
-const LETTERS: &str = "terrarium-letter-keys";
-const DETAIL: &str = "terrarium-detail";
-const GREETED: &str = "terrarium-greeted";
-const MUTED: &str = "terrarium-muted";
+const THEME_KEY: &str = "terrarium-theme";
+const LETTER_SHORTCUTS_KEY: &str = "terrarium-letter-keys";
+const DETAIL_KEY: &str = "terrarium-detail";
+const SUGGESTIONS_HIDDEN_KEY: &str = "terrarium-greeted";
+const MUTED_KEY: &str = "terrarium-muted";
 
 /// A change to a preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,30 +27,30 @@ pub(crate) enum Preference {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Preferences {
     /// Whether the dark theme is on. A separate script applies the theme before the first paint.
-    pub(crate) dark: bool,
+    pub(crate) is_dark: bool,
     /// Whether the user prefers reduced motion.
-    pub(crate) still: bool,
+    pub(crate) reduced_motion: bool,
     /// How much the stage shows.
     pub(crate) detail: Detail,
     /// Whether the sandbox shows its suggestions.
     pub(crate) suggestions: bool,
     /// Whether single-letter shortcuts are enabled.
-    pub(crate) letters: bool,
+    pub(crate) letter_shortcuts: bool,
     /// Whether captions aren't announced to screen readers.
-    pub(crate) muted: bool,
+    pub(crate) is_muted: bool,
 }
 
 impl Preferences {
     /// Loads the stored preferences.
     pub(crate) fn new() -> Self {
-        let still = window().match_media("(prefers-reduced-motion: reduce)").ok().flatten();
+        let reduced_motion = window().match_media("(prefers-reduced-motion: reduce)").ok().flatten();
         Self {
-            dark: document_element().get_attribute("data-theme").as_deref() == Some("dark"),
-            still: still.is_some_and(|list| list.matches()),
-            detail: keep::get(DETAIL).unwrap_or_default(),
-            suggestions: keep::get(GREETED) != Some(true),
-            letters: keep::get(LETTERS).unwrap_or(true),
-            muted: keep::get(MUTED).unwrap_or(false),
+            is_dark: document_element().get_attribute("data-theme").as_deref() == Some("dark"),
+            reduced_motion: reduced_motion.is_some_and(|list| list.matches()),
+            detail: local_storage::get(DETAIL_KEY).unwrap_or_default(),
+            suggestions: local_storage::get(SUGGESTIONS_HIDDEN_KEY) != Some(true),
+            letter_shortcuts: local_storage::get(LETTER_SHORTCUTS_KEY).unwrap_or(true),
+            is_muted: local_storage::get(MUTED_KEY).unwrap_or(false),
         }
     }
 
@@ -58,27 +58,27 @@ impl Preferences {
     pub(crate) fn update(&mut self, change: Preference) {
         match change {
             Preference::Letters => {
-                self.letters = !self.letters;
-                keep::set(LETTERS, self.letters);
+                self.letter_shortcuts = !self.letter_shortcuts;
+                local_storage::set(LETTER_SHORTCUTS_KEY, self.letter_shortcuts);
             }
             Preference::Mute => {
-                self.muted = !self.muted;
-                keep::set(MUTED, self.muted);
+                self.is_muted = !self.is_muted;
+                local_storage::set(MUTED_KEY, self.is_muted);
             }
             Preference::Suggestions(on) => {
                 self.suggestions = on;
-                keep::set(GREETED, !on);
+                local_storage::set(SUGGESTIONS_HIDDEN_KEY, !on);
             }
             Preference::Detail(detail) => {
                 self.detail = detail;
-                keep::set(DETAIL, detail);
+                local_storage::set(DETAIL_KEY, detail);
             }
             Preference::Theme => {
-                self.dark = !self.dark;
-                let name = if self.dark { "dark" } else { "light" };
+                self.is_dark = !self.is_dark;
+                let name = if self.is_dark { "dark" } else { "light" };
                 // This fails only for an invalid attribute name.
                 let _ = document_element().set_attribute("data-theme", name);
-                keep::set(THEME, name);
+                local_storage::set(THEME_KEY, name);
             }
         }
     }

@@ -1,14 +1,14 @@
 //! The learner's progress through the course, and their assessments.
 
-use crate::browser::keep;
+use crate::browser::local_storage;
 use std::cell::RefCell;
-use terrarium_course::{Answered, Exam, ExamKind, Path, Progress};
+use terrarium_course::{AnsweredQuestion, Exam, ExamKind, Path, Progress};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, View};
 
-const PROGRESS: &str = "terrarium-course";
-const EXAMS: &str = "terrarium-exams";
-const STUDENT: &str = "terrarium-learner";
+const PROGRESS_KEY: &str = "terrarium-course";
+const EXAMS_KEY: &str = "terrarium-exams";
+const STUDENT_KEY: &str = "terrarium-learner";
 const DAY_MS: f64 = 86_400_000.0;
 
 thread_local! {
@@ -22,40 +22,40 @@ thread_local! {
 #[expect(clippy::disallowed_methods, reason = "it's chosen at random, outside any simulation")]
 fn load_salt() -> u32 {
     const KEY: &str = "terrarium-exam-salt";
-    keep::get(KEY).unwrap_or_else(|| {
+    local_storage::get(KEY).unwrap_or_else(|| {
         let salt = getrandom::u32().unwrap_or_default();
-        keep::set(KEY, salt);
+        local_storage::set(KEY, salt);
         salt
     })
 }
 
 /// Returns the ID and the name in the student's result codes. The ID is random, because two students can have the same name.
 pub(crate) fn student() -> (u64, String) {
-    keep::get(STUDENT).unwrap_or_else(|| (SALT.with(|salt| salt >> 2), String::new()))
+    local_storage::get(STUDENT_KEY).unwrap_or_else(|| (SALT.with(|salt| salt >> 2), String::new()))
 }
 
 pub(crate) fn set_student_name(name: &str) {
-    keep::set(STUDENT, (student().0, name));
+    local_storage::set(STUDENT_KEY, (student().0, name));
 }
 
 /// Returns a storage key for the course, or for one class's homework, which starts fresh.
-pub(crate) fn key_in(homework: Option<u32>, key: &str) -> String {
+pub(crate) fn storage_key(homework: Option<u32>, key: &str) -> String {
     homework.map_or_else(|| key.to_owned(), |class| format!("{key}-homework-{class}"))
 }
 
 pub(crate) fn load(homework: Option<u32>) -> Progress {
     let unstored = UNSTORED_PROGRESS.with_borrow(|all| Some(all.iter().find(|it| it.0 == homework)?.1.clone()));
-    unstored.or_else(|| keep::get(&key_in(homework, PROGRESS))).unwrap_or_default()
+    unstored.or_else(|| local_storage::get(&storage_key(homework, PROGRESS_KEY))).unwrap_or_default()
 }
 
 /// Changes a fresh read of the progress, because another tab may have added to it. Returns the result.
 pub(crate) fn update(homework: Option<u32>, change: &dyn Fn(&mut Progress)) -> Progress {
     let mut progress = load(homework);
     change(&mut progress);
-    UNSTORED_PROGRESS.with_borrow_mut(|all| {
-        all.retain(|it| it.0 != homework);
-        if !keep::set(&key_in(homework, PROGRESS), &progress) {
-            all.push((homework, progress.clone()));
+    UNSTORED_PROGRESS.with_borrow_mut(|unstored| {
+        unstored.retain(|it| it.0 != homework);
+        if !local_storage::set(&storage_key(homework, PROGRESS_KEY), &progress) {
+            unstored.push((homework, progress.clone()));
         }
     });
     progress
@@ -73,7 +73,7 @@ pub(crate) fn task_id(module: u32) -> String {
 
 /// The route of a lesson on a path.
 pub(crate) fn lesson_route(id: &str, path: Path) -> Route {
-    Route { view: View::Lesson(id.to_owned()), path: path.word().map(str::to_owned), ..Route::default() }
+    Route { view: View::Lesson(id.to_owned()), path: path.keyword().map(str::to_owned), ..Route::default() }
 }
 
 /// The learner's latest attempt at each assessment.
@@ -82,15 +82,15 @@ pub(crate) struct Exams(Vec<Exam>);
 
 impl Exams {
     pub(crate) fn load() -> Self {
-        Self(UNSTORED_EXAMS.with_borrow(Clone::clone).or_else(|| keep::get(EXAMS)).unwrap_or_default())
+        Self(UNSTORED_EXAMS.with_borrow(Clone::clone).or_else(|| local_storage::get(EXAMS_KEY)).unwrap_or_default())
     }
 
     /// The latest attempt, or the one that would start now.
     pub(crate) fn get(&self, kind: ExamKind) -> Exam {
-        self.0.iter().find(|exam| exam.kind == kind).cloned().unwrap_or_else(|| self.fresh(kind))
+        self.0.iter().find(|exam| exam.kind == kind).cloned().unwrap_or_else(|| self.new_attempt(kind))
     }
 
-    fn fresh(&self, kind: ExamKind) -> Exam {
+    fn new_attempt(&self, kind: ExamKind) -> Exam {
         Exam {
             kind,
             salt: SALT.with(|salt| *salt),
@@ -99,32 +99,32 @@ impl Exams {
         }
     }
 
-    pub(crate) fn record(&mut self, kind: ExamKind, answer: Answered) {
+    pub(crate) fn record(&mut self, kind: ExamKind, answer: AnsweredQuestion) {
         let mut exam = self.get(kind);
         exam.record(answer);
-        self.put(exam);
+        self.store(exam);
     }
 
     /// Starts another attempt.
     pub(crate) fn retake(&mut self, kind: ExamKind) {
-        self.put(self.fresh(kind));
+        self.store(self.new_attempt(kind));
     }
 
-    fn put(&mut self, exam: Exam) {
+    fn store(&mut self, exam: Exam) {
         self.0.retain(|other| other.kind != exam.kind);
         self.0.push(exam);
-        UNSTORED_EXAMS.set((!keep::set(EXAMS, &self.0)).then(|| self.0.clone()));
+        UNSTORED_EXAMS.set((!local_storage::set(EXAMS_KEY, &self.0)).then(|| self.0.clone()));
     }
 
     /// The first unanswered question, or the results.
-    pub(crate) fn next(&self, kind: ExamKind) -> Route {
-        self.get(kind).next().map_or_else(|| exam_route(kind), |id| question_route(kind, &id))
+    pub(crate) fn next_route(&self, kind: ExamKind) -> Route {
+        self.get(kind).next_question().map_or_else(|| exam_route(kind), |id| question_route(kind, &id))
     }
 }
 
 /// The route of an assessment.
 pub(crate) fn exam_route(kind: ExamKind) -> Route {
-    Route { view: View::Exam(kind.word().to_owned()), ..Route::default() }
+    Route { view: View::Exam(kind.keyword().to_owned()), ..Route::default() }
 }
 
 pub(crate) fn question_route(kind: ExamKind, id: &str) -> Route {
@@ -132,15 +132,15 @@ pub(crate) fn question_route(kind: ExamKind, id: &str) -> Route {
 }
 
 /// The key of the learner's place in each recent lesson, newest first.
-pub(crate) const PLACES: &str = "terrarium-places";
+pub(crate) const BOOKMARKS_KEY: &str = "terrarium-places";
 
 /// Returns the ID of the latest lesson, if the learner left it after predicting and before finishing.
 pub(crate) fn interrupted_lesson(progress: &Progress) -> Option<String> {
     #[derive(serde::Deserialize)]
-    struct Place {
+    struct Bookmark {
         id: String,
         step: Step,
     }
-    let Place { id, step } = keep::get::<Vec<Place>>(PLACES)?.into_iter().next()?;
+    let Bookmark { id, step } = local_storage::get::<Vec<Bookmark>>(BOOKMARKS_KEY)?.into_iter().next()?;
     (matches!(step, Step::Run | Step::Look | Step::Task) && !progress.has_solved(&id)).then_some(id)
 }

@@ -24,7 +24,7 @@ use crate::session::Session;
 use crate::widgets::shell::ViewProps;
 use editing::{Edit, Snapshot};
 use gloo::events::EventListener;
-use opening::Place;
+use opening::Location;
 use std::rc::Rc;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::link::{Parsed, ToPage};
@@ -32,15 +32,14 @@ use workspace::{Editor, Workspace};
 use yew::prelude::*;
 
 /// The index of the workspace for an experiment from a link. The built-in questions come before it.
-const LINKED: usize = QUESTIONS.len();
+const LINKED_INDEX: usize = QUESTIONS.len();
 
 /// A message to the view. The action itself is private.
 pub(crate) struct Message(Action);
 
 #[derive(Clone)]
 enum Action {
-    /// The URL's fragment changed.
-    Linked,
+    FragmentChanged,
     /// The page is about to close or go into the background.
     Leaving,
     /// The file with a workspace's default results arrived, or failed to.
@@ -75,8 +74,8 @@ enum Action {
 /// The view stays mounted while it's hidden, so a run continues while the user is elsewhere.
 #[derive(Default)]
 pub(crate) struct Experiments {
-    workspaces: [Workspace; LINKED + 1],
-    place: Place,
+    workspaces: [Workspace; LINKED_INDEX + 1],
+    location: Location,
     /// The session whose worker parses scripts.
     parser: Option<Rc<Session>>,
     /// Why the parser's worker stopped.
@@ -89,11 +88,11 @@ pub(crate) struct Experiments {
 
 impl Experiments {
     fn current(&self) -> &Workspace {
-        &self.workspaces[self.place.question]
+        &self.workspaces[self.location.question]
     }
 
     fn current_mut(&mut self) -> &mut Workspace {
-        &mut self.workspaces[self.place.question]
+        &mut self.workspaces[self.location.question]
     }
 }
 
@@ -104,22 +103,22 @@ impl Component for Experiments {
     fn create(ctx: &Context<Self>) -> Self {
         let send = ctx.link().callback(Message);
         let import = |numbers: Option<ClusterNumbers>| numbers.map(|numbers| Message(Action::Import(numbers)));
-        ctx.props().shell.to.experiments.connect(ctx.link().batch_callback(import));
+        ctx.props().shell.inboxes.experiments.connect(ctx.link().batch_callback(import));
         let listen = |(event, action): (&'static str, Action)| {
             let send = send.clone();
             EventListener::new(&gloo::utils::window(), event, move |_| send.emit(action.clone()))
         };
         let events =
-            [("hashchange", Action::Linked), ("pagehide", Action::Leaving), ("visibilitychange", Action::Leaving)];
+            [("hashchange", Action::FragmentChanged), ("pagehide", Action::Leaving), ("visibilitychange", Action::Leaving)];
         let mut view = Self { _listeners: events.map(listen).into(), send, ..Self::default() };
         view.load();
-        view.enter(ctx.props());
+        view.open_route(ctx.props());
         view
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &ViewProps) -> bool {
         if (ctx.props().is_shown, &ctx.props().route.view) != (old.is_shown, &old.route.view) {
-            self.enter(ctx.props());
+            self.open_route(ctx.props());
         }
         true
     }
@@ -127,7 +126,7 @@ impl Component for Experiments {
     fn update(&mut self, ctx: &Context<Self>, Message(action): Message) -> bool {
         let (page, shell) = (ctx.props(), &ctx.props().shell);
         match action {
-            Action::Linked => self.enter(page),
+            Action::FragmentChanged => self.open_route(page),
             Action::Leaving => self.save_unfinished_runs(),
             Action::Downloaded(question, text) => self.on_download(question, text),
             Action::Parsed(question, request, parsed) => self.on_parsed(question, request, parsed, shell),
@@ -138,7 +137,7 @@ impl Component for Experiments {
             }
             Action::Worker(question, worker, message) => self.on_worker_message(question, worker, *message),
             Action::ShowForm(is_open) => {
-                self.place.is_form_open = is_open;
+                self.location.is_form_open = is_open;
                 self.focus =
                     Some(if is_open { ".experiments .to-questions" } else { ".questions [aria-pressed=true]" });
             }
@@ -146,26 +145,26 @@ impl Component for Experiments {
             Action::Reset => self.reset(shell),
             Action::Editor(editor) => self.set_editor(editor, shell),
             Action::Type(text) => {
-                if let Some((_, typed)) = &mut self.current_mut().form.editor {
-                    *typed = text;
+                if let Some((_, editor_text)) = &mut self.current_mut().form.editor {
+                    *editor_text = text;
                 }
             }
             Action::ApplyText => self.apply_text(),
             Action::Import(numbers) => {
                 // The sandbox opens the URL without a name next.
-                self.place.unnamed = self.place.question;
-                self.import(self.place.question, &numbers, shell);
+                self.location.unnamed = self.location.question;
+                self.import(self.location.question, &numbers, shell);
             }
             Action::Restore(snapshots) => self.restore(snapshots, shell),
             Action::Run => {
                 self.set_editor(None, shell);
-                self.run(self.place.question);
-                self.focus = (page.size.0 < report::NARROW || !self.place.is_form_open).then_some("#results h1");
+                self.run(self.location.question);
+                self.focus = (page.size.0 < report::NARROW_WIDTH || !self.location.is_form_open).then_some("#results h1");
             }
-            Action::Stop => self.stop(self.place.question),
+            Action::Stop => self.stop(self.location.question),
             Action::Select(variant) => self.current_mut().selected = Some(variant),
-            Action::Metric(nth) => self.current_mut().metric = nth,
-            Action::Watch(variant, measure) => tools::watch(self.current(), variant, measure, page),
+            Action::Metric(index) => self.current_mut().metric = index,
+            Action::Watch(variant, measure) => tools::watch_run(self.current(), variant, measure, page),
             Action::ExportCsv => tools::export_csv(self.current()),
             Action::ExportPng => tools::export_png(self.current()),
             Action::Share => tools::share(self.current(), shell),
@@ -179,7 +178,7 @@ impl Component for Experiments {
         if !page.is_shown {
             return Html::default();
         }
-        let panel = match self.current().draft().filter(|_| self.place.is_form_open && self.opening_link().is_none()) {
+        let panel = match self.current().draft().filter(|_| self.location.is_form_open && self.opening_link().is_none()) {
             Some(draft) => form::form(self.current(), draft, &self.send),
             None => questions::questions(self, &page.shell),
         };

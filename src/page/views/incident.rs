@@ -10,7 +10,7 @@ mod terminal;
 mod tools;
 
 use crate::browser::dom::{self, KeyOrder};
-use crate::browser::files::static_file;
+use crate::browser::files::fetch_static_file;
 use crate::session::host::Host;
 use crate::store::incidents::{self, Outcome, Progress};
 use crate::widgets::cluster::Action;
@@ -70,9 +70,9 @@ impl Default for Pane {
 }
 
 /// The steps of the postmortem.
-const CAUSE: u32 = 0;
-const REPLAY: u32 = 1;
-const REVIEW: u32 = 2;
+const CAUSE_STEP: u32 = 0;
+const REPLAY_STEP: u32 = 1;
+const REVIEW_STEP: u32 = 2;
 
 #[derive(Default)]
 pub(crate) struct IncidentView {
@@ -93,7 +93,7 @@ pub(crate) struct IncidentView {
     is_voting: bool,
     area: usize,
     choice: String,
-    watches_fix: bool,
+    is_watching_fix: bool,
     /// The selector of the element to focus after rendering.
     next_focus: Option<&'static str>,
     dialog_focus: Focus,
@@ -121,8 +121,8 @@ fn id(ctx: &Ctx) -> &str {
 }
 
 /// Starts an attempt. A link's seed comes first, and everyone in a class gets the same variant.
-fn fresh(route: &Route, seed: Option<u64>) -> Progress {
-    let seed = route.seed.or(route.other("playlist").map(|_| 1)).or(seed);
+fn new_attempt(route: &Route, seed: Option<u64>) -> Progress {
+    let seed = route.seed.or(route.extra_param("playlist").map(|_| 1)).or(seed);
     Progress {
         attempt: Attempt { seed: seed.unwrap_or_else(random_seed), ..Attempt::default() },
         ..Progress::default()
@@ -137,7 +137,7 @@ impl Component for IncidentView {
         let route = &ctx.props().route;
         match incidents::load(route) {
             Some(progress) => Self { is_paused: true, ..Self::open(ctx, progress) },
-            None => Self::open(ctx, fresh(route, None)),
+            None => Self::open(ctx, new_attempt(route, None)),
         }
     }
 
@@ -151,10 +151,10 @@ impl Component for IncidentView {
         match msg {
             Msg::File(Ok(file)) => self.start_worker(ctx, file),
             Msg::File(Err(_)) => self.failure = Some("The download failed. Check your connection.".into()),
-            Msg::Worker(message) => self.receive(ctx, *message),
+            Msg::Worker(message) => self.on_worker_message(ctx, *message),
             Msg::Tick => {
-                let is_watched = !gloo::utils::document().hidden() && route.dialog.is_none();
-                if self.is_live() && is_watched && !self.is_paused && !self.is_busy {
+                let is_visible = !gloo::utils::document().hidden() && route.dialog.is_none();
+                if self.is_live() && is_visible && !self.is_paused && !self.is_busy {
                     self.is_busy = true;
                     self.request(IncidentRequest::Advance(1));
                 }
@@ -165,7 +165,7 @@ impl Component for IncidentView {
             Msg::Skip => self.request(IncidentRequest::Advance(60)),
             Msg::Show(pane) => {
                 self.pane = pane;
-                self.terminal.has_news = true;
+                self.terminal.needs_scroll = true;
             }
             Msg::Hint => {
                 self.progress.hints += 1;
@@ -181,7 +181,7 @@ impl Component for IncidentView {
             Msg::StartOver => {
                 shell.notify("You started over.".into(), "Undo", send(ctx, Msg::Restore(self.progress.clone())));
                 // A player who has seen the answer gets another variant.
-                *self = Self::open(ctx, fresh(route, self.is_live().then_some(self.progress.attempt.seed)));
+                *self = Self::open(ctx, new_attempt(route, self.is_live().then_some(self.progress.attempt.seed)));
             }
             Msg::Restore(progress) => *self = Self::open(ctx, progress),
             Msg::Logs(action) => self.update_logs(action),
@@ -200,12 +200,12 @@ impl Component for IncidentView {
             Msg::Answer(cause) => {
                 shell.send(ShellAction::Dismiss);
                 self.progress.answer.get_or_insert(cause);
-                self.go_to(ctx, REPLAY);
+                self.go_to_step(ctx, REPLAY_STEP);
             }
-            Msg::Step(step) => self.go_to(ctx, step),
+            Msg::Step(step) => self.go_to_step(ctx, step),
             Msg::WatchFix => {
-                self.go_to(ctx, REPLAY);
-                self.watches_fix = true;
+                self.go_to_step(ctx, REPLAY_STEP);
+                self.is_watching_fix = true;
             }
         }
         true
@@ -213,27 +213,27 @@ impl Component for IncidentView {
 
     fn view(&self, ctx: &Ctx) -> Html {
         let content = match &self.console {
-            _ if self.failure.is_some() => tools::waiting(self, ctx),
+            _ if self.failure.is_some() => tools::loading_screen(self, ctx),
             Some(console) if console.state.is_over() => postmortem::view(self, ctx, console),
             Some(console) => console::view(self, ctx, console),
-            None => tools::waiting(self, ctx),
+            None => tools::loading_screen(self, ctx),
         };
         html! { <><>{ content }</>if ctx.props().is_shown { { tools::rail(self, ctx) }{ tools::dialog(self, ctx) } }</> }
     }
 
     fn rendered(&mut self, ctx: &Ctx, _: bool) {
         let ViewProps { route, shell, .. } = ctx.props();
-        self.logs.settle();
-        self.terminal.settle();
-        self.dialog_focus.settle(route.dialog.clone().filter(tools::is_own_dialog), &NodeRef::default());
+        self.logs.after_render();
+        self.terminal.after_render();
+        self.dialog_focus.update(route.dialog.clone().filter(tools::is_incident_dialog), &NodeRef::default());
         if let Some(selector) = self.next_focus.take().filter(|_| route.dialog.is_none()) {
             dom::focus(selector);
         }
         // The replay's cluster handles the clicker and the notes itself.
-        if route.present && self.progress.step != REPLAY {
+        if route.present && self.progress.step != REPLAY_STEP {
             let key = |action| if let Action::Clicker(key) = action { Some(Msg::Key(key)) } else { None };
-            shell.to.cluster.connect(ctx.link().batch_callback(key));
-            shell.to.presenter.send(presenting::notes(self, ctx));
+            shell.inboxes.cluster.connect(ctx.link().batch_callback(key));
+            shell.inboxes.presenter.send(presenting::speaker_notes(self, ctx));
         }
     }
 }
@@ -244,7 +244,7 @@ impl IncidentView {
         let is_known = incidents::title(id(ctx)).is_some();
         match incidents::custom_file(id(ctx)) {
             Some(file) => loaded.emit(Ok(file)),
-            None if is_known => static_file(&format!("incidents/{}.incident", id(ctx)), move |it| loaded.emit(it)),
+            None if is_known => fetch_static_file(&format!("incidents/{}.incident", id(ctx)), move |it| loaded.emit(it)),
             None => {}
         }
         let keys = dom::on_key(KeyOrder::View, move |event| {
@@ -272,11 +272,11 @@ impl IncidentView {
 
     fn request(&self, request: IncidentRequest) {
         if let Some(host) = &self.host {
-            host.send(&Request::Incident(request));
+            host.send_immediately(&Request::Incident(request));
         }
     }
 
-    fn receive(&mut self, ctx: &Ctx, message: ToPage) {
+    fn on_worker_message(&mut self, ctx: &Ctx, message: ToPage) {
         match message {
             ToPage::Ready => {
                 self.request(IncidentRequest::Open(
@@ -298,9 +298,9 @@ impl IncidentView {
                     }
                 }
                 IncidentResponse::Briefing(briefing) => self.briefing = briefing,
-                IncidentResponse::Console(console) => self.show(ctx, console),
+                IncidentResponse::Console(console) => self.on_console(ctx, console),
                 IncidentResponse::Logs(page) => self.logs.show(page),
-                IncidentResponse::Completed(line, words) => self.terminal.complete(&line, &words),
+                IncidentResponse::Completed(line, completions) => self.terminal.complete(&line, &completions),
                 IncidentResponse::Postmortem(postmortem) => {
                     self.postmortem = Some(Rc::new(postmortem));
                     self.save(ctx);
@@ -310,7 +310,7 @@ impl IncidentView {
         }
     }
 
-    fn show(&mut self, ctx: &Ctx, mut console: Console) {
+    fn on_console(&mut self, ctx: &Ctx, mut console: Console) {
         let (is_first, is_over) = (self.console.is_none(), console.state.is_over());
         self.is_busy = false;
         self.progress.attempt = std::mem::take(&mut console.attempt);
@@ -323,15 +323,15 @@ impl IncidentView {
             self.pane = Pane::default();
             self.next_focus = Some(".incident h1");
         } else if is_first && !ctx.props().route.embed {
-            self.next_focus = Some(terminal::PROMPT);
+            self.next_focus = Some(terminal::PROMPT_SELECTOR);
         }
         self.console = Some(console);
         self.save(ctx);
     }
 
-    fn go_to(&mut self, ctx: &Ctx, step: u32) {
+    fn go_to_step(&mut self, ctx: &Ctx, step: u32) {
         self.progress.step = step;
-        self.watches_fix = false;
+        self.is_watching_fix = false;
         self.next_focus = Some(".incident h1");
         self.save(ctx);
     }

@@ -9,10 +9,10 @@ mod summary;
 
 use crate::browser::icons::icon;
 use crate::store::progress::{self, Exams};
-use crate::store::{classes, own};
+use crate::store::{classes, custom_lessons};
 use crate::widgets::shell::ViewProps;
 use handout::Handout;
-pub(crate) use hero::keep_first_frame;
+pub(crate) use hero::save_first_frame;
 use playlist::{CodeAction, Student};
 use terrarium_course::{ExamKind, Progress};
 use terrarium_model::route::View;
@@ -49,23 +49,23 @@ impl Component for LearnView {
         match msg {
             Msg::Retake(kind) => {
                 self.exams.retake(kind);
-                shell.visit(self.exams.next(kind));
+                shell.visit(self.exams.next_route(kind));
             }
             Msg::Code(action) => self.student.update(ctx, action),
             Msg::Remove(name) => {
-                let Some(text) = own::text(&name) else { return true };
-                own::remove(&name);
+                let Some(text) = custom_lessons::text(&name) else { return true };
+                custom_lessons::remove(&name);
                 let used = classes::all().iter().filter(|class| class.items.contains(&name)).count();
                 let from = if used > 0 {
                     format!(" from your lessons and {}", count(used as i64, "playlist"))
                 } else {
                     String::new()
                 };
-                let message = format!("Removed “{}”{from}.", own::title(&text).0);
+                let message = format!("Removed “{}”{from}.", custom_lessons::title(&text).0);
                 shell.notify(message, "Undo", ctx.link().callback(move |()| Msg::Restore(name.clone(), text.clone())));
             }
             Msg::Restore(name, text) => {
-                own::put(&name, &text);
+                custom_lessons::set_text(&name, &text);
             }
         }
         true
@@ -75,7 +75,7 @@ impl Component for LearnView {
         let route = &ctx.props().route;
         match &route.view {
             View::Summary(module) => summary::summary(self, ctx, *module),
-            View::Exam(kind) => exam::exam(self, ctx, ExamKind::of(kind)),
+            View::Exam(kind) => exam::exam(self, ctx, ExamKind::from_keyword(kind)),
             View::Handout(number) => html! { <Handout number={*number} route={route.clone()} /> },
             _ => playlist::overview(self, ctx).unwrap_or_else(|| home::home(self, ctx)),
         }

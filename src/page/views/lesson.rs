@@ -7,25 +7,25 @@ mod hands;
 mod learner;
 mod moves;
 mod panel;
-mod place;
+mod bookmark;
 mod preview;
 mod slides;
 mod watch;
 
 use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session};
-use crate::store::{own, playlist};
+use crate::store::{custom_lessons, playlist};
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster, LessonKey, LessonStatus};
-use crate::widgets::links::WATCH;
+use crate::widgets::links::WATCH_PARAMETER;
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::ViewProps;
-use learner::{Learner, LearnerAction, is_over};
+use learner::{Learner, LearnerAction, is_run_finished};
 use preview::Preview;
 use terrarium_course::ItemKind;
-use terrarium_model::lesson::{Step, stage_move};
+use terrarium_model::lesson::{Step, stage_action_commands};
 use terrarium_model::route::{Dialog, Route, View};
 use yew::prelude::*;
 
@@ -51,9 +51,9 @@ impl Component for LessonView {
         let props = ctx.props();
         let View::Lesson(id) = props.route.view.clone() else { unreachable!("the route is a lesson's") };
         let mut cluster = Cluster::new(Session::for_lessons(), props, ctx.link().callback(Msg::Cluster));
-        let mut learner = Learner::new(props.preferences.still, props.is_landing);
-        learner.begin(&id, &props.route, &cluster.session);
-        cluster.route.rest.retain(|parameter| parameter != WATCH);
+        let mut learner = Learner::new(props.preferences.reduced_motion, props.is_landing);
+        learner.start(&id, &props.route, &cluster.session);
+        cluster.route.rest.retain(|parameter| parameter != WATCH_PARAMETER);
         if learner.has_preview && !Session::has_downloaded_engine() {
             preview::load(&id, ctx.link().callback(Msg::Preview));
         }
@@ -76,36 +76,36 @@ impl Component for LessonView {
         match msg {
             Msg::Preview(_) if self.cluster.session.lesson().is_some() => {}
             Msg::Preview(preview) => {
-                if let Some(step) = self.learner.wanted {
+                if let Some(step) = self.learner.pending_step {
                     self.learner.update_preview(LearnerAction::Visit(step), &preview);
                 }
                 self.preview = Some(preview);
             }
-            Msg::Learn(action) => self.learn(action),
-            Msg::Cluster(Action::Lesson(key)) => self.learn(self.meaning(key)),
-            Msg::Cluster(Action::Time(PlaybackAction::Slide(true))) if self.learner.step == Step::Run => {
-                self.learn(LearnerAction::Next);
+            Msg::Learn(action) => self.handle_action(action),
+            Msg::Cluster(Action::Lesson(key)) => self.handle_action(self.action_for_key(key)),
+            Msg::Cluster(Action::Playback(PlaybackAction::Slide(true))) if self.learner.step == Step::Run => {
+                self.handle_action(LearnerAction::Next);
             }
-            Msg::Cluster(Action::Time(PlaybackAction::Slide(next))) if let Some(route) = self.neighbor(next) => {
+            Msg::Cluster(Action::Playback(PlaybackAction::Slide(next))) if let Some(route) = self.neighbor(next) => {
                 self.cluster.shell.visit(route);
             }
-            Msg::Cluster(Action::Time(PlaybackAction::Slide(false)))
+            Msg::Cluster(Action::Playback(PlaybackAction::Slide(false)))
                 if self.cluster.route.present && self.learner.step == Step::Task =>
             {
-                self.learn(LearnerAction::Turn(false));
+                self.handle_action(LearnerAction::TurnSlide(false));
             }
-            Msg::Cluster(Action::Do(line)) if let Some(commands) = self.stage_move(&line) => {
-                self.cluster.choice.leave();
+            Msg::Cluster(Action::RunCommand(line)) if let Some(commands) = self.stage_move(&line) => {
+                self.cluster.selection.dismiss();
                 self.cluster.route.dialog = None;
-                self.learn(LearnerAction::Do(commands));
+                self.handle_action(LearnerAction::RunCommand(commands));
             }
             Msg::Cluster(action) => {
                 let (session, moves) = (&self.cluster.session, &mut self.learner.moves);
                 match action {
-                    Action::Time(PlaybackAction::Undo) if let Some(command) = session.undoable().undo => {
+                    Action::Playback(PlaybackAction::Undo) if let Some(command) = session.undoable().undo => {
                         moves.undo(&command)
                     }
-                    Action::Time(PlaybackAction::Redo) if session.undoable().redo.is_some() => moves.redo(),
+                    Action::Playback(PlaybackAction::Redo) if session.undoable().redo.is_some() => moves.redo(),
                     _ => {}
                 }
                 let is_refresh = matches!(action, Action::Refresh);
@@ -113,7 +113,7 @@ impl Component for LessonView {
                 // Under a detour, a challenge's moves wait.
                 if is_refresh && self.cluster.is_shown {
                     let was_submitted = self.learner.moves.is_submitted;
-                    self.learner.look(&self.cluster.session);
+                    self.learner.sync_with_playback(&self.cluster.session);
                     if was_submitted {
                         self.leave_if_answered();
                     }
@@ -140,41 +140,41 @@ impl Component for LessonView {
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
         self.cluster.rendered();
         if self.cluster.is_shown && self.cluster.route.dialog.is_none() {
-            self.learner.settle(panel::takes_turns(self));
+            self.learner.focus_heading(panel::is_single_pane(self));
         }
     }
 }
 
 impl LessonView {
-    fn meaning(&self, key: LessonKey) -> LearnerAction {
+    fn action_for_key(&self, key: LessonKey) -> LearnerAction {
         let is_presented = self.cluster.route.present;
         match key {
-            LessonKey::Space if is_presented => LearnerAction::Space(Box::new(LearnerAction::Turn(true))),
+            LessonKey::Space if is_presented => LearnerAction::Space(Box::new(LearnerAction::TurnSlide(true))),
             LessonKey::Space => LearnerAction::Space(Box::new(LearnerAction::Next)),
-            LessonKey::Turn(next) => LearnerAction::Turn(next),
-            LessonKey::Replay => LearnerAction::Again,
+            LessonKey::TurnSlide(next) => LearnerAction::TurnSlide(next),
+            LessonKey::Replay => LearnerAction::ReplayRun,
             LessonKey::Hands => LearnerAction::Hands(self.learner.hands.latest_vote()),
-            LessonKey::Answer(n) if is_presented => LearnerAction::Call(n),
+            LessonKey::Answer(n) if is_presented => LearnerAction::MarkOption(n),
             LessonKey::Answer(n) => LearnerAction::Choose(n),
         }
     }
 
     /// Turns an action on the stage into a move, in a challenge that pauses between moves.
     fn stage_move(&self, line: &str) -> Option<String> {
-        let lesson = self.cluster.session.lesson().filter(|it| it.format > 1 && self.learner.step == Step::Task)?;
-        Some(stage_move(lesson.tasks.first()?, line))
+        let lesson = self.cluster.session.lesson().filter(|lesson| lesson.format > 1 && self.learner.step == Step::Task)?;
+        Some(stage_action_commands(lesson.tasks.first()?, line))
     }
 
-    fn learn(&mut self, action: LearnerAction) {
+    fn handle_action(&mut self, action: LearnerAction) {
         let neighbor = match action {
-            LearnerAction::Turn(next) => self.neighbor(next),
+            LearnerAction::TurnSlide(next) => self.neighbor(next),
             LearnerAction::Space(_) => self.neighbor(true),
             _ => None,
         };
         if let Some(route) = neighbor {
             return self.cluster.shell.visit(route);
         }
-        self.cluster.parts.all();
+        self.cluster.parts.invalidate_all();
         if let Some(preview) = self.preview.as_ref().filter(|_| !self.cluster.session.is_lesson_open()) {
             return self.learner.update_preview(action, preview);
         }
@@ -185,7 +185,7 @@ impl LessonView {
     /// Opens an assessment's next question once this one has been answered.
     fn leave_if_answered(&self) {
         if let Some(kind) = self.learner.exam.filter(|_| self.learner.has_answered(&self.id)) {
-            self.cluster.shell.visit(self.learner.exams.next(kind));
+            self.cluster.shell.visit(self.learner.exams.next_route(kind));
         }
     }
 
@@ -209,29 +209,29 @@ impl LessonView {
         let (lesson, is_presented) = (self.cluster.session.lesson(), self.cluster.route.present);
         let (lesson, learner) = (lesson.as_deref(), &self.learner);
         // Where the challenge's text is hidden, the stage also has the verdict's message.
-        let is_alone = is_presented || panel::takes_turns(self);
+        let is_text_hidden = is_presented || panel::is_single_pane(self);
         let outcome = lesson.and_then(|lesson| learner.outcome(lesson));
         let status = LessonStatus {
             step: learner.step,
             hides_causes: lesson.is_some_and(|lesson| learner.hides_causes(lesson)),
             is_graded: learner.exam.is_some(),
             outcome: outcome
-                .map(|(is_solved, text)| (is_solved, is_alone.then(|| terrarium_course::with_titles(text)))),
+                .map(|(is_solved, text)| (is_solved, is_text_hidden.then(|| terrarium_course::with_titles(text)))),
             latest_move: lesson.and_then(|lesson| learner.latest_move(lesson, &self.cluster.session)),
             moved_at: learner.moves.latest_at,
-            prediction: learner.decided,
-            is_solved: learner.solved,
+            prediction: learner.decided_prediction,
+            is_solved: learner.is_solved,
         };
         if status != self.cluster.lesson {
             self.cluster.lesson = status;
-            self.cluster.parts.all();
+            self.cluster.parts.invalidate_all();
         }
         if let Some(lesson) = lesson.filter(|_| is_presented && self.cluster.is_shown) {
-            let (slide, called) = learner.slide();
-            let content = PresentedContent::Lesson { id: lesson.id.clone(), seed: lesson.seed, slide, called };
-            self.cluster.shell.to.presenter.send(Presented { content, item: Some(self.id.clone()) });
+            let (slide, marked) = learner.slide();
+            let content = PresentedContent::Lesson { id: lesson.id.clone(), seed: lesson.seed, slide, called: marked };
+            self.cluster.shell.inboxes.presenter.send(Presented { content, item: Some(self.id.clone()) });
         }
-        let step = self.learner.keep_place(&self.cluster.session, is_presented);
+        let step = self.learner.save_bookmark(&self.cluster.session, is_presented);
         if self.cluster.is_shown {
             self.cluster.route.step = step;
         }
@@ -242,12 +242,12 @@ impl LessonView {
         let Cluster { shell, sender, preferences, .. } = &self.cluster;
         let mut tools = Vec::from_iter(self.cluster.detour_tool());
         // The lesson maker shows the answers too.
-        if own::text(&self.id).is_some() && playlist::can_present(&self.cluster.route) {
-            tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.go(View::Make(self.id.clone()))));
+        if custom_lessons::text(&self.id).is_some() && playlist::can_present(&self.cluster.route) {
+            tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.visit_callback(View::Make(self.id.clone()))));
         }
         let share = sender.callback(|()| Action::Open(Dialog::Share));
         let mut footer = vec![Tool::share("Share a link to this step", share)];
-        if ItemKind::of(&self.id).is_none() && playlist::can_present(&self.cluster.route) {
+        if ItemKind::from_id(&self.id).is_none() && playlist::can_present(&self.cluster.route) {
             footer.push(Tool::present(sender.callback(|()| Action::Present)));
         }
         html! { <Rail shell={shell.clone()} detail={preferences.detail} {tools} {footer} /> }

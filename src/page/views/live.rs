@@ -78,8 +78,7 @@ pub(crate) struct Live {
     expanded: Option<u32>,
     /// Whether a client has ever connected. Until then, the view explains how to connect.
     has_had_clients: bool,
-    /// Whether the user has run a command.
-    has_acted: bool,
+    has_run_command: bool,
     language: usize,
     copied: Option<String>,
     drawn_ms: f64,
@@ -114,7 +113,7 @@ impl Component for Live {
     fn update(&mut self, ctx: &Context<Self>, msg: LiveMsg) -> bool {
         match msg {
             LiveMsg::Update(bytes) => {
-                self.hear(ctx, bytes);
+                self.on_update(ctx, bytes);
                 return false;
             }
             LiveMsg::Closed => {
@@ -122,16 +121,16 @@ impl Component for Live {
                 let was_open = matches!(self.connection, Connection::Open | Connection::Closed);
                 self.connection = if was_open { Connection::Closed } else { Connection::Failed };
             }
-            LiveMsg::Frame(now) => return self.frame(ctx, now),
+            LiveMsg::Frame(now) => return self.on_frame(ctx, now),
             LiveMsg::Run(line) => {
                 self.socket.iter().for_each(|socket| socket.send(&line));
                 self.player.go_live();
                 self.selected.take_if(|_| self.menu.is_some());
-                (self.menu, self.has_acted) = (None, true);
+                (self.menu, self.has_run_command) = (None, true);
             }
             LiveMsg::Click(x, y) => {
                 self.selected = self.canvas.screen.actor_at(x, y);
-                self.menu = self.selected.clone().map(|of| Menu { of, x, y });
+                self.menu = self.selected.clone().map(|selection| Menu { subject: selection, x, y });
             }
             LiveMsg::Move(direction) => {
                 let rows = self.canvas.screen.rows();
@@ -139,9 +138,9 @@ impl Component for Live {
                 self.selected = next.or(self.selected.take()).or_else(|| rows.into_iter().flatten().next());
             }
             LiveMsg::Menu(is_open) => {
-                let place =
-                    |of: Selection| self.canvas.screen.area_of(&of).map(|at| Menu { of, x: at.x, y: at.middle() });
-                self.menu = self.selected.clone().filter(|_| is_open).and_then(place);
+                let menu_at =
+                    |selection: Selection| self.canvas.screen.area_of(&selection).map(|area| Menu { subject: selection, x: area.x, y: area.middle() });
+                self.menu = self.selected.clone().filter(|_| is_open).and_then(menu_at);
             }
             LiveMsg::Seek(at) => self.player.seek(at),
             LiveMsg::Replay => self.player.toggle_replay(),
@@ -169,7 +168,7 @@ impl Component for Live {
             <div class={classes!("live-view", (!has_cluster).then_some("no-cluster"))}>
                 { self.connection_bar(ctx) }
                 <main>
-                    if self.has_had_clients { <h1 class="vh">{ "Live view" }</h1> } else { { self.steps(ctx) } }
+                    if self.has_had_clients { <h1 class="vh">{ "Live view" }</h1> } else { { self.connection_steps(ctx) } }
                     { self.stage(ctx, has_cluster) }
                 </main>
                 if has_cluster { { self.bottom(ctx) } }
@@ -181,7 +180,7 @@ impl Component for Live {
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        self.canvas.settle();
+        self.canvas.attach_screen();
         if self.menu.is_some() != std::mem::replace(&mut self.is_menu_focused, self.menu.is_some()) {
             if self.is_menu_focused { menu::focus_first() } else { crate::widgets::stage::focus(&self.canvas.node) }
         }
@@ -189,9 +188,9 @@ impl Component for Live {
 }
 
 impl Live {
-    fn hear(&mut self, ctx: &Context<Self>, bytes: Vec<u8>) {
+    fn on_update(&mut self, ctx: &Context<Self>, bytes: Vec<u8>) {
         let last_printed = self.player.printed.last().cloned();
-        if !self.player.hear(bytes.into()) {
+        if !self.player.handle_update(bytes.into()) {
             return ctx.link().send_message(LiveMsg::Closed);
         }
         self.connection = Connection::Open;
@@ -202,13 +201,13 @@ impl Live {
         }
         // A menu's action can fail too.
         let printed = self.player.printed.last();
-        if self.has_acted && printed != last_printed.as_ref() && printed.is_some_and(panels::is_error) {
+        if self.has_run_command && printed != last_printed.as_ref() && printed.is_some_and(panels::is_error) {
             self.tab = Some(Tab::Terminal);
         }
     }
 
     /// Draws the stage if it's due. Returns whether the rest is due too.
-    fn frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
+    fn on_frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
         let link = ctx.link().clone();
         self.frame = Some(request_animation_frame(move |now| link.send_message(LiveMsg::Frame(now))));
         if now - self.drawn_ms < DRAW_MS {
@@ -226,7 +225,7 @@ impl Live {
     fn connection_bar(&self, ctx: &Context<Self>) -> Html {
         let badge = match self.connection {
             Connection::Open if !self.player.is_live() => {
-                button("btn line live-badge", "Back to live", on(ctx, LiveMsg::GoLive))
+                button("btn line live-badge", "Back to live", click_callback(ctx, LiveMsg::GoLive))
             }
             Connection::Open => html! { <b class="live-badge on" role="status">{ "Live" }</b> },
             _ => html! { <b class="live-badge" role="status">{ "Not connected" }</b> },
@@ -248,14 +247,14 @@ impl Live {
         html! {
             <div class="copyable">
                 <small>{ label }</small><code title={text.to_owned()}>{ text }</code>
-                { button("btn line", action, on(ctx, LiveMsg::Copy(text.to_owned()))) }
+                { button("btn line", action, click_callback(ctx, LiveMsg::Copy(text.to_owned()))) }
             </div>
         }
     }
 }
 
 /// Returns a click handler that sends a message.
-fn on(ctx: &Context<Live>, msg: LiveMsg) -> Callback<MouseEvent> {
+fn click_callback(ctx: &Context<Live>, msg: LiveMsg) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| msg.clone())
 }
 

@@ -10,7 +10,7 @@ use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::{ShellAction, ViewProps};
-use editor::{Maker, MakerAction, Sheet, id};
+use editor::{Maker, MakerAction, MakerTab, field_id};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Dialog, View};
 use yew::prelude::*;
@@ -34,7 +34,7 @@ impl Component for MakerView {
         let mut cluster = Cluster::new(Session::for_lessons(), ctx.props(), ctx.link().callback(Msg::Cluster));
         // Nothing is hidden from the author.
         cluster.lesson.step = Step::Why;
-        cluster.shell.to.maker.connect(ctx.link().callback(|text| Msg::Make(MakerAction::Commands(text))));
+        cluster.shell.inboxes.maker.connect(ctx.link().callback(|text| Msg::Make(MakerAction::ReplaceCommands(text))));
         Self { maker: Maker::open(name, &cluster.session), cluster }
     }
 
@@ -52,11 +52,11 @@ impl Component for MakerView {
                 self.cluster.update(action)
             }
             Msg::Make(action) => {
-                let (is_replaced, changes) = (matches!(action, MakerAction::Commands(_)), self.maker.earlier.len());
+                let (is_replaced, changes) = (matches!(action, MakerAction::ReplaceCommands(_)), self.maker.undo_stack.len());
                 let link = ctx.link().clone();
                 self.maker
                     .update(action, &self.cluster.session, move || link.send_message(Msg::Make(MakerAction::Run)));
-                match self.maker.earlier.len() != changes {
+                match self.maker.undo_stack.len() != changes {
                     true if is_replaced => {
                         let undo = ctx.link().callback(|()| Msg::Make(MakerAction::Undo));
                         self.cluster.shell.notify("The lesson now has the detour’s commands.".into(), "Undo", undo);
@@ -65,7 +65,7 @@ impl Component for MakerView {
                     true => self.cluster.shell.send(ShellAction::Dismiss),
                     false => {}
                 }
-                self.cluster.parts.all();
+                self.cluster.parts.invalidate_all();
                 true
             }
         };
@@ -80,23 +80,23 @@ impl Component for MakerView {
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
         self.cluster.rendered();
-        self.maker.settle();
+        self.maker.after_render();
     }
 }
 
 impl MakerView {
     fn rail(&self, ctx: &Context<Self>) -> Html {
-        let act = |action: MakerAction| ctx.link().callback(move |()| Msg::Make(action.clone()));
+        let action_callback = |action: MakerAction| ctx.link().callback(move |()| Msg::Make(action.clone()));
         let mut tools = vec![
-            Tool::new("undo", "Undo", "Undo the last change", act(MakerAction::Undo))
-                .enabled(!self.maker.earlier.is_empty()),
-            Tool::new("redo", "Redo", "Redo the change", act(MakerAction::Redo)).enabled(!self.maker.undone.is_empty()),
+            Tool::new("undo", "Undo", "Undo the last change", action_callback(MakerAction::Undo))
+                .enabled(!self.maker.undo_stack.is_empty()),
+            Tool::new("redo", "Redo", "Redo the change", action_callback(MakerAction::Redo)).enabled(!self.maker.redo_stack.is_empty()),
         ];
         tools.extend(self.cluster.detour_tool());
         let share = self.cluster.sender.callback(|()| Action::Open(Dialog::Share));
         let footer = vec![
             Tool::share("Share a link to this lesson", share),
-            Tool::new("down", "Export", "Save the lesson as a file", act(MakerAction::Export)),
+            Tool::new("down", "Export", "Save the lesson as a file", action_callback(MakerAction::Export)),
         ];
         html! { <Rail shell={self.cluster.shell.clone()} detail={self.cluster.preferences.detail} {tools} {footer} /> }
     }

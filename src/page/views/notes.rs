@@ -10,11 +10,11 @@ use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session, SessionOptions};
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::store::preferences::{Preference, Preferences};
 use crate::widgets::presentation::channel::{ItemNotes, NotesChannel, NotesMessage, PresentedContent};
-use crate::widgets::stage::caption::sentence;
-use crate::widgets::stage::speech::Speech;
+use crate::widgets::stage::caption::render_caption;
+use crate::widgets::stage::announcer::Announcer;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::timers::callback::{Interval, Timeout};
 use gloo::utils::{document, window};
@@ -29,7 +29,7 @@ use web_sys::{Element, KeyboardEvent};
 use yew::prelude::*;
 
 /// A presentation that doesn't respond within this many milliseconds is considered closed.
-const ANSWER_MS: u32 = 1_500;
+const RESPONSE_TIMEOUT_MS: u32 = 1_500;
 
 /// The keys that are forwarded to the presentation: a clicker's keys, and the numbers that mark an answer.
 const KEYS: [&str; 13] =
@@ -39,15 +39,13 @@ pub(crate) enum Msg {
     /// Something on screen has changed.
     Changed,
     /// A message from a presentation.
-    Heard(NotesMessage),
+    Received(NotesMessage),
     /// A clicker key, or the equivalent button.
     Press(String),
     /// No presentation responded to this key.
-    Alone(String),
-    /// Restart the timer.
-    Restart,
-    /// Toggle the theme.
-    Theme,
+    NoResponse(String),
+    RestartTimer,
+    ToggleTheme,
 }
 
 /// The speaker notes window.
@@ -56,17 +54,17 @@ pub(crate) struct Notes {
     /// Runs the lesson to get its result, or holds the session from a link.
     session: Rc<Session>,
     slide: Slide,
-    called: Option<usize>,
+    marked: Option<usize>,
     cues: Option<Cues>,
     item: ItemNotes,
-    speech: Speech,
+    speech: Announcer,
     /// Whether the notes are following an open presentation.
-    follows: bool,
+    is_following: bool,
     /// When the timer started, and the start time that the presentation last reported.
     since: (f64, f64),
     preferences: Preferences,
-    line: Option<NotesChannel>,
-    answer: Option<Timeout>,
+    channel: Option<NotesChannel>,
+    response_timeout: Option<Timeout>,
     _clock: Interval,
     _listeners: [EventListener; 2],
 }
@@ -77,58 +75,58 @@ impl Component for Notes {
 
     fn create(ctx: &Context<Self>) -> Self {
         let mut route = Route::parse(&window().location().search().unwrap_or_default());
-        if let Err(message) = own::follow_link(&mut route) {
+        if let Err(message) = custom_lessons::import_from_url(&mut route) {
             gloo::dialogs::alert(&message);
         }
         let link = ctx.link().clone();
-        let line = NotesChannel::open(move |said| link.send_message(Msg::Heard(said)));
+        let channel = NotesChannel::open(move |message| link.send_message(Msg::Received(message)));
         let refresh = ctx.link().clone();
-        let step = Step::ALL.iter().find(|(step, _)| Some(step.word()) == route.step.as_deref());
+        let step = Step::ALL.iter().find(|(step, _)| Some(step.css_class()) == route.step.as_deref());
         let now = Date::now();
         let mut notes = Self {
             view: View::Sandbox,
             session: Session::for_lessons(),
             slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
-            called: None,
+            marked: None,
             cues: None,
             item: ItemNotes::default(),
-            speech: Speech::default(),
-            follows: false,
+            speech: Announcer::default(),
+            is_following: false,
             since: (now, now),
             preferences: Preferences::new(),
-            line,
-            answer: None,
+            channel,
+            response_timeout: None,
             _clock: Interval::new(1_000, move || refresh.send_message(Msg::Changed)),
-            _listeners: [pressed(ctx), left()],
+            _listeners: [key_listener(ctx), close_listener()],
         };
         notes.listen(ctx);
-        match (route.view, url::link()) {
+        match (route.view, url::session_link()) {
             (View::Lesson(id), _) if terrarium_course::incident_id(&id).is_some() => notes.view = View::Sandbox,
-            (View::Lesson(id), _) => notes.learn(ctx, &id, route.seed.unwrap_or(1)),
-            (_, Some(link)) => notes.recall(ctx, link),
+            (View::Lesson(id), _) => notes.open_lesson(ctx, &id, route.seed.unwrap_or(1)),
+            (_, Some(link)) => notes.open_link(ctx, link),
             _ => {}
         }
-        notes.say(&NotesMessage::Open);
+        notes.send(&NotesMessage::Open);
         notes
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
-            Msg::Changed => self.look(ctx),
-            Msg::Heard(said) => return self.hear(ctx, said),
-            Msg::Press(key) if self.follows => {
-                self.say(&NotesMessage::Pressed(key.clone()));
+            Msg::Changed => self.update_cues(ctx),
+            Msg::Received(message) => return self.on_message(ctx, message),
+            Msg::Press(key) if self.is_following => {
+                self.send(&NotesMessage::Pressed(key.clone()));
                 let link = ctx.link().clone();
-                self.answer = Some(Timeout::new(ANSWER_MS, move || link.send_message(Msg::Alone(key))));
+                self.response_timeout = Some(Timeout::new(RESPONSE_TIMEOUT_MS, move || link.send_message(Msg::NoResponse(key))));
                 return false;
             }
-            Msg::Press(key) => self.turn(&key),
-            Msg::Alone(key) => {
-                self.follows = false;
-                self.turn(&key);
+            Msg::Press(key) => self.turn_slide(&key),
+            Msg::NoResponse(key) => {
+                self.is_following = false;
+                self.turn_slide(&key);
             }
-            Msg::Restart => self.since.0 = Date::now(),
-            Msg::Theme => self.preferences.update(Preference::Theme),
+            Msg::RestartTimer => self.since.0 = Date::now(),
+            Msg::ToggleTheme => self.preferences.update(Preference::Theme),
         }
         true
     }
@@ -138,29 +136,29 @@ impl Component for Notes {
             self.session.lesson().filter(|_| self.session.phase() == Phase::Open && self.view != View::Sandbox);
         html! {
             <div class="notes">
-                { self.top(ctx) }
+                { self.header(ctx) }
                 <main>
                     { match (&self.view, &lesson, &self.cues) {
                         (View::Lesson(_), Some(lesson), _) => lesson::notes(self, ctx, lesson),
-                        (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.news() }</p> },
-                        (_, _, Some(cues)) => story(cues, self.own_notes()),
-                        _ => nothing(),
+                        (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.loading_status() }</p> },
+                        (_, _, Some(cues)) => scenario_notes(cues, self.teacher_notes()),
+                        _ => empty_state(),
                     } }
                 </main>
-                { self.foot(ctx, lesson.as_deref()) }
+                { self.footer(ctx, lesson.as_deref()) }
             </div>
         }
     }
 }
 
 impl Notes {
-    fn say(&self, said: &NotesMessage) {
-        self.line.iter().for_each(|line| line.say(said));
+    fn send(&self, message: &NotesMessage) {
+        self.channel.iter().for_each(|channel| channel.broadcast(message));
     }
 
     /// Prepares a lesson's notes by running it.
-    fn learn(&mut self, ctx: &Context<Self>, id: &str, seed: u64) {
-        if terrarium_course::lesson(id).is_none() && !own::reload_has(id) {
+    fn open_lesson(&mut self, ctx: &Context<Self>, id: &str, seed: u64) {
+        if terrarium_course::lesson(id).is_none() && !custom_lessons::exists_after_reload(id) {
             return;
         }
         if !self.session.is_for_lessons() {
@@ -168,16 +166,16 @@ impl Notes {
             self.listen(ctx);
         }
         self.view = View::Lesson(id.to_owned());
-        self.session.teach(id, seed, true);
-        url::rename(&Route { seed: Some(seed), ..self.route() });
+        self.session.start_lesson(id, seed, true);
+        url::replace_route(&Route { seed: Some(seed), ..self.route() });
     }
 
     /// Opens the session in a link, so that the presenter can step through it manually.
-    fn recall(&mut self, ctx: &Context<Self>, link: String) {
-        self.session = Session::new(false, SessionOptions { alone: true, ..SessionOptions::default() });
+    fn open_link(&mut self, ctx: &Context<Self>, link: String) {
+        self.session = Session::new(false, SessionOptions { is_ephemeral: true, ..SessionOptions::default() });
         self.listen(ctx);
         self.session.start();
-        self.session.follow(link);
+        self.session.open_link(link);
     }
 
     fn listen(&self, ctx: &Context<Self>) {
@@ -190,38 +188,38 @@ impl Notes {
     }
 
     /// Updates the cues from this window's own session.
-    fn look(&mut self, ctx: &Context<Self>) {
-        if !self.follows && !self.session.is_for_lessons() && self.session.phase() == Phase::Open {
+    fn update_cues(&mut self, ctx: &Context<Self>) {
+        if !self.is_following && !self.session.is_for_lessons() && self.session.phase() == Phase::Open {
             let link = ctx.link().clone();
-            self.speech.hear(&self.session, move || link.send_message(Msg::Changed));
-            self.cues = self.session.with(|player| Cues::new(&self.session.title(), self.speech.caption(), player));
+            self.speech.update(&self.session, move || link.send_message(Msg::Changed));
+            self.cues = self.session.with_player(|player| Cues::new(&self.session.title(), self.speech.caption(), player));
         }
     }
 
-    fn hear(&mut self, ctx: &Context<Self>, said: NotesMessage) -> bool {
-        match said {
+    fn on_message(&mut self, ctx: &Context<Self>, message: NotesMessage) -> bool {
+        match message {
             NotesMessage::Shown(shown, since, item) => {
                 self.item = item;
-                self.answer = None;
-                if !std::mem::replace(&mut self.follows, true) {
-                    self.say(&NotesMessage::Open);
+                self.response_timeout = None;
+                if !std::mem::replace(&mut self.is_following, true) {
+                    self.send(&NotesMessage::Open);
                 }
                 if self.since.1 != since {
                     self.since = (since, since);
                 }
                 match shown {
-                    PresentedContent::Lesson { id, seed, slide, called } => {
+                    PresentedContent::Lesson { id, seed, slide, called: marked } => {
                         let is_open =
                             self.session.lesson().is_some_and(|lesson| lesson.id == id && lesson.seed == seed);
                         if !is_open || self.view != View::Lesson(id.clone()) {
-                            self.learn(ctx, &id, seed);
+                            self.open_lesson(ctx, &id, seed);
                         }
-                        (self.slide, self.called) = (slide, called);
+                        (self.slide, self.marked) = (slide, marked);
                     }
                     PresentedContent::Caption(cues) => (self.view, self.cues) = (View::Sandbox, Some(cues)),
                 }
             }
-            NotesMessage::Over => self.follows = false,
+            NotesMessage::Over => self.is_following = false,
             // These come from another notes window.
             NotesMessage::Open | NotesMessage::Closed | NotesMessage::Pressed(_) => return false,
         }
@@ -229,7 +227,7 @@ impl Notes {
     }
 
     /// Advances the notes manually.
-    fn turn(&mut self, key: &str) {
+    fn turn_slide(&mut self, key: &str) {
         let next = match key {
             " " | "PageDown" | "ArrowRight" => true,
             "PageUp" | "ArrowLeft" => false,
@@ -237,29 +235,29 @@ impl Notes {
         };
         match self.session.lesson() {
             Some(lesson) => self.slide = self.slide.turn(next, lesson.reasons().count()),
-            None if !self.session.is_for_lessons() => PlaybackAction::Slide(next).pass(&self.session, true),
+            None if !self.session.is_for_lessons() => PlaybackAction::Slide(next).perform(&self.session, true),
             None => {}
         }
     }
 
-    fn own_notes(&self) -> Html {
+    fn teacher_notes(&self) -> Html {
         html! { if !self.item.text.trim().is_empty() { <p class="own-notes"><b>{ "Your notes: " }</b>{ &self.item.text }</p> } }
     }
 
-    fn news(&self) -> String {
+    fn loading_status(&self) -> String {
         match self.session.phase() {
             Phase::Failed(message) => message,
             _ => "Running the lesson to get its result…".into(),
         }
     }
 
-    fn top(&self, ctx: &Context<Self>) -> Html {
-        let theme = ctx.link().callback(|_| Msg::Theme);
+    fn header(&self, ctx: &Context<Self>) -> Html {
+        let theme = ctx.link().callback(|_| Msg::ToggleTheme);
         let title = match (&self.view, &self.cues) {
-            (View::Lesson(id), _) => own::heading(id).map(|(title, _)| title),
+            (View::Lesson(id), _) => custom_lessons::heading(id).map(|(title, _)| title),
             (_, cues) => cues.as_ref().map(|cues| cues.title.clone()),
         };
-        let state = match (self.follows, &self.view, &self.cues) {
+        let state = match (self.is_following, &self.view, &self.cues) {
             (true, ..) => "Following the presentation",
             (false, View::Sandbox, None) => "Waiting for a presentation",
             _ => "Manual mode",
@@ -269,17 +267,17 @@ impl Notes {
                 { icon("logo", 24) }
                 <b class="title">{ title.unwrap_or_else(|| "Speaker notes".into()) }</b>
                 <span class="grow"></span>
-                <span class={classes!("state", self.follows.then_some("on"))} role="status">{ state }</span>
-                <button class="btn" onclick={theme} aria-pressed={self.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }</button>
+                <span class={classes!("state", self.is_following.then_some("on"))} role="status">{ state }</span>
+                <button class="btn" onclick={theme} aria-pressed={self.preferences.is_dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }</button>
             </header>
         }
     }
 
-    fn foot(&self, ctx: &Context<Self>, lesson: Option<&ResolvedLesson>) -> Html {
+    fn footer(&self, ctx: &Context<Self>, lesson: Option<&ResolvedLesson>) -> Html {
         let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
-        let restart = ctx.link().callback(|_| Msg::Restart);
+        let restart = ctx.link().callback(|_| Msg::RestartTimer);
         let minutes =
-            lesson.and_then(|lesson| own::heading(&lesson.id)).map(|(_, minutes)| minutes).or(self.item.minutes);
+            lesson.and_then(|lesson| custom_lessons::heading(&lesson.id)).map(|(_, minutes)| minutes).or(self.item.minutes);
         let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
         let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
         html! {
@@ -296,21 +294,21 @@ impl Notes {
 }
 
 /// Renders a scenario's notes: the current caption, and what comes next.
-fn story(cues: &Cues, own_notes: Html) -> Html {
-    let about = Scenario::titled(&cues.title).map(Scenario::text);
+fn scenario_notes(cues: &Cues, teacher_notes: Html) -> Html {
+    let description = Scenario::titled(&cues.title).map(Scenario::text);
     let seconds = |at: SimTime| at.0 as f64 / 1e6;
     let next = |(at, text): &(SimTime, String)| {
         let wait = seconds(*at) - seconds(cues.now);
-        html! { <li><span class="mono">{ format!("{:.1} s", seconds(*at)) }<small>{ format!("in {wait:.1} s") }</small></span><p>{ sentence(text) }</p></li> }
+        html! { <li><span class="mono">{ format!("{:.1} s", seconds(*at)) }<small>{ format!("in {wait:.1} s") }</small></span><p>{ render_caption(text) }</p></li> }
     };
     html! {
         <>
             <section class="now">
                 <h2>{ "On screen" }if cues.now > SimTime::ZERO { <span class="mono">{ format!("{:.1} s", seconds(cues.now)) }</span> }</h2>
-                <h1>{ sentence(&cues.said.0) }</h1>
-                <p>{ sentence(&cues.said.1) }</p>
-                { own_notes }
-                if let Some(about) = about.filter(|about| *about != cues.said.1) { <h2>{ "This scenario" }</h2><p>{ about }</p> }
+                <h1>{ render_caption(&cues.said.0) }</h1>
+                <p>{ render_caption(&cues.said.1) }</p>
+                { teacher_notes }
+                if let Some(description) = description.filter(|description| *description != cues.said.1) { <h2>{ "This scenario" }</h2><p>{ description }</p> }
             </section>
             <section class="next">
                 <h2>{ "Up next" }</h2>
@@ -321,7 +319,7 @@ fn story(cues: &Cues, own_notes: Html) -> Html {
     }
 }
 
-fn nothing() -> Html {
+fn empty_state() -> Html {
     html! {
         <section class="now">
             <h1>{ "No presentation is open" }</h1>
@@ -331,7 +329,7 @@ fn nothing() -> Html {
 }
 
 /// Listens for a clicker's keys, wherever the focus is.
-fn pressed(ctx: &Context<Notes>) -> EventListener {
+fn key_listener(ctx: &Context<Notes>) -> EventListener {
     let link = ctx.link().clone();
     let options = EventListenerOptions::enable_prevent_default();
     EventListener::new_with_options(&document(), "keydown", options, move |event| {
@@ -347,10 +345,10 @@ fn pressed(ctx: &Context<Notes>) -> EventListener {
 }
 
 /// Tells the presentation when this window closes, so that it shows its Notes link again.
-fn left() -> EventListener {
+fn close_listener() -> EventListener {
     EventListener::new(&window(), "pagehide", |_| {
-        if let Some(line) = NotesChannel::open(|_| {}) {
-            line.say(&NotesMessage::Closed);
+        if let Some(channel) = NotesChannel::open(|_| {}) {
+            channel.broadcast(&NotesMessage::Closed);
         }
     })
 }

@@ -14,13 +14,12 @@ use crate::widgets::links::{incident_chooser, random_seed};
 use crate::widgets::shell::{Shell, ViewProps};
 use crate::widgets::text::plain_prose;
 use terrarium_course::INCIDENTS;
-use terrarium_model::incident::{DIFFICULTIES, stopwatch};
+use terrarium_model::incident::{DIFFICULTIES, format_stopwatch};
 use terrarium_model::route::{Route, View};
-use terrarium_model::text::{capital, count};
+use terrarium_model::text::{capitalize, count};
 use yew::prelude::*;
 
-/// What to expect at each difficulty.
-const ABOUT: [&str; 3] = [
+const DIFFICULTY_DESCRIPTIONS: [&str; 3] = [
     "One command or log line shows the cause.",
     "The obvious fix doesn’t work.",
     "The first clues point the wrong way.",
@@ -30,9 +29,9 @@ const ABOUT: [&str; 3] = [
 pub(crate) fn on_call(ViewProps { shell, .. }: &ViewProps) -> Html {
     let update = use_force_update();
     let refresh = Callback::from(move |()| update.force_update());
-    let level = |(difficulty, about): (&str, &str)| {
+    let level = |(difficulty, description): (&str, &str)| {
         let ids: Vec<String> = INCIDENTS.iter().filter(|it| it.1 == difficulty).map(|it| it.0.into()).collect();
-        list(shell, &capital(difficulty), about, &ids, &refresh)
+        list(shell, &capitalize(difficulty), description, &ids, &refresh)
     };
     let random = shell.callback(|shell| {
         let view = incidents::view(INCIDENTS[random_seed() as usize % INCIDENTS.len()].0);
@@ -48,7 +47,7 @@ pub(crate) fn on_call(ViewProps { shell, .. }: &ViewProps) -> Html {
                 <p>{ "You get an alert, charts, logs, and a terminal. As in production, you can’t see inside the cluster until it’s over." }</p>
                 { up_next(shell) }
                 <div class="levels">
-                    { for DIFFICULTIES.into_iter().zip(ABOUT).map(level) }
+                    { for DIFFICULTIES.into_iter().zip(DIFFICULTY_DESCRIPTIONS).map(level) }
                     if !custom.is_empty() { { list(shell, "Your incidents", "From files and links, oldest first.", &custom, &refresh) } }
                 </div>
                 <p><button class="link" onclick={random}>{ "Start a random incident" }</button>{ " Names and numbers vary between attempts." }</p>
@@ -70,7 +69,7 @@ fn up_next(shell: &Shell) -> Option<Html> {
         None => {
             let (id, difficulty, _) =
                 INCIDENTS.iter().find(|it| incidents::best(it.0).is_none() && is_finished(it.0) != Some(true))?;
-            let status = format!("Up next · {} · About {} minutes", capital(difficulty), incidents::MINUTES);
+            let status = format!("Up next · {} · About {} minutes", capitalize(difficulty), incidents::MINUTES);
             (incidents::view(id).into(), status, "Start the incident")
         }
     };
@@ -95,7 +94,7 @@ fn status(id: &str) -> (&'static str, String) {
                 if hints == 0 { "without hints".into() } else { format!("with {}", count(hints.into(), "hint")) };
             (
                 "solved",
-                format!("Solved in {}, {hints}{}", stopwatch(seconds), if is_costly { ", but at a cost" } else { "" }),
+                format!("Solved in {}, {hints}{}", format_stopwatch(seconds), if is_costly { ", but at a cost" } else { "" }),
             )
         }
         (None, Some(true)) => ("", "Not fixed yet".into()),
@@ -104,7 +103,7 @@ fn status(id: &str) -> (&'static str, String) {
     }
 }
 
-fn list(shell: &Shell, heading: &str, about: &str, ids: &[String], refresh: &Callback<()>) -> Html {
+fn list(shell: &Shell, heading: &str, description: &str, ids: &[String], refresh: &Callback<()>) -> Html {
     let row = |id: &String| {
         let ((class, status), title) = (status(id), incidents::title(id).unwrap_or_default());
         let content = html! { <><i>{ icon("check", 14) }</i><span><b>{ plain_prose(&title) }</b><small>{ status }</small></span></> };
@@ -114,7 +113,7 @@ fn list(shell: &Shell, heading: &str, about: &str, ids: &[String], refresh: &Cal
     html! {
         <section>
             <header><h2>{ heading }</h2><small>{ format!("{solved} of {} solved", ids.len()) }</small></header>
-            <p>{ about }</p><ol>{ for ids.iter().map(row) }</ol>
+            <p>{ description }</p><ol>{ for ids.iter().map(row) }</ol>
         </section>
     }
 }
@@ -133,9 +132,9 @@ fn remove_button(shell: &Shell, id: &str, refresh: &Callback<()>) -> Option<Html
 fn tabs(shell: &Shell, current: &View) -> Html {
     let tab = |(view, label): (View, &'static str)| {
         let (marker, route) = ((view == *current).then_some("page"), Route::from(view));
-        html! { <a href={route.query()} aria-current={marker} onclick={shell.follow(route.clone())}>{ label }</a> }
+        html! { <a href={route.query()} aria-current={marker} onclick={shell.link_callback(route.clone())}>{ label }</a> }
     };
-    let all =
+    let entries =
         [(View::OnCall, "Incidents"), (View::Errors(String::new()), "Error messages"), (View::Explain, "Paste a log")];
-    html! { <nav class="subtabs" aria-label="On call">{ for all.map(tab) }</nav> }
+    html! { <nav class="subtabs" aria-label="On call">{ for entries.map(tab) }</nav> }
 }

@@ -10,7 +10,7 @@ use crate::browser::{tab_storage, url};
 use crate::store::playlist;
 use crate::widgets::cluster::Action;
 use crate::widgets::presentation::channel::{NotesMessage, PresentedContent};
-use crate::widgets::presentation::{Controls, Presented, SLIDES, agenda, current_item, keep_focus, neighbor};
+use crate::widgets::presentation::{Controls, Presented, SLIDES_KEY, agenda, current_item, keep_focus, neighbor};
 use crate::widgets::shell::{ShellAction, ViewProps};
 pub(crate) use cover::is_on_cover;
 use gloo::events::EventListener;
@@ -35,10 +35,10 @@ pub(crate) enum Msg {
     Notes(NotesMessage),
     OpenNotes,
     ToggleBlank,
-    ToggleCode,
+    ToggleQrCode,
     NextTextSize,
     /// Leave a slide without a cluster, forward (`true`) or back.
-    Turn(bool),
+    TurnSlide(bool),
     Exit,
     /// The page's public address has changed.
     Refresh,
@@ -48,7 +48,7 @@ pub(crate) struct Presenter {
     speaker: Speaker,
     presented: Option<Presented>,
     is_blank: bool,
-    shows_code: bool,
+    shows_qr_code: bool,
     /// An index into [`TEXT_SIZES`].
     text_size: usize,
     keys: Option<EventListener>,
@@ -59,11 +59,11 @@ impl Component for Presenter {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        ctx.props().page.shell.to.presenter.connect(ctx.link().callback(Msg::Shown));
+        ctx.props().page.shell.inboxes.presenter.connect(ctx.link().callback(Msg::Shown));
         let speaker = Speaker::new(ctx.link().callback(Msg::Notes));
         let text_size = tab_storage::get(TEXT_SIZE_KEY).unwrap_or(0) % TEXT_SIZES.len();
         let mut presenter =
-            Self { speaker, presented: None, is_blank: false, shows_code: false, text_size, keys: None };
+            Self { speaker, presented: None, is_blank: false, shows_qr_code: false, text_size, keys: None };
         Component::changed(&mut presenter, ctx, ctx.props());
         presenter
     }
@@ -76,16 +76,16 @@ impl Component for Presenter {
         } else {
             root.remove_attribute("data-mode")
         };
-        if route.present && playlist::of(route).is_some() {
-            tab_storage::set(playlist::HAS_PRESENTED, true);
+        if route.present && playlist::for_route(route).is_some() {
+            tab_storage::set(playlist::HAS_PRESENTED_KEY, true);
         }
         self.is_blank &= route.present;
         if !route.present || route.view != old.page.route.view {
-            self.shows_code = false;
+            self.shows_qr_code = false;
             self.presented = None;
         }
         if is_on_cover(route) {
-            self.presented = Some(cover::presented(route));
+            self.presented = Some(cover::presented_content(route));
         }
         self.update_notes(route);
         true
@@ -98,29 +98,29 @@ impl Component for Presenter {
             Msg::Shown(presented) => has_changed = self.presented.replace(presented).is_none(),
             Msg::Notes(message) => {
                 if let Some(key) = self.speaker.receive(message).filter(|_| route.present) {
-                    match meaning(&key, is_on_cover(route), self.shows_code) {
+                    match message_for_key(&key, is_on_cover(route), self.shows_qr_code) {
                         Some(msg) => ctx.link().send_message(msg),
-                        None => shell.to.cluster.send(Action::Clicker(key)),
+                        None => shell.inboxes.cluster.send(Action::Clicker(key)),
                     }
                 }
             }
             Msg::OpenNotes => {
-                speaker::open(&url::address_of_notes(&route.view, self.seed()));
+                speaker::open(&url::notes_url(&route.view, self.seed()));
             }
             Msg::ToggleBlank => self.is_blank = !self.is_blank,
             Msg::NextTextSize => {
                 self.text_size = (self.text_size + 1) % TEXT_SIZES.len();
                 tab_storage::set(TEXT_SIZE_KEY, self.text_size);
             }
-            Msg::ToggleCode if is_on_cover(route) => {}
-            Msg::ToggleCode => {
-                self.shows_code = !self.shows_code;
-                shell.to.cluster.send(Action::Play(false));
+            Msg::ToggleQrCode if is_on_cover(route) => {}
+            Msg::ToggleQrCode => {
+                self.shows_qr_code = !self.shows_qr_code;
+                shell.inboxes.cluster.send(Action::Play(false));
             }
-            Msg::Turn(next) => {
+            Msg::TurnSlide(next) => {
                 // A new presentation doesn't continue the previous one.
-                if next && route.other("end").is_none() && current_item(route).is_none() {
-                    tab_storage::remove(SLIDES);
+                if next && route.extra_param("end").is_none() && current_item(route).is_none() {
+                    tab_storage::remove(SLIDES_KEY);
                 }
                 shell.visit(neighbor(route, next).unwrap_or_else(|| route.clone()));
             }
@@ -146,11 +146,11 @@ impl Component for Presenter {
         let (route, link) = (&ctx.props().page.route, ctx.link().clone());
         // This fails only for a read-only style.
         let _ = gloo::utils::body().style().set_property("--text-size", TEXT_SIZES[self.text_size]);
-        let (is_cover, shows_code) = (is_on_cover(route), self.shows_code);
+        let (is_cover, shows_qr_code) = (is_on_cover(route), self.shows_qr_code);
         let handle = move |event: &KeyboardEvent| {
             let is_taken = |key: &String| dom::is_in(event, if key == " " { "a, button" } else { ".menu, .typed" });
             let msg =
-                dom::shortcut(event).filter(|key| !is_taken(key)).and_then(|key| meaning(&key, is_cover, shows_code));
+                dom::shortcut(event).filter(|key| !is_taken(key)).and_then(|key| message_for_key(&key, is_cover, shows_qr_code));
             msg.map(|msg| link.send_message(msg)).is_some()
         };
         self.keys = (route.present && route.dialog.is_none()).then(|| dom::on_key(KeyOrder::First, handle));
@@ -183,12 +183,12 @@ impl Presenter {
             if !route.detour {
                 if let Some(position) = position { <span class="position" title="Position in the playlist">{ position }</span> }
                 if !is_on_cover(route) {
-                    <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ToggleCode)} onmousedown={keep_focus()}
+                    <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ToggleQrCode)} onmousedown={keep_focus()}
                         title="Show the QR code (Q)">{ "QR" }</button>
                 }
                 <button class="to-notes" onclick={ctx.link().callback(|_| Msg::NextTextSize)} onmousedown={keep_focus()}
                     aria-label="Change the text size" title="Change the text size">{ "Aa" }</button>
-                { self.speaker.button(url::address_of_notes(&route.view, self.seed())) }
+                { self.speaker.button(url::notes_url(&route.view, self.seed())) }
                 <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Exit)} aria-label="Exit presenter mode"
                     title="Exit presenter mode (Esc)">{ icon("x", 18) }</button>
             }
@@ -196,7 +196,7 @@ impl Presenter {
         let item = self.presented.as_ref().and_then(|presented| presented.item.clone());
         let overlay = html! {
             <>
-                if self.shows_code { { cover::current_code(ctx, item, self.seed()) } }
+                if self.shows_qr_code { { cover::qr_code_overlay(ctx, item, self.seed()) } }
                 if self.is_blank { <div class="blank" role="img" aria-label="Blank screen"></div> }
             </>
         };
@@ -205,15 +205,15 @@ impl Presenter {
 }
 
 /// Returns the presenter's message for a key. The view that's being presented gets all other keys.
-fn meaning(key: &str, is_cover: bool, shows_code: bool) -> Option<Msg> {
+fn message_for_key(key: &str, is_cover: bool, shows_qr_code: bool) -> Option<Msg> {
     Some(match key {
         "b" | "B" | "." => Msg::ToggleBlank,
         "n" | "N" => Msg::OpenNotes,
-        "q" | "Q" => Msg::ToggleCode,
+        "q" | "Q" => Msg::ToggleQrCode,
         // A key that would change the slide only hides the QR code.
-        " " | "PageDown" | "ArrowRight" | "PageUp" | "ArrowLeft" | "Home" | "Escape" if shows_code => Msg::ToggleCode,
-        " " | "PageDown" | "ArrowRight" if is_cover => Msg::Turn(true),
-        "PageUp" | "ArrowLeft" if is_cover => Msg::Turn(false),
+        " " | "PageDown" | "ArrowRight" | "PageUp" | "ArrowLeft" | "Home" | "Escape" if shows_qr_code => Msg::ToggleQrCode,
+        " " | "PageDown" | "ArrowRight" if is_cover => Msg::TurnSlide(true),
+        "PageUp" | "ArrowLeft" if is_cover => Msg::TurnSlide(false),
         "Escape" | "f" | "F" if is_cover => Msg::Exit,
         _ => return None,
     })

@@ -11,14 +11,14 @@ use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session, SessionOptions};
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::parts::Part;
-use crate::widgets::cluster::{Action, Cluster, Opening};
+use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::detour::{Detour, banner};
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::{ShellAction, ViewProps};
 use crate::widgets::stage::caption::{self, Narration};
-use crate::widgets::stage::screen::Casting;
+use crate::widgets::stage::screen::CastSource;
 use crate::widgets::stage::{self, suggestions};
 use gloo::events::EventListener;
 use gloo::utils::{document, window};
@@ -37,7 +37,7 @@ use yew::prelude::*;
 pub(crate) enum Source {
     /// The session that's saved in the browser. While it `waits`, its worker starts only if something needs it.
     Sandbox {
-        waits: bool,
+        is_deferred: bool,
     },
     Scenario(&'static Scenario),
     /// A module's number, and the file of its open task.
@@ -66,7 +66,7 @@ impl Component for SandboxView {
 
     fn create(ctx: &Context<Self>) -> Self {
         let Props { page, source } = ctx.props();
-        let session = session(page, source);
+        let session = create_session(page, source);
         let save = |target: &web_sys::EventTarget, event| {
             let session = session.clone();
             EventListener::new(target, event, move |_| {
@@ -86,16 +86,16 @@ impl Component for SandboxView {
         let mut cluster = Cluster::new(session, page, send.clone());
         if let Source::Sandbox { .. } = source {
             cluster.is_sandbox = true;
-            cluster.update(Opening::Link.into());
-            page.shell.to.sandbox.connect(send);
+            cluster.update(OpenRequest::Link.into());
+            page.shell.inboxes.sandbox.connect(send);
         }
         if let Source::Detour(detour) = source
             && let Some(cast) = &detour.cast
         {
-            cluster.canvas.casting = Casting::Fixed(cast.clone());
+            cluster.canvas.cast_source = CastSource::Fixed(cast.clone());
         }
         if let Source::Task(_, file) = source {
-            cluster.program = OpenTask::read(file).and_then(|task| Some(task.program()?.0.to_owned()));
+            cluster.program = OpenTask::parse(file).and_then(|task| Some(task.program()?.0.to_owned()));
         }
         let mut view = Self { cluster, is_in_draft: false, _save_on_exit };
         Component::changed(&mut view, ctx, ctx.props());
@@ -104,24 +104,24 @@ impl Component for SandboxView {
 
     fn changed(&mut self, ctx: &Context<Self>, _: &Props) -> bool {
         self.cluster.changed(&ctx.props().page);
-        if ctx.props().source != (Source::Sandbox { waits: true }) {
+        if ctx.props().source != (Source::Sandbox { is_deferred: true }) {
             self.cluster.session.start_once();
         }
-        self.report();
+        self.update_lab_and_notes();
         true
     }
 
     fn update(&mut self, ctx: &Context<Self>, action: Action) -> bool {
         let (shell, has_opened) = (&ctx.props().page.shell, matches!(action, Action::Opened));
         let has_changed = match action {
-            Action::Time(PlaybackAction::Slide(next)) if let Some(route) = self.neighbor(next) => {
+            Action::Playback(PlaybackAction::Slide(next)) if let Some(route) = self.neighbor(next) => {
                 shell.visit(route);
                 false
             }
             Action::Recorded(text) if self.cluster.route.detour => {
                 self.is_in_draft = true;
                 shell.send(ShellAction::Return);
-                shell.to.maker.send(text);
+                shell.inboxes.maker.send(text);
                 false
             }
             action => self.cluster.update(action),
@@ -139,11 +139,11 @@ impl Component for SandboxView {
                 self.cluster.route.dialog = Some(Dialog::Task);
             }
             Source::Cause(..) if has_opened && self.cluster.route.embed => ctx.link().send_message(Action::Play(true)),
-            Source::Task(module, _) => task::record(&self.cluster.session, *module),
+            Source::Task(module, _) => task::record_pass(&self.cluster.session, *module),
             Source::Scenario(_) if self.cluster.route.step.is_some() => self.go_to_start(),
             _ => {}
         }
-        self.report();
+        self.update_lab_and_notes();
         self.cluster.commit();
         has_changed
     }
@@ -155,7 +155,7 @@ impl Component for SandboxView {
                 _ if cluster.route.present => presentation::slide(
                     cluster,
                     || presentation::headline(cluster),
-                    || suggestions::for_teacher(cluster),
+                    || suggestions::teacher_buttons(cluster),
                 ),
                 Some(example) => lab::lab(cluster, example),
                 None => layout::sandbox(cluster),
@@ -191,16 +191,16 @@ impl Component for SandboxView {
     }
 }
 
-fn session(page: &ViewProps, source: &Source) -> Rc<Session> {
+fn create_session(page: &ViewProps, source: &Source) -> Rc<Session> {
     match source {
-        Source::Sandbox { waits } => {
+        Source::Sandbox { is_deferred } => {
             let Route { seed, scenario, embed, .. } = &page.route;
-            let alone = scenario.is_some() || *embed && *waits;
+            let is_ephemeral = scenario.is_some() || *embed && *is_deferred;
             let scenario = scenario.as_deref().and_then(Scenario::named);
-            Session::new(!page.preferences.still, SessionOptions { seed: *seed, scenario, alone, is_aside: false })
+            Session::new(!page.preferences.reduced_motion, SessionOptions { seed: *seed, scenario, is_ephemeral, is_illustration: false })
         }
-        Source::Scenario(it) => {
-            Session::in_tab(format!("terrarium-scenario {}", it.name), None, it.script.into(), it.seed())
+        Source::Scenario(scenario) => {
+            Session::in_tab(format!("terrarium-scenario {}", scenario.name), None, scenario.script.into(), scenario.seed())
         }
         Source::Task(module, file) => {
             Session::in_tab(format!("terrarium-task {module}"), None, setup_of(file), Some(1))
@@ -220,7 +220,7 @@ fn session(page: &ViewProps, source: &Source) -> Rc<Session> {
 }
 
 fn setup_of(task: &str) -> String {
-    OpenTask::read(task).map(|task| task.setup.to_owned()).unwrap_or_default()
+    OpenTask::parse(task).map(|task| task.setup.to_owned()).unwrap_or_default()
 }
 
 impl SandboxView {
@@ -244,26 +244,25 @@ impl SandboxView {
         }
         if session.branches().open == 0 {
             self.cluster.route.step = None;
-            PlaybackAction::Rewind.pass(session, true);
+            PlaybackAction::Rewind.perform(session, true);
         } else {
-            PlaybackAction::Branch(0).pass(session, true);
+            PlaybackAction::Branch(0).perform(session, true);
         }
     }
 
-    /// Keeps the code lab and the speaker notes up to date.
-    fn report(&self) {
+    fn update_lab_and_notes(&self) {
         let Cluster { session, shell, route, .. } = &self.cluster;
         if !self.cluster.is_shown || !self.cluster.is_due(Part::Top) {
             return;
         }
         if self.cluster.lab_example().is_some() {
-            session.ask_of_programs();
+            session.request_programs();
         }
         if route.present
-            && let Some(cues) = session.with(|player| self.cues(player))
+            && let Some(cues) = session.with_player(|player| self.cues(player))
         {
             let item = Scenario::titled(&session.title()).map(|scenario| scenario.name.to_owned());
-            shell.to.presenter.send(Presented { content: PresentedContent::Caption(cues), item });
+            shell.inboxes.presenter.send(Presented { content: PresentedContent::Caption(cues), item });
         }
     }
 
@@ -279,10 +278,10 @@ impl SandboxView {
 
     fn banner(&self, detour: &Detour) -> Html {
         let Cluster { session, shell, sender, route, .. } = &self.cluster;
-        let (kept, disabled) = (session.clone(), session.phase() != Phase::Open);
+        let (detour_session, disabled) = (session.clone(), session.phase() != Phase::Open);
         let keep = shell.callback(move |shell| {
-            let (shell, title) = (shell.clone(), kept.title());
-            kept.to_file(move |bytes| shell.open(Opening::Detour(title, bytes)));
+            let (shell, title) = (shell.clone(), detour_session.title());
+            detour_session.export_save_file(move |bytes| shell.open(OpenRequest::Detour(title, bytes)));
         });
         let buttons = html! {
             <>
@@ -314,7 +313,7 @@ impl SandboxView {
         tools.push(Tool::new("branch", "What if", "Change one thing in the past, and compare", open(Dialog::WhatIf)));
         tools.extend(cluster.detour_tool());
         let original = match source {
-            Source::Scenario(it) => Some(("scenario", it.script.to_owned(), it.seed())),
+            Source::Scenario(scenario) => Some(("scenario", scenario.script.to_owned(), scenario.seed())),
             Source::Cause(_, script) => Some(("scenario", script.to_string(), Some(STORY_SEED))),
             Source::Task(_, file) => Some(("cluster", setup_of(file), Some(1))),
             _ => None,
@@ -324,7 +323,7 @@ impl SandboxView {
         {
             let session = cluster.session.clone();
             let reset = cluster.shell.callback(move |shell| {
-                session.begin(Some(script.clone()), seed);
+                session.start_new_session(Some(script.clone()), seed);
                 let session = session.clone();
                 let undo = Callback::from(move |()| {
                     session.go_back();
@@ -340,12 +339,12 @@ impl SandboxView {
                 .callback(|shell| shell.visit(Route { dialog: Some(Dialog::NewCluster), ..View::Sandbox.into() }));
             let clusters = if cluster.is_sandbox { open(Dialog::NewCluster) } else { in_sandbox };
             tools.push(Tool::new("broker", "Clusters", "New, saved, or imported", clusters));
-            if cluster.is_sandbox && crate::widgets::dialog::import::has_description() {
+            if cluster.is_sandbox && crate::widgets::dialog::import::has_describe_output() {
                 tools.push(Tool::new(
                     "list",
                     "Your import",
                     "What breaks if a broker or a rack stops",
-                    sender.callback(|()| Opening::Import),
+                    sender.callback(|()| OpenRequest::Import),
                 ));
             }
             tools.push(Tool::your_app(&cluster.shell));

@@ -1,7 +1,7 @@
 //! The page for teachers: their classes, each with its playlist, its links, and its results.
 
 mod catalog;
-mod collecting;
+mod importing;
 mod controls;
 mod exporting;
 mod guide;
@@ -11,14 +11,14 @@ mod results;
 mod sharing;
 
 use crate::browser::{clipboard, dom, files, url};
-use crate::store::{classes, own, playlist};
+use crate::store::{classes, custom_lessons, playlist};
 use crate::widgets::cluster::Action;
 use crate::widgets::shell::{Shell, ViewProps};
 use gloo::events::EventListener;
 use managing::ClassAction;
 use std::rc::Rc;
 use terrarium_course::gradebook::Gradebook;
-use terrarium_course::{ClassPlan, MOST_ITEMS};
+use terrarium_course::{ClassPlan, MAX_PLAYLIST_ITEMS};
 use terrarium_model::link::ToWorker;
 use terrarium_model::route::View;
 use yew::prelude::*;
@@ -59,7 +59,7 @@ pub(crate) enum Msg {
     /// The user has copied a link from its field.
     CopiedFromField(String),
     /// Open the lesson maker with this template. Without one, it records the sandbox.
-    Write(Option<&'static str>),
+    WriteLesson(Option<&'static str>),
     /// Open the lesson maker with this source.
     Draft(String),
     /// Open one of the class's lessons in the lesson maker.
@@ -82,7 +82,7 @@ pub(crate) struct Teach {
     address_error: &'static str,
     codes: String,
     /// What happened to the results that were added last: a summary, and then each problem.
-    remarks: Vec<String>,
+    import_messages: Vec<String>,
     /// The names of the open catalog sections, item editors, and other parts that start closed.
     expanded: Vec<String>,
     dragged: Option<String>,
@@ -102,7 +102,7 @@ impl Component for Teach {
         let (ViewProps { route, shell, .. }, send) = (ctx.props(), ctx.link().callback(|msg: Msg| msg));
         let mut view = Self {
             shell: shell.clone(),
-            _listeners: collecting::listeners(&send),
+            _listeners: importing::listeners(&send),
             send,
             class: ClassPlan::default(),
             gradebook: Gradebook::default(),
@@ -110,30 +110,30 @@ impl Component for Teach {
             address: if url::is_local() { String::new() } else { url::public_page() },
             address_error: "",
             codes: String::new(),
-            remarks: Vec::new(),
+            import_messages: Vec::new(),
             expanded: Vec::new(),
             dragged: None,
             copied: String::new(),
             sources: Vec::new(),
             focus: None,
         };
-        own::reload();
+        custom_lessons::reload();
         view.open(None);
-        if let Some(name) = route.other(playlist::ADD) {
+        if let Some(name) = route.extra_param(playlist::ADD_PARAMETER) {
             view.pick(&name);
             shell.visit(View::Teach);
         }
-        collecting::follow_link(&view.send);
+        importing::import_from_url(&view.send);
         view
     }
 
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
         match msg {
-            Msg::Class(action) => self.manage(action),
+            Msg::Class(action) => self.on_class_action(action),
             Msg::Type(field, text) => self.set(field, text),
             Msg::Pick(item) if self.class.items.contains(&item) => self.remove(&item),
-            Msg::Pick(_) | Msg::AddSlide if self.class.items.len() >= MOST_ITEMS => {
-                self.shell.error(format!("A playlist can have at most {MOST_ITEMS} items."));
+            Msg::Pick(_) | Msg::AddSlide if self.class.items.len() >= MAX_PLAYLIST_ITEMS => {
+                self.shell.show_error(format!("A playlist can have at most {MAX_PLAYLIST_ITEMS} items."));
             }
             Msg::Pick(item) => self.pick(&item),
             Msg::Move(item, to) => self.move_item(&item, to),
@@ -158,18 +158,18 @@ impl Component for Teach {
             }
             Msg::CopiedFromField(link) => self.assign_if_homework(&link),
             Msg::Copied(text) => self.copied = text,
-            Msg::Write(None) => self.shell.to.sandbox.send(Action::Saves(ToWorker::Record)),
-            Msg::Write(Some(template)) => {
+            Msg::WriteLesson(None) => self.shell.inboxes.sandbox.send(Action::Saves(ToWorker::Record)),
+            Msg::WriteLesson(Some(template)) => {
                 let (send, shell) = (self.send.clone(), self.shell.clone());
-                files::static_file(&format!("teach/{template}.lesson"), move |text| match text {
+                files::fetch_static_file(&format!("teach/{template}.lesson"), move |text| match text {
                     Ok(text) => send.emit(Msg::Draft(text)),
-                    Err(message) => shell.error(message),
+                    Err(message) => shell.show_error(message),
                 });
             }
-            Msg::Draft(text) => self.open_maker(own::add_draft(&text)),
+            Msg::Draft(text) => self.open_maker(custom_lessons::add_draft(&text)),
             // Editing a lesson from a link or a file makes a copy, which takes its place.
-            Msg::Edit(item) if own::is_received(&item) => {
-                self.open_maker(own::add(&own::text(&item).unwrap_or_default()))
+            Msg::Edit(item) if custom_lessons::is_received(&item) => {
+                self.open_maker(custom_lessons::add(&custom_lessons::text(&item).unwrap_or_default()))
             }
             Msg::Edit(item) => self.open_maker(item),
             Msg::Source(id, text) => self.sources.insert(0, (id, text.into())),
@@ -203,7 +203,7 @@ impl Component for Teach {
                     <p class="t-lead">{ "Pick lessons and share one link. Students don’t need an account." }</p>
                     { for parts }
                 </main>
-                { self.starters() }
+                { self.starters_dialog() }
             </div>
         }
     }
@@ -224,12 +224,12 @@ impl Teach {
 
     fn show(&mut self, class: &ClassPlan) {
         let old = std::mem::replace(&mut self.class, class.clone());
-        self.class.items.retain(|item| class.slide(item).is_some() || own::heading(item).is_some());
+        self.class.items.retain(|item| class.slide(item).is_some() || custom_lessons::heading(item).is_some());
         if class.results != old.results {
-            self.gradebook = Gradebook::of(&class.results);
+            self.gradebook = Gradebook::from_results(&class.results);
         }
         if class.id != old.id {
-            self.remarks.clear();
+            self.import_messages.clear();
             self.expanded = self.used_sections();
         }
     }
@@ -266,7 +266,7 @@ impl Teach {
     }
 
     fn is_expanded(&self, part: &str) -> bool {
-        self.expanded.iter().any(|own| own == part)
+        self.expanded.iter().any(|other| other == part)
     }
 
     fn copy(&self, text: String) {
@@ -278,7 +278,7 @@ impl Teach {
                     gloo::timers::future::TimeoutFuture::new(4_000).await;
                     send.emit(Msg::Copied(String::new()));
                 }
-                false => shell.error("This browser blocked copying. Select the text and copy it yourself.".into()),
+                false => shell.show_error("This browser blocked copying. Select the text and copy it yourself.".into()),
             }
         });
     }

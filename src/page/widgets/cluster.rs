@@ -6,17 +6,17 @@ mod action;
 pub(crate) mod embedding;
 pub(crate) mod frame;
 mod keys;
-mod opening;
+mod open_request;
 pub(crate) mod panels;
 pub(crate) mod parts;
 mod update;
 
 use super::shell::{Shell, ShellAction, ViewProps};
 use super::stage::canvas::Canvas;
-use super::stage::choice::Choice;
+use super::stage::selection::SelectionState;
 use super::stage::export::Exporter;
 use super::stage::screen::Screen;
-use super::stage::speech::Speech;
+use super::stage::announcer::Announcer;
 use super::stage::{self, breakpoints, menu, tooltip};
 use super::terminal::prompt::Prompt;
 use super::terms::{CardSubject, TermCards};
@@ -29,7 +29,7 @@ pub(crate) use action::{Action, LessonKey, Sender};
 use embedding::EmbeddingPage;
 use frame::FrameLoop;
 use keys::Shortcuts;
-pub(crate) use opening::Opening;
+pub(crate) use open_request::OpenRequest;
 use panels::Panels;
 use parts::{Part, PartCache};
 use std::rc::Rc;
@@ -74,13 +74,13 @@ pub(crate) struct Cluster {
     pub(crate) start_of_day: Option<u32>,
     pub(crate) lesson: LessonStatus,
     pub(crate) canvas: Canvas,
-    pub(crate) choice: Choice,
+    pub(crate) selection: SelectionState,
     pub(crate) panels: Panels,
     pub(crate) prompt: Prompt,
     pub(crate) dialog: dialog::State,
     pub(crate) exporter: Exporter,
     /// The live caption and its screen reader announcements.
-    pub(crate) speech: Speech,
+    pub(crate) announcer: Announcer,
     pub(crate) parts: PartCache,
     queries: update::Queries,
     shortcuts: Shortcuts,
@@ -95,7 +95,7 @@ impl Cluster {
         forward_events(&session, sender.clone(), props.shell.clone());
         let refresh = sender.callback(|()| Action::Refresh);
         let mut cluster = Self {
-            _frames: FrameLoop::start(session.clone(), canvas.screen.clone(), canvas.look.clone(), refresh),
+            _frames: FrameLoop::start(session.clone(), canvas.screen.clone(), canvas.options.clone(), refresh),
             shortcuts: Shortcuts::new(sender.clone()),
             session,
             sender,
@@ -109,17 +109,17 @@ impl Cluster {
             start_of_day: None,
             lesson: LessonStatus::default(),
             canvas,
-            choice: Choice::default(),
-            panels: Panels::of(props.preferences.detail),
+            selection: SelectionState::default(),
+            panels: Panels::for_detail(props.preferences.detail),
             prompt: Prompt::new(),
             dialog: dialog::State::default(),
             exporter: Exporter::default(),
-            speech: Speech::default(),
+            announcer: Announcer::default(),
             parts: PartCache::default(),
             queries: update::Queries::default(),
             embedder: None,
         };
-        cluster.session.watch(false);
+        cluster.session.set_visible(false);
         cluster.changed(props);
         cluster
     }
@@ -127,7 +127,7 @@ impl Cluster {
     /// Takes the view's new props.
     pub(crate) fn changed(&mut self, props: &ViewProps) {
         if (self.preferences.detail == Detail::Expert) != (props.preferences.detail == Detail::Expert) {
-            self.panels = Panels::of(props.preferences.detail);
+            self.panels = Panels::for_detail(props.preferences.detail);
         }
         let is_new_dialog = props.route.dialog != self.route.dialog;
         self.preferences = props.preferences;
@@ -136,23 +136,23 @@ impl Cluster {
         (self.canvas.width, self.canvas.height) = props.size;
         if self.is_shown != props.is_shown {
             self.is_shown = props.is_shown;
-            self.session.watch(self.is_shown);
-            self.choice.leave();
+            self.session.set_visible(self.is_shown);
+            self.selection.dismiss();
             // To the embedding page, a view is still open while a detour covers it.
-            self.embedder.take_if(|_| !self.is_shown && !url::current().detour);
+            self.embedder.take_if(|_| !self.is_shown && !url::page_route().detour);
             if self.embedder.is_none() {
                 self.embedder = EmbeddingPage::new(self.route.embed && !self.route.detour);
             }
         }
         if self.is_shown {
-            self.shell.to.cluster.connect(self.sender.0.clone());
+            self.shell.inboxes.cluster.connect(self.sender.0.clone());
         }
         if let Some(dialog) = self.route.dialog.as_ref().filter(|_| is_new_dialog) {
             self.dialog.step = None;
-            dialog::ask(dialog, self);
+            dialog::request_data(dialog, self);
         }
         self.canvas.screen.with(Screen::restyle);
-        self.parts.all();
+        self.parts.invalidate_all();
         self.commit();
     }
 
@@ -160,7 +160,7 @@ impl Cluster {
     pub(crate) fn commit(&mut self) {
         self.shortcuts.update(self);
         if self.is_shown {
-            self.speech.announce(stage::caption::current(self), self.preferences.muted);
+            self.announcer.announce(stage::caption::current(self), self.preferences.is_muted);
         }
         if self.route != self.reported {
             self.reported.clone_from(&self.route);
@@ -182,8 +182,8 @@ impl Cluster {
                 { tooltip::tooltip(self) }
                 { menu::menu(self) }
                 { dialog::dialogs(self) }
-                <TermCards subject={Some(CardSubject::of(self))} letters={self.preferences.letters} />
-                { self.speech.regions() }
+                <TermCards subject={Some(CardSubject::of(self))} has_letter_shortcuts={self.preferences.letter_shortcuts} />
+                { self.announcer.live_regions() }
             </>
         }
     }
@@ -191,39 +191,39 @@ impl Cluster {
     /// Updates what Yew doesn't render: the canvas, the focus, and the embedding page.
     pub(crate) fn rendered(&mut self) {
         super::panels::logs::follow_playhead();
-        self.canvas.settle();
+        self.canvas.attach_screen();
         if !self.is_shown {
             return;
         }
-        let look = self.look();
-        self.choice.settle(look.selected.as_ref(), &self.canvas);
-        self.canvas.look.replace(look);
-        self.prompt.settle();
-        let top = dialog::top(self);
-        self.dialog.focus.settle(top, &self.canvas.node);
-        let measures = self.is_due(Part::Stage);
+        let look = self.stage_options();
+        self.selection.after_render(look.selected.as_ref(), &self.canvas);
+        self.canvas.options.replace(look);
+        self.prompt.after_render();
+        let top = dialog::visible_dialog(self);
+        self.dialog.focus.update(top, &self.canvas.node);
+        let is_measuring = self.is_due(Part::Stage);
         if let Some(embedder) = &mut self.embedder {
-            embedder.report(&self.session, &self.lesson, measures);
+            embedder.report(&self.session, &self.lesson, is_measuring);
         }
     }
 
     pub(crate) fn selected(&self) -> Option<Selection> {
-        self.choice.selected(&self.session)
+        self.selection.selected(&self.session)
     }
 
     /// Returns the selected partition, or the one related to the selection, or else the first one.
     pub(crate) fn partition(&self) -> Option<TopicPartition> {
-        self.choice.partition(&self.session)
+        self.selection.partition(&self.session)
     }
 
     /// Returns a part of the view, re-rendering it only if it's due.
-    pub(crate) fn part(&self, part: Part, make: impl FnOnce() -> Html) -> Html {
-        self.parts.part(part, make)
+    pub(crate) fn part(&self, part: Part, render: impl FnOnce() -> Html) -> Html {
+        self.parts.get_or_render(part, render)
     }
 
     /// Whether work that belongs to a part should be done now. During playback, the parts take turns.
     pub(crate) fn is_due(&self, part: Part) -> bool {
-        !self.session.playing() || self.parts.is_turn_of(part)
+        !self.session.is_playing() || self.parts.is_turn_of(part)
     }
 
     /// Renders the session's notices, the breakpoint bar, and the loading progress.
@@ -236,8 +236,8 @@ fn forward_events(session: &Session, sender: Sender, shell: Shell) {
     session.listen(move |event| match event {
         Event::Branched(pair) => sender.send_message(Action::Branched(*pair)),
         Event::Recorded(Ok(text)) => sender.send_message(Action::Recorded(text.clone())),
-        Event::Recorded(Err(reason)) => shell.error(reason.clone()),
-        Event::Download(key, bytes) => download::offer(&format!("kafka-terrarium-{key}.save"), bytes),
+        Event::Recorded(Err(reason)) => shell.show_error(reason.clone()),
+        Event::Download(key, bytes) => download::save_bytes(&format!("kafka-terrarium-{key}.save"), bytes),
         Event::Opened => sender.send_message(Action::Opened),
         Event::Crashed => sender.send_message(Action::Crashed),
         Event::Changed | Event::Advanced | Event::Notice(_) => {}

@@ -6,7 +6,7 @@ pub(crate) mod parts;
 pub(crate) mod stage;
 
 use crate::base::SimTime;
-use crate::base::link::LONGEST_LINK;
+use crate::base::link::MAX_LINK_LEN;
 use crate::browser::dom::{self, KeyOrder};
 use crate::browser::url;
 use crate::session::{Phase, Session};
@@ -14,7 +14,7 @@ use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::detour::banner;
 use crate::widgets::rail::{Rail, Tool, tools_button};
 use crate::widgets::shell::Shell;
-use crate::widgets::stage::screen::{Casting, Look, Screen, text_size};
+use crate::widgets::stage::screen::{CastSource, StageOptions, Screen, text_size};
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::text::plain_prose;
 use gloo::events::EventListener;
@@ -40,37 +40,37 @@ pub(crate) fn page(cluster: &Cluster) -> Option<Html> {
     let (Some(Dialog::Compare(sides)), Phase::Open) = (cluster.route.dialog.clone(), cluster.session.phase()) else {
         return None;
     };
-    let (present, dark, still) = (cluster.route.present, cluster.preferences.dark, cluster.preferences.still);
-    let around = CompareSettings {
+    let (is_presenting, is_dark, reduced_motion) = (cluster.route.present, cluster.preferences.is_dark, cluster.preferences.reduced_motion);
+    let settings = CompareSettings {
         sides,
-        present,
-        dark,
-        still,
+        is_presenting,
+        is_dark,
+        reduced_motion,
         detail: cluster.preferences.detail,
         size: (cluster.canvas.width, cluster.canvas.height),
         shell: cluster.shell.clone(),
-        place: cluster.place_name(),
-        back: cluster.back_label(),
+        place_name: cluster.place_name(),
+        back_label: cluster.back_label(),
         is_in_detour: cluster.route.detour,
-        link: cluster.session.shared().map(|it| it.link),
+        link: cluster.session.share_link().map(|it| it.link),
     };
     let (session, send) = (cluster.session.clone(), cluster.sender.callback(|action: Action| action));
-    Some(html! { <Compare {session} {send} {around} /> })
+    Some(html! { <Compare {session} {send} {settings} /> })
 }
 
 /// The state that comes from the rest of the page.
 #[derive(PartialEq)]
 struct CompareSettings {
     sides: Sides,
-    present: bool,
-    dark: bool,
-    still: bool,
+    is_presenting: bool,
+    is_dark: bool,
+    reduced_motion: bool,
     detail: Detail,
     size: (f64, f64),
     shell: Shell,
     /// What is being compared, and the label of the way back there.
-    place: String,
-    back: String,
+    place_name: String,
+    back_label: String,
     is_in_detour: bool,
     link: Option<String>,
 }
@@ -78,12 +78,12 @@ struct CompareSettings {
 impl CompareSettings {
     /// Whether the stages are stacked. Keep the width in sync with `www/branches.css`.
     fn is_narrow(&self) -> bool {
-        self.size.0 < 768.0 && !self.present
+        self.size.0 < 768.0 && !self.is_presenting
     }
 
     /// A lesson's picture needs the whole width of a projector, so its two sides take turns there.
     fn takes_turns(&self) -> bool {
-        self.present && matches!(self.sides, Sides::Bet(_))
+        self.is_presenting && matches!(self.sides, Sides::Bet(_))
     }
 }
 
@@ -91,30 +91,30 @@ impl CompareSettings {
 struct Props {
     session: Rc<Session>,
     send: Callback<Action>,
-    around: CompareSettings,
+    settings: CompareSettings,
 }
 
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
-        self.around == other.around && Rc::ptr_eq(&self.session, &other.session)
+        self.settings == other.settings && Rc::ptr_eq(&self.session, &other.session)
     }
 }
 
 enum CompareMsg {
     /// A message from the worker. `None` means that it opened another session.
-    Hear(Option<PairResponse>),
+    Response(Option<PairResponse>),
     Frame(f64),
     Toggle,
     Seek(SimTime),
     /// Go to the next (`true`) or previous difference.
-    Beside(bool),
+    SeekDifference(bool),
     Speed(PairSpeed),
     /// Focus on this subject, or show the whole cluster.
-    Show(Option<Subject>),
+    ShowSubject(Option<Subject>),
     /// Show the other side, where the sides take turns.
     Flip,
     /// On a phone, switch between full-size stages and two small ones that fit together.
-    Overview,
+    ToggleOverview,
     Share,
     Present,
     Leave,
@@ -123,20 +123,20 @@ enum CompareMsg {
 #[derive(Default)]
 struct Compare {
     player: Option<PairPlayer>,
-    refused: Option<String>,
+    rejection: Option<String>,
     /// The parts that don't depend on the playhead.
-    fixed: CachedMarkup,
+    cached: CachedMarkup,
     stages: [Stage; 2],
     /// Whether the lesson's own run is on screen, where the sides take turns.
     shows_lesson: bool,
     is_overview: bool,
-    shares: bool,
+    shows_link: bool,
     /// Whether the comparison was opened during a presentation, which then resumes when it closes.
     in_presentation: bool,
     heading: NodeRef,
     /// The difference that was last scrolled into view.
-    revealed: Option<usize>,
-    last_ms: f64,
+    revealed_difference: Option<usize>,
+    last_frame_ms: f64,
     /// When the page was last rendered during playback.
     rendered_ms: f64,
     frame: Option<AnimationFrame>,
@@ -148,50 +148,50 @@ impl Component for Compare {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        ctx.link().send_message_batch(vec![CompareMsg::Hear(None), CompareMsg::Frame(0.0)]);
-        Self { in_presentation: ctx.props().around.present, _keys: Some(keys(ctx)), ..Self::default() }
+        ctx.link().send_message_batch(vec![CompareMsg::Response(None), CompareMsg::Frame(0.0)]);
+        Self { in_presentation: ctx.props().settings.is_presenting, _keys: Some(listen_for_keys(ctx)), ..Self::default() }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
-        if ctx.props().around.sides != old.around.sides || !Rc::ptr_eq(&ctx.props().session, &old.session) {
+        if ctx.props().settings.sides != old.settings.sides || !Rc::ptr_eq(&ctx.props().session, &old.session) {
             self.open(ctx);
         }
-        self.renew(ctx);
+        self.rebuild(ctx);
         true
     }
 
     fn update(&mut self, ctx: &Context<Self>, action: CompareMsg) -> bool {
-        let Props { session, send, around } = ctx.props();
+        let Props { session, send, settings } = ctx.props();
         match (action, &mut self.player) {
-            (CompareMsg::Frame(now), _) => return self.frame(ctx, now),
-            (CompareMsg::Hear(None), _) => self.open(ctx),
-            (CompareMsg::Hear(Some(PairResponse::Refused(why))), _) => (self.player, self.refused) = (None, Some(why)),
-            (CompareMsg::Hear(Some(news @ PairResponse::Opened(..))), _) => {
-                self.player = PairPlayer::new(news);
-                self.renew(ctx);
+            (CompareMsg::Frame(now), _) => return self.draw_frame(ctx, now),
+            (CompareMsg::Response(None), _) => self.open(ctx),
+            (CompareMsg::Response(Some(PairResponse::Refused(reason))), _) => (self.player, self.rejection) = (None, Some(reason)),
+            (CompareMsg::Response(Some(response @ PairResponse::Opened(..))), _) => {
+                self.player = PairPlayer::new(response);
+                self.rebuild(ctx);
             }
             (CompareMsg::Share, _) => {
-                self.shares = !self.shares;
+                self.shows_link = !self.shows_link;
                 session.share();
             }
-            (CompareMsg::Overview, _) => self.is_overview ^= true,
-            (CompareMsg::Leave, _) if !around.present || self.in_presentation => send.emit(Action::Close),
+            (CompareMsg::ToggleOverview, _) => self.is_overview ^= true,
+            (CompareMsg::Leave, _) if !settings.is_presenting || self.in_presentation => send.emit(Action::Close),
             (CompareMsg::Present | CompareMsg::Leave, _) => send.emit(Action::Present),
-            (CompareMsg::Flip | CompareMsg::Beside(_), _) if around.takes_turns() => self.shows_lesson ^= true,
+            (CompareMsg::Flip | CompareMsg::SeekDifference(_), _) if settings.takes_turns() => self.shows_lesson ^= true,
             (_, None) | (CompareMsg::Flip, _) => {}
-            (CompareMsg::Hear(Some(news)), Some(player)) => {
-                player.hear(news);
+            (CompareMsg::Response(Some(response)), Some(player)) => {
+                player.handle_response(response);
                 if player.playing() {
                     return false;
                 }
             }
             (CompareMsg::Toggle, Some(player)) => player.toggle(),
             (CompareMsg::Seek(at), Some(player)) => player.seek(at),
-            (CompareMsg::Beside(next), Some(player)) => player.seek(player.beside(next)),
+            (CompareMsg::SeekDifference(next), Some(player)) => player.seek(player.adjacent_difference(next)),
             (CompareMsg::Speed(speed), Some(player)) => player.speed = speed,
-            (CompareMsg::Show(subject), Some(player)) => {
+            (CompareMsg::ShowSubject(subject), Some(player)) => {
                 player.comparison.subject = subject;
-                self.renew(ctx);
+                self.rebuild(ctx);
             }
         }
         self.screens().for_each(Screen::invalidate);
@@ -199,41 +199,41 @@ impl Component for Compare {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let around = &ctx.props().around;
+        let settings = &ctx.props().settings;
         let (sentence, detail) = match &self.player {
             Some(player) => (player.comparison.sentence.as_str(), player.comparison.detail.as_str()),
-            None => (self.refused.as_deref().unwrap_or("Running both to the end…"), ""),
+            None => (self.rejection.as_deref().unwrap_or("Running both to the end…"), ""),
         };
         let comparison = html! {
-            <div class={classes!("compare", around.present.then_some("presented"), matches!(around.sides, Sides::Bet(_)).then_some("of-lesson"))}>
+            <div class={classes!("compare", settings.is_presenting.then_some("presented"), matches!(settings.sides, Sides::Bet(_)).then_some("of-lesson"))}>
                 <main>
-                    if self.shares { { link(around) } }
+                    if self.shows_link { { share_link(settings) } }
                     <div class="says" aria-live="polite">
                         <h1 tabindex="-1" ref={self.heading.clone()}>{ plain_prose(sentence) }</h1>
                         <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
                     </div>
                     if let Some(player) = &self.player {
-                        if around.is_narrow() {
-                            <button class="btn line show-both" onclick={ctx.link().callback(|_| CompareMsg::Overview)}>
+                        if settings.is_narrow() {
+                            <button class="btn line show-both" onclick={ctx.link().callback(|_| CompareMsg::ToggleOverview)}>
                                 { if self.is_overview { "Show at full size" } else { "Show side by side" } }
                             </button>
                         }
                         <div key={usize::from(self.is_overview)} class={classes!("futures", self.shows_lesson.then_some("shows-lesson"), self.is_overview.then_some("overview"))}>
                             { for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }
                         </div>
-                        if around.takes_turns() {
+                        if settings.takes_turns() {
                             <button class="btn other-side" onclick={ctx.link().callback(|_| CompareMsg::Flip)}>
                                 { if self.shows_lesson { "Show the changed run" } else { "Show the lesson’s run" } }
                             </button>
                         } else {
-                            { self.fixed.contrasts(ctx, player) }
+                            { self.cached.differences(ctx, player) }
                         }
-                        { self.fixed.playback(ctx, player) }
+                        { self.cached.playback(ctx, player) }
                     }
                 </main>
             </div>
         };
-        html! { <>{ self.banner(ctx) }{ comparison }if !around.present { { self.rail(ctx) } }</> }
+        html! { <>{ self.banner(ctx) }{ comparison }if !settings.is_presenting { { self.rail(ctx) } }</> }
     }
 
     fn rendered(&mut self, _: &Context<Self>, first: bool) {
@@ -242,30 +242,30 @@ impl Component for Compare {
             let _ = heading.focus();
         }
         let current = self.player.as_ref().and_then(PairPlayer::current);
-        if current != self.revealed && parts::reveal(current.unwrap_or(0)).is_some() {
-            self.revealed = current;
+        if current != self.revealed_difference && parts::scroll_into_view(current.unwrap_or(0)).is_some() {
+            self.revealed_difference = current;
         }
     }
 
     fn destroy(&mut self, ctx: &Context<Self>) {
-        ctx.props().session.ask_pair(PairRequest::Close);
+        ctx.props().session.send_comparison_request(PairRequest::Close);
     }
 }
 
 impl Compare {
     fn open(&mut self, ctx: &Context<Self>) {
-        let Props { session, around, .. } = ctx.props();
-        (self.player, self.refused) = (None, None);
-        session.stand_still();
-        session.hear_pair(ctx.link().callback(CompareMsg::Hear));
-        session.ask_pair(PairRequest::Open(around.sides));
+        let Props { session, settings, .. } = ctx.props();
+        (self.player, self.rejection) = (None, None);
+        session.pause_if_playing();
+        session.set_comparison_listener(ctx.link().callback(CompareMsg::Response));
+        session.send_comparison_request(PairRequest::Open(settings.sides));
     }
 
     /// Rebuilds the view after a change of size, theme, or subject.
-    fn renew(&mut self, ctx: &Context<Self>) {
-        self.fixed = self.player.as_ref().map(|player| self.fixed.next(ctx, player)).unwrap_or_default();
+    fn rebuild(&mut self, ctx: &Context<Self>) {
+        self.cached = self.player.as_ref().map(|player| self.cached.next_version(ctx, player)).unwrap_or_default();
         self.screens().for_each(Screen::restyle);
-        self.revealed = None;
+        self.revealed_difference = None;
     }
 
     fn screens(&mut self) -> impl Iterator<Item = &mut Screen> {
@@ -273,28 +273,28 @@ impl Compare {
     }
 
     /// Draws one frame. Returns whether the rest of the view has to be rendered again.
-    fn frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
+    fn draw_frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
         let link = ctx.link().clone();
         self.frame = Some(request_animation_frame(move |now| link.send_message(CompareMsg::Frame(now))));
-        let ms = (now - std::mem::replace(&mut self.last_ms, now)).clamp(0.0, 100.0);
+        let elapsed_ms = (now - std::mem::replace(&mut self.last_frame_ms, now)).clamp(0.0, 100.0);
         let Some(player) = &mut self.player else { return false };
-        let played = player.playing();
-        player.tick(ms).into_iter().for_each(|action| ctx.props().session.ask_pair(action));
-        let around = &ctx.props().around;
-        let look = Look {
-            text: text_size(around.size, false, around.present)
-                / if self.is_overview && around.is_narrow() { 2.0 } else { 1.0 },
+        let was_playing = player.playing();
+        player.tick(elapsed_ms).into_iter().for_each(|request| ctx.props().session.send_comparison_request(request));
+        let settings = &ctx.props().settings;
+        let options = StageOptions {
+            text_size: text_size(settings.size, false, settings.is_presenting)
+                / if self.is_overview && settings.is_narrow() { 2.0 } else { 1.0 },
             zoom: 1.0,
-            detail: around.detail,
-            casting: casting(ctx.props(), player),
-            still: around.still,
-            ..Look::default()
+            detail: settings.detail,
+            cast_source: cast_source(ctx.props(), player),
+            reduced_motion: settings.reduced_motion,
+            ..StageOptions::default()
         };
-        let mut is_stale = played != player.playing();
+        let mut is_stale = was_playing != player.playing();
         for (stage, side) in self.stages.iter_mut().zip(player.players()) {
-            is_stale |= stage.show(side, &look, player.playing()) && !played;
+            is_stale |= stage.show(side, &options, player.playing()) && !was_playing;
         }
-        if played && now - self.rendered_ms >= REFRESH_MS {
+        if was_playing && now - self.rendered_ms >= REFRESH_MS {
             (self.rendered_ms, is_stale) = (now, true);
         }
         is_stale
@@ -307,18 +307,18 @@ impl Compare {
         };
         let is_offered = self.player.as_ref().is_some_and(|player| player.comparison.sides.iter().any(looks_safe));
         let onclick = ctx.props().send.reform(|_| Action::Suggest(Suggestion::LoseRecord));
-        html! { if is_offered && !ctx.props().around.is_in_detour && !ctx.props().session.is_for_lessons() {
+        html! { if is_offered && !ctx.props().settings.is_in_detour && !ctx.props().session.is_for_lessons() {
         { " " }<button class="link" {onclick}>{ "See a run that loses records" }</button> } }
     }
 
     fn banner(&self, ctx: &Context<Self>) -> Html {
-        let Props { session, send, around } = ctx.props();
+        let Props { session, send, settings } = ctx.props();
         let list = session.branches();
-        let other = match around.sides {
+        let other = match settings.sides {
             Sides::Branches(pair) => pair.into_iter().rfind(|id| *id != list.open).and_then(|id| list.get(id)),
             Sides::Bet(_) | Sides::Modes => None,
         };
-        let switch = other.filter(|_| !around.present).map(|branch| {
+        let switch = other.filter(|_| !settings.is_presenting).map(|branch| {
             let (session, id) = (session.clone(), branch.id);
             let onclick = send.reform(move |_| {
                 session.seek(Goal::Branch(id));
@@ -326,31 +326,31 @@ impl Compare {
             });
             html! { <button class="btn line" {onclick}>{ format!("Continue in “{}”", branch.name) }</button> }
         });
-        let description = format!("Comparing two versions of {}.", around.place);
-        let buttons = html! { <>{ switch }{ tools_button(&around.shell) }</> };
-        let back = if around.present && !self.in_presentation { "Exit presenter mode" } else { &around.back };
+        let description = format!("Comparing two versions of {}.", settings.place_name);
+        let buttons = html! { <>{ switch }{ tools_button(&settings.shell) }</> };
+        let back = if settings.is_presenting && !self.in_presentation { "Exit presenter mode" } else { &settings.back_label };
         banner("What if", &description, buttons, back, ctx.link().callback(|_| CompareMsg::Leave))
     }
 
     fn rail(&self, ctx: &Context<Self>) -> Html {
-        let Props { session, around, .. } = ctx.props();
+        let Props { session, settings, .. } = ctx.props();
         let mut footer = Vec::new();
         if !session.is_for_lessons() {
             footer.push(Tool::share("Share a link to this comparison", ctx.link().callback(|()| CompareMsg::Share)));
         }
-        if !around.is_in_detour {
+        if !settings.is_in_detour {
             footer.push(Tool::present(ctx.link().callback(|()| CompareMsg::Present)));
         }
-        html! { <Rail shell={around.shell.clone()} detail={around.detail} {footer} /> }
+        html! { <Rail shell={settings.shell.clone()} detail={settings.detail} {footer} /> }
     }
 }
 
 /// Shows the link to this comparison.
-fn link(around: &CompareSettings) -> Html {
-    let Some(link) = &around.link else { return Html::default() };
-    let route = Route { view: View::Sandbox, dialog: Some(Dialog::Compare(around.sides)), ..Route::default() };
-    let value = format!("{}#session={link}", url::page_at(&route));
-    if value.len() > LONGEST_LINK {
+fn share_link(settings: &CompareSettings) -> Html {
+    let Some(link) = &settings.link else { return Html::default() };
+    let route = Route { view: View::Sandbox, dialog: Some(Dialog::Compare(settings.sides)), ..Route::default() };
+    let value = format!("{}#session={link}", url::route_url(&route));
+    if value.len() > MAX_LINK_LEN {
         return html! { <p class="its-link" role="status">{ "This session is too long for a link. Go back and share it as a file." }</p> };
     }
     let onfocus = Callback::from(|event: FocusEvent| event.target_unchecked_into::<HtmlInputElement>().select());
@@ -358,34 +358,34 @@ fn link(around: &CompareSettings) -> Html {
 }
 
 /// Chooses who is on both stages. Each gets only half of the window.
-fn casting(Props { session, around, .. }: &Props, pair: &PairPlayer) -> Casting {
+fn cast_source(Props { session, settings, .. }: &Props, pair: &PairPlayer) -> CastSource {
     let subject = pair.comparison.subject.as_ref();
     if session.lesson().is_some_and(|lesson| Some(&lesson.stage) == subject)
-        && let Some(cast) = session.with(|player| Some(player.tour()?.cast.for_comparison())).flatten()
+        && let Some(cast) = session.with_player(|player| Some(player.tour()?.cast.for_comparison())).flatten()
     {
-        return Casting::Fixed(cast);
+        return CastSource::Fixed(cast);
     }
-    let is_tiny = around.present || around.is_narrow();
+    let is_tiny = settings.is_presenting || settings.is_narrow();
     // Next to the consumers, the brokers would have no room for their numbers.
-    let is_crowded = is_tiny || around.detail == Detail::Expert && around.size.0 < 1_600.0;
+    let is_crowded = is_tiny || settings.detail == Detail::Expert && settings.size.0 < 1_600.0;
     let Some(subject @ Subject::Partition(_)) = subject.filter(|_| is_crowded) else {
-        return Casting::Around(subject.cloned());
+        return CastSource::Around(subject.cloned());
     };
     let (mut cast, scene) = (Cast::around(subject), pair.players()[0].scene());
     cast.hidden.extend(scene.consumers.keys().cloned());
-    match around.sides {
+    match settings.sides {
         Sides::Modes if is_tiny => cast.hidden.extend(scene.producers.keys().cloned()),
         _ => cast.controller = !is_tiny,
     }
-    Casting::Fixed(cast)
+    CastSource::Fixed(cast)
 }
 
-fn keys(ctx: &Context<Compare>) -> EventListener {
+fn listen_for_keys(ctx: &Context<Compare>) -> EventListener {
     let link = ctx.link().clone();
-    dom::on_key(KeyOrder::View, move |event| meaning(event).map(|action| link.send_message(action)).is_some())
+    dom::on_key(KeyOrder::View, move |event| message_for_key(event).map(|action| link.send_message(action)).is_some())
 }
 
-fn meaning(event: &KeyboardEvent) -> Option<CompareMsg> {
+fn message_for_key(event: &KeyboardEvent) -> Option<CompareMsg> {
     let tag = event.target_dyn_into::<Element>().map(|it| it.tag_name()).unwrap_or_default();
     Some(match event.key().as_str() {
         _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
@@ -393,8 +393,8 @@ fn meaning(event: &KeyboardEvent) -> Option<CompareMsg> {
         _ if dom::is_in(event, ".search") => return None,
         " " if tag != "BUTTON" && tag != "SELECT" => CompareMsg::Toggle,
         _ if tag == "INPUT" || tag == "SELECT" => return None,
-        "ArrowRight" | "PageDown" => CompareMsg::Beside(true),
-        "ArrowLeft" | "PageUp" => CompareMsg::Beside(false),
+        "ArrowRight" | "PageDown" => CompareMsg::SeekDifference(true),
+        "ArrowLeft" | "PageUp" => CompareMsg::SeekDifference(false),
         "Home" => CompareMsg::Seek(SimTime::ZERO),
         "End" => CompareMsg::Seek(SimTime(u64::MAX)),
         "f" | "F" => CompareMsg::Present,

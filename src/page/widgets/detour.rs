@@ -14,12 +14,12 @@ use std::cell::Cell;
 use std::rc::Rc;
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, View};
-use terrarium_model::stage::is_internal;
+use terrarium_model::scene::is_internal_topic;
 use terrarium_model::tour::Cast;
 use yew::prelude::*;
 
-const DETOUR: &str = "terrarium-detour";
-const SESSION: &str = "terrarium-detour-session";
+const DETOUR_KEY: &str = "terrarium-detour";
+const SESSION_KEY: &str = "terrarium-detour-session";
 
 /// The cluster that a detour starts with.
 #[derive(Serialize, Deserialize)]
@@ -70,16 +70,16 @@ impl Detour {
 
     /// Returns this browser tab's latest detour.
     pub(crate) fn load() -> Option<Self> {
-        tab_storage::get(DETOUR)
+        tab_storage::get(DETOUR_KEY)
     }
 
     /// Makes this the detour that a reload returns to. Returns the one that it replaces, if the user had changed it.
     pub(crate) fn store(&self) -> Option<Self> {
         let replaced =
-            Session::take_from_tab(SESSION).and_then(|link| Some(Self { link: Some(link), ..Self::load()? }));
-        tab_storage::replace(DETOUR, self);
+            Session::take_from_tab(SESSION_KEY).and_then(|link| Some(Self { link: Some(link), ..Self::load()? }));
+        tab_storage::replace(DETOUR_KEY, self);
         if let Some(link) = &self.link {
-            Session::return_to_tab(SESSION, link);
+            Session::return_to_tab(SESSION_KEY, link);
         }
         replaced
     }
@@ -107,11 +107,11 @@ impl Detour {
     /// Creates the detour's session, as the user left it.
     pub(crate) fn session(&self) -> Rc<Session> {
         match &self.start {
-            Start::Fork(link) => Session::in_tab(SESSION.into(), Some(link.clone()), "cluster".into(), None),
+            Start::Fork(link) => Session::in_tab(SESSION_KEY.into(), Some(link.clone()), "cluster".into(), None),
             Start::Run { script, seed, at } => {
-                let session = Session::in_tab(SESSION.into(), None, script.clone(), *seed);
-                if let Some(at) = at.filter(|_| tab_storage::get::<String>(SESSION).is_none()) {
-                    session.open_before(at, self.title.clone());
+                let session = Session::in_tab(SESSION_KEY.into(), None, script.clone(), *seed);
+                if let Some(at) = at.filter(|_| tab_storage::get::<String>(SESSION_KEY).is_none()) {
+                    session.open_before_fault(at, self.title.clone());
                 }
                 session
             }
@@ -166,18 +166,18 @@ impl Cluster {
         if !self.offers_detour() || self.session.phase() != Phase::Open {
             return;
         }
-        self.choice.leave();
+        self.selection.dismiss();
         match (self.session.lesson(), self.lesson.step) {
             // Half of a setup isn't the cluster that the text describes.
-            (Some(lesson), Step::SetUp | Step::Bet) => self.session.rest_at(lesson.moments.bet),
+            (Some(lesson), Step::SetUp | Step::Bet) => self.session.pause_at(lesson.moments.bet),
             // A move that's playing continues after the detour.
             (Some(_), Step::Task) => {}
-            _ => self.session.stand_still(),
+            _ => self.session.pause_if_playing(),
         }
         let (shell, origin, place, back) =
             (self.shell.clone(), self.route.clone(), self.place_name(), self.back_label());
         let title = format!("Detour from {}", place.replace(['“', '”'], ""));
-        let cast = self.session.with(|player| widened(self.look().cast(player)));
+        let cast = self.session.with_player(|player| widen_cast(self.stage_options().cast(player)));
         self.session.fork(title.clone(), move |copy| {
             let description = format!("A copy of {place} at {:.2} s. Try anything.", copy.at.0 as f64 / 1e6);
             let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
@@ -187,10 +187,10 @@ impl Cluster {
 }
 
 /// Returns a cast with everything that the sandbox shows, plus whatever else `cast` shows.
-fn widened(cast: Cast) -> Cast {
+fn widen_cast(cast: Cast) -> Cast {
     let Cast { mut partitions, voters, commits, history, segments, racks, database, keys, .. } = cast;
     // Naming a partition hides the rest of its topic, so it only helps for a topic that's normally hidden.
-    partitions.retain(|partition| is_internal(&partition.topic));
+    partitions.retain(|partition| is_internal_topic(&partition.topic));
     Cast { partitions, voters, commits, history, segments, racks, database, keys, ..Cast::everyone() }
 }
 

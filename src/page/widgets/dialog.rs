@@ -1,6 +1,6 @@
 //! Modal dialogs. At most one is open at a time, and the URL says which.
 
-pub(crate) mod compose;
+pub(crate) mod add_form;
 pub(crate) mod configs;
 pub(crate) mod explorer;
 pub(crate) mod export;
@@ -15,12 +15,12 @@ pub(crate) mod share;
 pub(crate) mod what_if;
 
 use crate::session::{Phase, Session};
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels::branches;
 use crate::widgets::stage;
 use crate::widgets::stage::{breakpoints, guarantees};
-use compose::Compose;
+use add_form::Compose;
 use configs::Configs;
 use explorer::Explorer;
 use terrarium_model::compare::Sides;
@@ -37,7 +37,7 @@ use yew::prelude::*;
 pub(crate) struct State {
     pub(crate) step: Option<Step>,
     /// The initial script in the "Open a script" dialog.
-    pub(crate) script: script::Source,
+    pub(crate) script: script::ScriptSource,
     pub(crate) focus: Focus,
 }
 
@@ -54,7 +54,7 @@ pub(crate) enum Step {
 
 impl Step {
     /// Requests the step's data from the worker, and returns the dialog that the step belongs to.
-    pub(crate) fn begin(self, session: &Session) -> Dialog {
+    pub(crate) fn start(self, session: &Session) -> Dialog {
         match self {
             Self::Import | Self::Script => Dialog::NewCluster,
             Self::Export(format) => {
@@ -66,7 +66,7 @@ impl Step {
 }
 
 /// Requests the data that a dialog needs when it opens.
-pub(crate) fn ask(dialog: &Dialog, cluster: &Cluster) {
+pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
     let session = &cluster.session;
     match dialog {
         Dialog::Keys
@@ -76,21 +76,21 @@ pub(crate) fn ask(dialog: &Dialog, cluster: &Cluster) {
         | Dialog::Breakpoints
         | Dialog::Send(_)
         | Dialog::Task => {}
-        Dialog::Explorer => session.ask_for_set_up(),
-        Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.stand_still(),
-        Dialog::Sessions => session.about_saves(&ToWorker::Saves),
-        Dialog::Share if session.is_for_lessons() => share::own_lesson(cluster)
-            .filter(|text| !own::has_passed(text))
+        Dialog::Explorer => session.request_setup(),
+        Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.pause_if_playing(),
+        Dialog::Sessions => session.send_saves_request(&ToWorker::Saves),
+        Dialog::Share if session.is_for_lessons() => share::custom_lesson_source(cluster)
+            .filter(|text| !custom_lessons::has_passed(text))
             .into_iter()
             .for_each(|text| session.check_lesson(text)),
         Dialog::Share => session.share(),
-        Dialog::HistoryCheck => session.judge(),
-        Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::own_group(cluster)),
-        Dialog::Add => session.forget_verdict(),
+        Dialog::HistoryCheck => session.request_analysis(),
+        Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::user_group(cluster)),
+        Dialog::Add => session.clear_verdict(),
         Dialog::Configs(owner) => {
-            session.forget_verdict();
-            session.question(Question::Catalogue(owner.clone()));
-            session.question(Question::Settings(owner.clone()));
+            session.clear_verdict();
+            session.send_query(Question::Catalogue(owner.clone()));
+            session.send_query(Question::Settings(owner.clone()));
         }
     }
 }
@@ -98,16 +98,16 @@ pub(crate) fn ask(dialog: &Dialog, cluster: &Cluster) {
 /// Renders the open dialog.
 pub(crate) fn dialogs(cluster: &Cluster) -> Html {
     // A lesson that doesn't run still gets its warning.
-    let is_lesson_shared = cluster.route.dialog == Some(Dialog::Share) && share::own_lesson(cluster).is_some();
+    let is_lesson_shared = cluster.route.dialog == Some(Dialog::Share) && share::custom_lesson_source(cluster).is_some();
     match &cluster.route.dialog {
         Some(dialog) if cluster.session.phase() == Phase::Open || is_lesson_shared => self::dialog(dialog, cluster),
-        Some(dialog) if !dialog.is_global() && cluster.session.download().is_some() => waiting(cluster),
+        Some(dialog) if !dialog.is_global() && cluster.session.download_progress().is_some() => waiting_dialog(cluster),
         _ => Html::default(),
     }
 }
 
 /// Replaces a dialog until the simulator has been downloaded.
-fn waiting(cluster: &Cluster) -> Html {
+fn waiting_dialog(cluster: &Cluster) -> Html {
     let close = cluster.sender.callback(|()| Action::Close);
     let body = html! { <p role="status">{ "This will open as soon as the simulator has finished downloading." }</p> };
     let buttons = html! { <button class="btn line" onclick={close.reform(drop)}>{ "Cancel" }</button> };
@@ -116,17 +116,17 @@ fn waiting(cluster: &Cluster) -> Html {
 
 /// The switch between the two halves of **Clusters**.
 fn clusters_switch(sender: &Sender, open: &Dialog) -> Html {
-    let half = |(dialog, label): (Dialog, &'static str)| {
+    let button = |(dialog, label): (Dialog, &'static str)| {
         let is_open = dialog == *open;
         let onclick = sender.batch_callback(move |_| (!is_open).then(|| Action::Open(dialog.clone())));
         html! { <button {onclick} aria-pressed={is_open.to_string()}>{ label }</button> }
     };
-    let halves = [(Dialog::NewCluster, "New cluster"), (Dialog::Sessions, "Sessions")];
-    html! { <div class="seg clusters" role="group" aria-label="Clusters">{ for halves.map(half) }</div> }
+    let choices = [(Dialog::NewCluster, "New cluster"), (Dialog::Sessions, "Sessions")];
+    html! { <div class="seg clusters" role="group" aria-label="Clusters">{ for choices.map(button) }</div> }
 }
 
 fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
-    let (run, ask) = (cluster.sender.callback(Action::Do), cluster.sender.callback(Action::Ask));
+    let (run, query) = (cluster.sender.callback(Action::RunCommand), cluster.sender.callback(Action::Query));
     let close = cluster.sender.callback(|()| Action::Close);
     let verdict = cluster.session.verdict();
     match (dialog, cluster.dialog.step) {
@@ -142,7 +142,7 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         Dialog::Branches => branches::dialog(cluster),
         Dialog::WhatIf => {
             let modes = cluster.sender.callback(|_| Action::Open(Dialog::Compare(Sides::Modes)));
-            html! { <what_if::Form session={cluster.session.clone()} {close} {modes} /> }
+            html! { <what_if::Form session={cluster.session.clone()} {close} compare_modes={modes} /> }
         }
         // A comparison replaces the whole view.
         Dialog::Compare(_) => Html::default(),
@@ -151,24 +151,24 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         Dialog::Guarantees => guarantees::dialog(cluster),
         Dialog::Breakpoints => breakpoints::dialog(cluster),
         Dialog::Explorer => {
-            html! { <Explorer session={cluster.session.clone()} set_up={cluster.session.set_up()} progress={cluster.session.search_progress()} {close} /> }
+            html! { <Explorer session={cluster.session.clone()} setup={cluster.session.setup()} progress={cluster.session.search_progress()} {close} /> }
         }
-        Dialog::HistoryCheck => guarantees::judgement(cluster),
+        Dialog::HistoryCheck => guarantees::history_check_dialog(cluster),
         Dialog::Rebalancing(change) => rebalancing::dialog(*change, cluster),
         Dialog::Add => {
-            html! { <Compose session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {ask} {run} {close} /> }
+            html! { <Compose session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} /> }
         }
         Dialog::Configs(owner) => {
-            let (settings, catalogue) = (cluster.session.settings(), cluster.session.catalogue());
+            let (settings, catalog) = (cluster.session.settings(), cluster.session.catalog());
             let lesson = cluster.session.lesson();
             let is_featured =
                 |name: &String| lesson.iter().flat_map(|it| &it.tasks).any(|task| changes_setting(task, name));
             let featured: Vec<String> =
-                catalogue.iter().flat_map(|it| &it.configs).map(|it| it.name.clone()).filter(is_featured).collect();
-            html! { <Configs owner={owner.clone()} {featured} {settings} {catalogue} {verdict} {ask} {run} {close} /> }
+                catalog.iter().flat_map(|it| &it.configs).map(|it| it.name.clone()).filter(is_featured).collect();
+            html! { <Configs owner={owner.clone()} {featured} {settings} {catalog} {verdict} {query} {run} {close} /> }
         }
         Dialog::Send(producer) => {
-            let partitions = cluster.session.with(|player| {
+            let partitions = cluster.session.with_player(|player| {
                 let topic = &player.scene().producers.get(producer.as_str())?.topic;
                 Some(player.scene().topics.get(topic)?.partitions as usize)
             });
@@ -180,13 +180,13 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
 /// Returns the initial draft for each kind of thing that can be added.
 fn drafts(cluster: &Cluster) -> Vec<Draft> {
     let topic = cluster.partition().map(|tp| tp.topic.to_string());
-    let draft = |addition| cluster.session.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
+    let draft = |addition| cluster.session.with_player(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
     Addition::ALL.into_iter().chain([Addition::ShareGroup]).filter_map(draft).collect()
 }
 
 /// Renders a dialog's frame. Calls `close` on Escape or on a click outside the dialog.
 pub(crate) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html) -> Html {
-    let escape = {
+    let onkeydown = {
         let close = close.clone();
         Callback::from(move |event: KeyboardEvent| {
             // The page's shortcuts don't apply inside a dialog.
@@ -199,7 +199,7 @@ pub(crate) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html)
     html! {
         <>
             <div class="shade dim" onclick={close.reform(|_: MouseEvent| ())}></div>
-            <div class="dialog" role="dialog" aria-modal="true" aria-label={title.to_owned()} onkeydown={escape}>
+            <div class="dialog" role="dialog" aria-modal="true" aria-label={title.to_owned()} onkeydown={onkeydown}>
                 <h2>{ title }</h2>
                 <div class="body" tabindex="0">{ body }</div>
                 <div class="acts row">{ buttons }</div>
@@ -208,42 +208,41 @@ pub(crate) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html)
     }
 }
 
-/// Returns the open dialog, if it's showing.
-pub(crate) fn top(cluster: &Cluster) -> Option<Dialog> {
+pub(crate) fn visible_dialog(cluster: &Cluster) -> Option<Dialog> {
     cluster.route.dialog.clone().filter(|dialog| !dialog.is_global() && cluster.session.phase() == Phase::Open)
 }
 
 /// Moves the focus into a dialog when it opens, and restores it when the dialog closes.
 #[derive(Default)]
 pub(crate) struct Focus {
-    top: Option<Dialog>,
+    dialog: Option<Dialog>,
     /// The element that had the focus before the first dialog opened.
-    before: Option<HtmlElement>,
+    previous_element: Option<HtmlElement>,
     /// Set when the dialog moves to a sub-step, which removes the focused element.
     pub(crate) has_stepped: bool,
 }
 
 impl Focus {
     /// Updates the focus for the dialog that's now on top.
-    pub(crate) fn settle(&mut self, top: Option<Dialog>, canvas: &NodeRef) {
+    pub(crate) fn update(&mut self, dialog: Option<Dialog>, canvas: &NodeRef) {
         let has_stepped = std::mem::take(&mut self.has_stepped);
-        if top == self.top {
+        if dialog == self.dialog {
             if has_stepped {
                 focus_first();
             }
             return;
         }
         let focused = gloo::utils::document().active_element().and_then(|e| e.dyn_into::<HtmlElement>().ok());
-        if self.top.is_none() {
-            self.before = focused;
+        if self.dialog.is_none() {
+            self.previous_element = focused;
         }
-        self.top = top;
-        if self.top.is_some() {
+        self.dialog = dialog;
+        if self.dialog.is_some() {
             focus_first();
             return;
         }
-        let before = self.before.take().filter(|element| element.is_connected() && element.tag_name() != "BODY");
-        match before {
+        let previous = self.previous_element.take().filter(|element| element.is_connected() && element.tag_name() != "BODY");
+        match previous {
             // A removed element doesn't need focus.
             Some(element) => drop(element.focus()),
             None => stage::focus(canvas),
@@ -253,8 +252,8 @@ impl Focus {
 
 /// Focuses the dialog's default control.
 fn focus_first() {
-    let all = gloo::utils::document().query_selector_all(".dialog .first").ok();
-    let last = all.and_then(|all| all.get(all.length().checked_sub(1)?));
+    let controls = gloo::utils::document().query_selector_all(".dialog .first").ok();
+    let last = controls.and_then(|controls| controls.get(controls.length().checked_sub(1)?));
     if let Some(first) = last.and_then(|e| e.dyn_into::<HtmlElement>().ok()) {
         // A removed element doesn't need focus.
         let _ = first.focus();

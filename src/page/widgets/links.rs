@@ -2,31 +2,31 @@
 
 use super::shell::Shell;
 use super::text::plain_prose;
-use crate::browser::files::{chosen, static_file};
+use crate::browser::files::{take_chosen_file, fetch_static_file};
 use crate::browser::icons::icon;
 use crate::store::progress::{exam_route, lesson_route};
-use crate::store::{own, playlist};
+use crate::store::{custom_lessons, playlist};
 use terrarium_course::{Next, Path, modules};
 use terrarium_errors::{Message, Verdict};
 use terrarium_model::route::{Route, View};
 use yew::prelude::*;
 
 /// The parameter that opens a lesson at its run, without a prediction.
-pub(crate) const WATCH: &str = "watch";
+pub(crate) const WATCH_PARAMETER: &str = "watch";
 
 /// Keeps an incident's seed short enough to read out to someone.
-const INCIDENT_SEEDS: u64 = 9_999;
+const MAX_INCIDENT_SEED: u64 = 9_999;
 
 #[expect(clippy::disallowed_methods, reason = "a seed is chosen at random, outside any simulation")]
 pub(crate) fn random_seed() -> u64 {
-    1 + getrandom::u64().unwrap_or_default() % INCIDENT_SEEDS
+    1 + getrandom::u64().unwrap_or_default() % MAX_INCIDENT_SEED
 }
 
 /// The button that opens an incident's file.
 pub(crate) fn incident_chooser(shell: &Shell) -> Html {
     let shell = shell.clone();
     let onchange = move |event: Event| {
-        if let Some(file) = chosen(&event) {
+        if let Some(file) = take_chosen_file(&event) {
             shell.open_incident(file.into());
         }
     };
@@ -34,14 +34,14 @@ pub(crate) fn incident_chooser(shell: &Shell) -> Html {
 }
 
 /// A link to whatever is next on a path. A button has room for its title.
-pub(crate) fn to_next(shell: &Shell, path: Path, next: Next, class: &'static str) -> Html {
+pub(crate) fn link_to_next(shell: &Shell, path: Path, next: Next, class: &'static str) -> Html {
     let (route, name, title) = match next {
         Next::Lesson(lesson) => {
             let (position, _) = path.position(&lesson.id).unwrap_or_default();
             let name = lesson
                 .module()
                 .filter(|_| position == 1)
-                .map_or(format!("lesson {position}"), |it| format!("module {it}"));
+                .map_or(format!("lesson {position}"), |module| format!("module {module}"));
             (lesson_route(&lesson.id, path), name, lesson.title.as_str())
         }
         Next::Summary(module) => {
@@ -73,12 +73,12 @@ pub(crate) fn module_title(number: u32) -> &'static str {
 
 /// The link to whatever follows the open item. `None` if the item isn't in a playlist.
 pub(crate) fn next_in_playlist(shell: &Shell, route: &Route, class: &'static str) -> Option<Html> {
-    let list = playlist::of(route)?;
-    let at = list.position(&route.view)? + 1;
-    let next = list.items.get(at);
+    let list = playlist::for_route(route)?;
+    let next_index = list.position(&route.view)? + 1;
+    let next = list.items.get(next_index);
     let has_lessons = list.items.iter().any(|item| playlist::is_lesson(item));
-    let (name, title) = match next.and_then(|item| own::heading(item)) {
-        Some((title, _)) => (format!("{} of {}", at + 1, list.items.len()), title),
+    let (name, title) = match next.and_then(|item| custom_lessons::heading(item)) {
+        Some((title, _)) => (format!("{} of {}", next_index + 1, list.items.len()), title),
         None if !has_lessons || playlist::skips(route, "codes") => ("the overview".into(), list.title),
         None => ("your results".into(), "Get your result code".into()),
     };
@@ -86,25 +86,25 @@ pub(crate) fn next_in_playlist(shell: &Shell, route: &Route, class: &'static str
 }
 
 /// The link back to the overview, with the open item's position.
-pub(crate) fn playlist_crumb(shell: &Shell, route: &Route) -> Option<Html> {
-    let list = playlist::of(route)?;
+pub(crate) fn playlist_breadcrumb(shell: &Shell, route: &Route) -> Option<Html> {
+    let list = playlist::for_route(route)?;
     let text = format!("{} of {} · {}", list.position(&route.view)? + 1, list.items.len(), list.title);
     Some(shell.link(playlist::route_of(route, None), "crumb link in-playlist", text.into()))
 }
 
 /// The bar above a scenario. Unlike a lesson, a scenario has no button to continue.
 pub(crate) fn playlist_bar(shell: &Shell, route: &Route) -> Html {
-    let (Some(crumb), Some(next)) =
-        (playlist_crumb(shell, route), next_in_playlist(shell, route, "btn big primary next"))
+    let (Some(breadcrumb), Some(next)) =
+        (playlist_breadcrumb(shell, route), next_in_playlist(shell, route, "btn big primary next"))
     else {
         return Html::default();
     };
-    html! { <nav class="playlist-bar" aria-label="Playlist">{ crumb }{ next }</nav> }
+    html! { <nav class="playlist-bar" aria-label="Playlist">{ breadcrumb }{ next }</nav> }
 }
 
 /// The bar above an error's scenario, which leads back to the page that opened it.
 pub(crate) fn error_bar(shell: &Shell, route: &Route) -> Html {
-    let Some(id) = route.other("from").filter(|_| !route.embed) else { return Html::default() };
+    let Some(id) = route.extra_param("from").filter(|_| !route.embed) else { return Html::default() };
     let link = shell.link(View::Errors(id).into(), "crumb link in-playlist", "Back to the error message".into());
     html! { <nav class="playlist-bar" aria-label="Error message">{ link }</nav> }
 }
@@ -125,7 +125,7 @@ pub(crate) fn use_error_fragments(is_needed: bool) -> UseStateHandle<String> {
     let setter = fragments.setter();
     use_effect_with(is_needed && fragments.is_empty(), |is_missing| {
         if *is_missing {
-            static_file("errors/pages/fragments.txt", move |text| setter.set(text.unwrap_or_default()));
+            fetch_static_file("errors/pages/fragments.txt", move |text| setter.set(text.unwrap_or_default()));
         }
     });
     fragments

@@ -7,8 +7,7 @@ use crate::widgets::cluster::{Action, Cluster};
 use terrarium_model::link::Notice;
 use yew::prelude::*;
 
-/// Returns a notice's text.
-pub(crate) fn sentence(notice: &Notice) -> String {
+pub(crate) fn notice_text(notice: &Notice) -> String {
     match notice {
         Notice::NoStorage { .. } => {
             "This browser is blocking storage, so you’ll lose this session when you close the tab.".into()
@@ -24,7 +23,7 @@ pub(crate) fn sentence(notice: &Notice) -> String {
              started."
             )
         }
-        Notice::HistoryDiffers { how, .. } => how.clone(),
+        Notice::HistoryDiffers { how: difference, .. } => difference.clone(),
         Notice::ScriptStopped { reason } => {
             format!("The scenario stopped at line {reason}. The cluster keeps running.")
         }
@@ -53,7 +52,7 @@ pub(crate) fn sentence(notice: &Notice) -> String {
     }
 }
 
-fn sign(notice: &Notice) -> &'static str {
+fn icon_name(notice: &Notice) -> &'static str {
     match notice {
         Notice::SavedAgain => "check",
         Notice::ScriptRan { failed, .. } if failed.is_empty() => "check",
@@ -63,7 +62,7 @@ fn sign(notice: &Notice) -> &'static str {
 }
 
 /// Returns a notice's topic, if a later notice on the same topic replaces it.
-fn topic(notice: &Notice) -> Option<&'static str> {
+fn category(notice: &Notice) -> Option<&'static str> {
     match notice {
         Notice::SaveFailed { .. } | Notice::SavedAgain => Some("saving"),
         Notice::Recovered { .. } | Notice::SetAside { .. } => Some("restart"),
@@ -75,14 +74,14 @@ fn topic(notice: &Notice) -> Option<&'static str> {
 
 /// Renders the notices that haven't been dismissed.
 pub(crate) fn notices(cluster: &Cluster) -> Html {
-    let all = cluster.session.notices();
-    let is_last_word =
-        |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
+    let notices = cluster.session.notices();
+    let is_latest =
+        |n: usize| category(&notices[n]).is_none_or(|kind| notices[n + 1..].iter().all(|later| category(later) != Some(kind)));
     let is_outdated = |n: usize| {
-        matches!((&all[n], cluster.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
+        matches!((&notices[n], cluster.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_latest(n)
     };
-    let shown = (0..all.len()).filter(|n| !cluster.session.is_dismissed(*n) && !is_outdated(*n));
-    shown.map(|n| one(cluster, n, &all[n])).collect()
+    let shown = (0..notices.len()).filter(|n| !cluster.session.is_notice_dismissed(*n) && !is_outdated(*n));
+    shown.map(|n| render_notice(cluster, n, &notices[n])).collect()
 }
 
 /// Shows what the page is waiting for, or why it can't continue.
@@ -109,7 +108,7 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
             };
         }
         Phase::Open => return Html::default(),
-        Phase::Starting if let Some(permille) = cluster.session.download() => {
+        Phase::Starting if let Some(permille) = cluster.session.download_progress() => {
             return html! {
                 <div class="notice download">
                     <p role="status">{ "Downloading the simulator…" }</p>
@@ -138,13 +137,13 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
 }
 
 /// Renders only the news of a crash, for a view that doesn't show the session's other notices.
-pub(crate) fn crash(cluster: &Cluster) -> Html {
+pub(crate) fn crash_notice(cluster: &Cluster) -> Html {
     if matches!(cluster.session.phase(), Phase::Failed(_)) {
         return progress(cluster);
     }
-    let all = cluster.session.notices();
-    let last = all.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
-    last.filter(|n| !cluster.session.is_dismissed(*n)).map(|n| one(cluster, n, &all[n])).unwrap_or_default()
+    let notices = cluster.session.notices();
+    let last = notices.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
+    last.filter(|n| !cluster.session.is_notice_dismissed(*n)).map(|n| render_notice(cluster, n, &notices[n])).unwrap_or_default()
 }
 
 /// Renders the button that follows a failure.
@@ -156,16 +155,16 @@ pub(crate) fn reload_button(class: &'static str) -> Html {
     html! { <button {class} {onclick}>{ "Reload the page" }</button> }
 }
 
-fn one(cluster: &Cluster, n: usize, notice: &Notice) -> Html {
+fn render_notice(cluster: &Cluster, n: usize, notice: &Notice) -> Html {
     let session = cluster.session.clone();
-    let away = Callback::from(move |_| session.dismiss(n));
+    let dismiss = Callback::from(move |_| session.dismiss_notice(n));
     let session = cluster.session.clone();
-    let act = match notice {
+    let action_button = match notice {
         Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {
             let key = key.clone();
-            let get = Callback::from(move |_| session.export(&key));
-            let what = if matches!(notice, Notice::SetAside { .. }) { "Download it" } else { "Export the original" };
-            html! { <button class="btn line" onclick={get}>{ what }</button> }
+            let export = Callback::from(move |_| session.export(&key));
+            let label = if matches!(notice, Notice::SetAside { .. }) { "Download it" } else { "Export the original" };
+            html! { <button class="btn line" onclick={export}>{ label }</button> }
         }
         Notice::NewVersion => {
             let load = Callback::from(move |_| release::load(&session));
@@ -175,8 +174,8 @@ fn one(cluster: &Cluster, n: usize, notice: &Notice) -> Html {
     };
     html! {
         <div class="notice" role="status" key={n}>
-            { icon(sign(notice), 16) }<p>{ sentence(notice) }</p>{ act }
-            <button class="tbtn" aria-label="Dismiss this notice" onclick={away}>{ icon("x", 14) }</button>
+            { icon(icon_name(notice), 16) }<p>{ notice_text(notice) }</p>{ action_button }
+            <button class="tbtn" aria-label="Dismiss this notice" onclick={dismiss}>{ icon("x", 14) }</button>
         </div>
     }
 }
@@ -190,6 +189,6 @@ pub(crate) fn crash_text(session: &Session) -> Option<String> {
 }
 
 /// Replaces a view whose file didn't arrive.
-pub(crate) fn download_failure(what: &str) -> Html {
-    html! { <div class="startup-failure" role="alert"><h1>{ "Cannot download " }{ what }</h1>{ reload_button("btn line") }</div> }
+pub(crate) fn download_failure(name: &str) -> Html {
+    html! { <div class="startup-failure" role="alert"><h1>{ "Cannot download " }{ name }</h1>{ reload_button("btn line") }</div> }
 }

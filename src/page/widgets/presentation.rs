@@ -6,7 +6,7 @@ pub(crate) mod channel;
 use super::cluster::parts::Part;
 use super::cluster::{Action, Cluster};
 use super::panels::branches;
-use super::stage::caption::{self, sentence};
+use super::stage::caption::{self, render_caption};
 use super::stage::playbar::playbar;
 use super::stage::{self, suggestions, tools};
 use super::{notices, terminal};
@@ -22,7 +22,7 @@ use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
 /// The key under which a browser tab keeps the slides and hand counts of the lessons that it has presented.
-pub(crate) const SLIDES: &str = "terrarium-slides";
+pub(crate) const SLIDES_KEY: &str = "terrarium-slides";
 
 /// What a view is showing to the audience.
 #[derive(Clone, PartialEq)]
@@ -68,10 +68,10 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
     // The other slides need the room for their text.
     let has_legend = !cluster.session.is_for_lessons() || matches!(cluster.lesson.step, Step::Run | Step::Task);
     let answers = || html! { if cluster.route.detour { { suggestions::answers(cluster) } } };
-    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }{ answers() }</> };
+    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ tools::hint(cluster) }{ problem_banner(cluster) }{ branches::bar(cluster) }{ answers() }</> };
     html! {
         <main key="hall" class="hall">
-            { if cluster.session.phase() == Phase::Open { notices::crash(cluster) } else { cluster.notices() } }
+            { if cluster.session.phase() == Phase::Open { notices::crash_notice(cluster) } else { cluster.notices() } }
             { cluster.part(Part::Top, heading) }
             { cluster.part(Part::Stage, stage) }
             if cluster.route.tab == Tab::Terminal && (cluster.route.detour || cluster.lesson.step == Step::Task) {
@@ -88,24 +88,24 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
 /// The caption in large type.
 pub(crate) fn headline(cluster: &Cluster) -> Html {
     let caption = caption::current(cluster);
-    let letters = caption.headline.chars().filter(|c| !matches!(c, '*' | '`')).count().max(1);
+    let char_count = caption.headline.chars().filter(|c| !matches!(c, '*' | '`')).count().max(1);
     // About this many characters fit on two lines. A verdict can be longer.
     let is_long = caption.detail.chars().count() > 190;
     html! {
         <header class={classes!("caption", caption.class, is_long.then_some("long"))}>
-            <h1 style={format!("--letters: {letters}")}>{ sentence(&caption.headline) }</h1>
-            <p>{ sentence(&caption.detail) }</p>
+            <h1 style={format!("--letters: {char_count}")}>{ render_caption(&caption.headline) }</h1>
+            <p>{ render_caption(&caption.detail) }</p>
         </header>
     }
 }
 
 /// A guarantee that is broken, or the reason why a what-if couldn't run.
-fn trouble(cluster: &Cluster) -> Html {
+fn problem_banner(cluster: &Cluster) -> Html {
     if cluster.session.is_for_lessons() && cluster.lesson.step != Step::Task {
         return Html::default();
     }
     let broken =
-        cluster.session.with(|player| player.scene().laws.iter().find(|it| !it.holds).map(|it| it.title.clone()));
+        cluster.session.with_player(|player| player.scene().laws.iter().find(|it| !it.holds).map(|it| it.title.clone()));
     let text =
         broken.flatten().map(|title| format!("Broken guarantee: {title}")).or(cluster.session.branches().refused);
     html! { if let Some(text) = text { <p class="broken" role="status">{ icon("x", 20) }{ text }</p> } }
@@ -118,26 +118,26 @@ pub(crate) fn keep_focus() -> Callback<MouseEvent> {
 
 /// Returns the items of the playlist that's being presented, and its class's text slides.
 pub(crate) fn agenda(route: &Route) -> Option<Vec<String>> {
-    let mut items = playlist::of(route)?.items;
+    let mut items = playlist::for_route(route)?.items;
     // The class may have changed since the route was made, so each slide follows the last item that both have.
-    let (class, mut at) = (classes::of(route).unwrap_or_default(), 0);
+    let (class, mut insert_at) = (classes::for_route(route).unwrap_or_default(), 0);
     for item in &class.items {
         if class.slide(item).is_some() {
-            items.insert(at, item.clone());
+            items.insert(insert_at, item.clone());
         }
-        at = items.iter().position(|own| own == item).map_or(at, |own| own + 1);
+        insert_at = items.iter().position(|other| other == item).map_or(insert_at, |other| other + 1);
     }
     Some(items)
 }
 
 /// Returns the agenda's item that's on screen.
 pub(crate) fn current_item(route: &Route) -> Option<String> {
-    if let View::Lesson(item) = &route.view { Some(item.clone()) } else { route.other(playlist::SLIDE) }
+    if let View::Lesson(item) = &route.view { Some(item.clone()) } else { route.extra_param(playlist::SLIDE_PARAMETER) }
 }
 
 /// Returns the next or previous part of the playlist that's being presented.
-pub(crate) fn neighbor(route: &Route, next: bool) -> Option<Route> {
-    let has_short_link = classes::of(route).is_some_and(|class| short_link(&class.short_link).is_some());
+pub(crate) fn neighbor(route: &Route, is_forward: bool) -> Option<Route> {
+    let has_short_link = classes::for_route(route).is_some_and(|class| short_link(&class.short_link).is_some());
     let slide = |parameter: String| {
         let mut slide = playlist::route_of(route, None);
         slide.rest.push(parameter);
@@ -149,25 +149,25 @@ pub(crate) fn neighbor(route: &Route, next: bool) -> Option<Route> {
         // The first slide's QR code doesn't contain a custom item, so it needs its own.
         let is_custom = !playlist::custom_texts(std::slice::from_ref(&item)).is_empty();
         if is_text || is_scenario || is_custom && !has_short_link {
-            parts.push(slide(format!("{}={item}", playlist::SLIDE)));
+            parts.push(slide(format!("{}={item}", playlist::SLIDE_PARAMETER)));
         }
         // Going forward opens an item at its start, and going back opens it at its end.
-        let step = match next {
+        let step = match is_forward {
             true => is_scenario.then_some(Step::SetUp),
             false => playlist::is_lesson(&item).then_some(Step::Why),
         };
         if !is_text {
-            parts.push(Route { step: step.map(|step| step.word().into()), ..playlist::route_of(route, Some(&item)) });
+            parts.push(Route { step: step.map(|step| step.css_class().into()), ..playlist::route_of(route, Some(&item)) });
         }
     }
     parts.push(slide("end".into()));
-    let place = |route: &Route| (route.view.clone(), route.other(playlist::SLIDE), route.other("end"));
-    let at = parts.iter().position(|part| place(part) == place(route)).or((route.view == View::Course).then_some(0))?;
-    Some(parts.swap_remove(if next { (at + 1).min(parts.len() - 1) } else { at.saturating_sub(1) }))
+    let key = |route: &Route| (route.view.clone(), route.extra_param(playlist::SLIDE_PARAMETER), route.extra_param("end"));
+    let index = parts.iter().position(|part| key(part) == key(route)).or((route.view == View::Course).then_some(0))?;
+    Some(parts.swap_remove(if is_forward { (index + 1).min(parts.len() - 1) } else { index.saturating_sub(1) }))
 }
 
-/// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `changed` after that.
-pub(crate) fn local_warning(changed: Callback<()>) -> Html {
+/// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `on_change` after that.
+pub(crate) fn local_warning(on_change: Callback<()>) -> Html {
     let onclick = move |event: MouseEvent| {
         event.stop_propagation();
         let typed = gloo::dialogs::prompt(
@@ -176,7 +176,7 @@ pub(crate) fn local_warning(changed: Callback<()>) -> Html {
         );
         match typed.map(|typed| url::set_public_page(&typed)) {
             Some(Err(message)) => gloo::dialogs::alert(message),
-            _ => changed.emit(()),
+            _ => on_change.emit(()),
         }
     };
     html! {

@@ -8,7 +8,7 @@ use terrarium_model::picture::Detail;
 use terrarium_model::route::View;
 use yew::prelude::*;
 
-const DETAIL: &str = "Detail";
+const DETAIL_LABEL: &str = "Detail";
 const LEVELS: [(Detail, &str, &str); 3] = [
     (Detail::Simple, "Simple", "Names, roles, and records"),
     (Detail::Standard, "Standard", "Adds offsets, the ISR, and lag"),
@@ -21,7 +21,7 @@ pub(crate) struct Tool {
     icon: &'static str,
     label: &'static str,
     description: &'static str,
-    effect: Callback<()>,
+    on_click: Callback<()>,
     /// Whether a toggle is on.
     pressed: Option<bool>,
     is_enabled: bool,
@@ -34,9 +34,9 @@ impl Tool {
         icon: &'static str,
         label: &'static str,
         description: &'static str,
-        effect: Callback<()>,
+        on_click: Callback<()>,
     ) -> Self {
-        Self { icon, label, description, effect, pressed: None, is_enabled: true, menu: Vec::new() }
+        Self { icon, label, description, on_click, pressed: None, is_enabled: true, menu: Vec::new() }
     }
 
     /// A button that opens a menu of other tools.
@@ -52,12 +52,12 @@ impl Tool {
         Self { is_enabled, ..self }
     }
 
-    pub(crate) fn share(description: &'static str, effect: Callback<()>) -> Self {
-        Self::new("share", "Share", description, effect)
+    pub(crate) fn share(description: &'static str, on_click: Callback<()>) -> Self {
+        Self::new("share", "Share", description, on_click)
     }
 
-    pub(crate) fn present(effect: Callback<()>) -> Self {
-        Self::new("screen", "Present", "Start presenter mode (F)", effect)
+    pub(crate) fn present(on_click: Callback<()>) -> Self {
+        Self::new("screen", "Present", "Start presenter mode (F)", on_click)
     }
 
     /// The menu with the code lab and the live view.
@@ -67,26 +67,26 @@ impl Tool {
                 "code",
                 "Code lab",
                 "Run KafkaJS code here, in your browser.",
-                shell.go(View::Lab(String::new())),
+                shell.visit_callback(View::Lab(String::new())),
             ),
-            Self::new("plug", "Live", "Connect your own app, in any language.", shell.go(View::Live(String::new()))),
+            Self::new("plug", "Live", "Connect your own app, in any language.", shell.visit_callback(View::Live(String::new()))),
         ];
         Self::menu("code", "Your app", "Code lab and Live", menu)
     }
 
     fn detail(shell: &Shell, current: Detail) -> Self {
         let level = |(detail, label, description)| {
-            Self::new("check", label, description, shell.prefer(Preference::Detail(detail))).pressed(detail == current)
+            Self::new("check", label, description, shell.preference_callback(Preference::Detail(detail))).pressed(detail == current)
         };
-        Self::menu("layers", DETAIL, "Level of detail", LEVELS.map(level).into())
+        Self::menu("layers", DETAIL_LABEL, "Level of detail", LEVELS.map(level).into())
     }
 
     /// Renders the button. `close` closes the menu that it's in.
     pub(crate) fn button(&self, close: &Callback<()>) -> Html {
-        let (effect, close) = (self.effect.clone(), close.clone());
+        let (on_click, close) = (self.on_click.clone(), close.clone());
         let onclick = move |_| {
             close.emit(());
-            effect.emit(());
+            on_click.emit(());
         };
         self.button_with(onclick.into(), None)
     }
@@ -128,8 +128,8 @@ pub(crate) fn rail(props: &Props) -> Html {
         set_menu.set(None);
     });
     let set_sheet = is_sheet_open.setter();
-    props.shell.to.rail.connect(Callback::from(move |()| set_sheet.set(true)));
-    let shade = use_popup(*is_sheet_open || open_menu.is_some(), ".rail.open .item", close.clone());
+    props.shell.inboxes.rail.connect(Callback::from(move |()| set_sheet.set(true)));
+    let backdrop = use_popup(*is_sheet_open || open_menu.is_some(), ".rail.open .item", close.clone());
 
     let entry = |tool: &Tool| {
         if tool.menu.is_empty() {
@@ -138,7 +138,7 @@ pub(crate) fn rail(props: &Props) -> Html {
         let (label, set_menu) = (tool.label, open_menu.setter());
         let is_open = *open_menu == Some(label);
         // The sheet has room to show the levels side by side.
-        let is_levels = label == DETAIL;
+        let is_levels = label == DETAIL_LABEL;
         html! {
             <div class={classes!("with-menu", is_levels.then_some("levels"))}>
                 { tool.button_with(Callback::from(move |_| set_menu.set((!is_open).then_some(label))), Some(is_open)) }
@@ -152,7 +152,7 @@ pub(crate) fn rail(props: &Props) -> Html {
     };
     html! {
         <>
-            { shade }
+            { backdrop }
             <aside class={classes!("rail", is_sheet_open.then_some("open"))} aria-label="Tools">
                 if *is_sheet_open {
                     <header>
@@ -168,26 +168,26 @@ pub(crate) fn rail(props: &Props) -> Html {
     }
 }
 
-/// Makes Escape close a popup, focuses `first` when it opens, and gives the focus back afterward. Returns the layer that
+/// Makes Escape close a popup, focuses `first_selector` when it opens, and gives the focus back afterward. Returns the layer that
 /// closes it on a click elsewhere.
 #[hook]
-pub(crate) fn use_popup(is_open: bool, first: &'static str, close: Callback<()>) -> Html {
+pub(crate) fn use_popup(is_open: bool, first_selector: &'static str, close: Callback<()>) -> Html {
     let onclick = close.reform(drop);
     use_effect_with(is_open, move |is_open| {
         let opener = dom::find("button:focus").filter(|_| *is_open);
-        let escape = is_open.then(|| {
-            dom::focus(first);
+        let escape_listener = is_open.then(|| {
+            dom::focus(first_selector);
             dom::on_key(KeyOrder::First, move |event| {
                 // A glossary card is on top, and closes first.
-                let closes = event.key() == "Escape" && dom::find(".card").is_none();
-                if closes {
+                let should_close = event.key() == "Escape" && dom::find(".card").is_none();
+                if should_close {
                     close.emit(());
                 }
-                closes
+                should_close
             })
         });
         move || {
-            drop(escape);
+            drop(escape_listener);
             if let Some(opener) = opener.filter(|_| dom::find(":focus:not(.item)").is_none()) {
                 // A removed element doesn't need focus.
                 let _ = opener.focus();
@@ -199,6 +199,6 @@ pub(crate) fn use_popup(is_open: bool, first: &'static str, close: Callback<()>)
 
 /// The button that opens the rail in a window that has no room for it.
 pub(crate) fn tools_button(shell: &Shell) -> Html {
-    let onclick = shell.callback(|shell| shell.to.rail.send(()));
+    let onclick = shell.callback(|shell| shell.inboxes.rail.send(()));
     html! { <button class="to-tools" {onclick} aria-haspopup="true">{ icon("tools", 18) }{ "Tools" }</button> }
 }

@@ -97,18 +97,18 @@ pub(crate) struct Inboxes {
 #[derive(Clone)]
 pub(crate) struct Shell {
     root: Callback<ShellAction>,
-    pub(crate) to: Rc<Inboxes>,
+    pub(crate) inboxes: Rc<Inboxes>,
 }
 
 impl PartialEq for Shell {
     fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.to, &other.to)
+        Rc::ptr_eq(&self.inboxes, &other.inboxes)
     }
 }
 
 impl Shell {
     pub(crate) fn new(root: Callback<ShellAction>) -> Self {
-        Self { root, to: Rc::default() }
+        Self { root, inboxes: Rc::default() }
     }
 
     pub(crate) fn send(&self, action: ShellAction) {
@@ -116,9 +116,9 @@ impl Shell {
     }
 
     /// Returns a callback that does something with the shell.
-    pub(crate) fn callback<E>(&self, act: impl Fn(&Self) + 'static) -> Callback<E> {
+    pub(crate) fn callback<E>(&self, action: impl Fn(&Self) + 'static) -> Callback<E> {
         let shell = self.clone();
-        Callback::from(move |_| act(&shell))
+        Callback::from(move |_| action(&shell))
     }
 
     pub(crate) fn visit(&self, route: impl Into<Route>) {
@@ -126,17 +126,17 @@ impl Shell {
     }
 
     /// Returns a callback that goes to another view.
-    pub(crate) fn go<E>(&self, view: View) -> Callback<E> {
+    pub(crate) fn visit_callback<E>(&self, view: View) -> Callback<E> {
         self.callback(move |shell| shell.visit(view.clone()))
     }
 
     /// Returns a callback that changes a preference.
-    pub(crate) fn prefer<E>(&self, change: Preference) -> Callback<E> {
+    pub(crate) fn preference_callback<E>(&self, change: Preference) -> Callback<E> {
         self.callback(move |shell| shell.send(ShellAction::Preference(change)))
     }
 
     /// Handles a click on a link to `route`. A plain click doesn't reload the page.
-    pub(crate) fn follow(&self, route: Route) -> Callback<MouseEvent> {
+    pub(crate) fn link_callback(&self, route: Route) -> Callback<MouseEvent> {
         let shell = self.clone();
         Callback::from(move |event: MouseEvent| {
             if !(event.ctrl_key() || event.meta_key() || event.shift_key() || event.alt_key()) {
@@ -149,16 +149,16 @@ impl Shell {
     /// Renders a link to another part of the page.
     pub(crate) fn link(&self, route: Route, class: &'static str, content: Html) -> Html {
         let href = href(&route);
-        html! { <a {class} {href} onclick={self.follow(route)}>{ content }</a> }
+        html! { <a {class} {href} onclick={self.link_callback(route)}>{ content }</a> }
     }
 
-    pub(crate) fn error(&self, text: String) {
+    pub(crate) fn show_error(&self, text: String) {
         self.send(ShellAction::Notify(Toast { text, is_error: true, button: None }));
     }
 
     /// Says what just happened, with a button that undoes it or follows up on it.
-    pub(crate) fn notify(&self, text: String, label: &'static str, effect: Callback<()>) {
-        self.send(ShellAction::Notify(Toast { text, is_error: false, button: Some((label, effect)) }));
+    pub(crate) fn notify(&self, text: String, label: &'static str, on_click: Callback<()>) {
+        self.send(ShellAction::Notify(Toast { text, is_error: false, button: Some((label, on_click)) }));
     }
 
     /// Reads a file, and calls `then` with its bytes.
@@ -167,26 +167,26 @@ impl Shell {
         wasm_bindgen_futures::spawn_local(async move {
             match gloo::file::futures::read_as_bytes(&file).await {
                 Ok(bytes) => then(&shell, bytes),
-                Err(error) => shell.error(format!("Cannot read {}: {error}.", file.name())),
+                Err(error) => shell.show_error(format!("Cannot read {}: {error}.", file.name())),
             }
         });
     }
 
     pub(crate) fn open_incident(&self, file: gloo::file::File) {
-        self.read_text(file, |shell, name, text| match terrarium_course::incident_heading(&text) {
+        self.read_text(file, |shell, name, text| match terrarium_course::incident_title(&text) {
             _ if text.len() > MAX_FILE_BYTES => {
-                shell.error(format!("Cannot open {name}: the limit for an incident is 64 kB."))
+                shell.show_error(format!("Cannot open {name}: the limit for an incident is 64 kB."))
             }
             Some(_) => shell.visit(incidents::receive(&text)),
             None => {
-                shell.error(format!("Cannot open {name}: expected `incident` and a quoted title on its first line."))
+                shell.show_error(format!("Cannot open {name}: expected `incident` and a quoted title on its first line."))
             }
         });
     }
 
     /// Opens a log's explanation.
-    pub(crate) fn explain(&self, log: String) {
-        self.to.log.send(log);
+    pub(crate) fn explain_log(&self, log: String) {
+        self.inboxes.log.send(log);
         self.visit(View::Explain);
     }
 
@@ -194,7 +194,7 @@ impl Shell {
     pub(crate) fn read_log(&self, file: gloo::file::File, then: fn(&Self, String, String)) {
         let name = file.name();
         if file.size() > MAX_BYTES as u64 {
-            return self.error(format!("Cannot open {name}: {TOO_LARGE}."));
+            return self.show_error(format!("Cannot open {name}: {TOO_LARGE}."));
         }
         self.read_file(file, move |shell, bytes| then(shell, name, decode(bytes)));
     }
@@ -203,8 +203,8 @@ impl Shell {
     pub(crate) fn read_text(&self, file: gloo::file::File, then: impl FnOnce(&Self, String, String) + 'static) {
         let name = file.name();
         self.read_file(file, move |shell, bytes| match text_of_file(bytes) {
-            Some(text) => then(shell, name, source::restored(text)),
-            None => shell.error(format!("Cannot open {name}: it isn’t a text file.")),
+            Some(text) => then(shell, name, source::repair_script(text)),
+            None => shell.show_error(format!("Cannot open {name}: it isn’t a text file.")),
         });
     }
 }

@@ -12,7 +12,7 @@ use crate::browser::dom::{self, KeyOrder};
 use crate::session::Session;
 use crate::widgets::cluster::Cluster;
 use crate::widgets::panels::groups;
-use crate::widgets::stage::canvas::{SharedScreen, in_window};
+use crate::widgets::stage::canvas::{SharedScreen, to_window_area};
 use gloo::events::EventListener;
 use gloo::utils::document;
 pub(crate) use list::list;
@@ -22,7 +22,7 @@ use terrarium_model::link::Question;
 use terrarium_model::playback::Player;
 use terrarium_model::route::Tab;
 use terrarium_model::stage::{Rect, Selection};
-use terrarium_model::terms::{Moment as TermMoment, Term, beside, term, term_of_law, with_terms_of};
+use terrarium_model::terms::{Moment as TermMoment, Term, position_card, term, term_for_guarantee, with_lesson_terms};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
@@ -43,7 +43,7 @@ pub(crate) enum CardAction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OpenedBy {
     /// By hovering. The card closes when the pointer leaves.
-    Rest,
+    Hover,
     /// By a click, a tap, or a key.
     Press,
 }
@@ -51,15 +51,15 @@ pub(crate) enum OpenedBy {
 /// The open card.
 struct OpenCard {
     term: &'static Term<'static>,
-    by: OpenedBy,
+    opened_by: OpenedBy,
     /// The term's area in the window, and the area that the card must not cover.
-    place: (Rect, Rect),
+    areas: (Rect, Rect),
     /// What the card's live values describe.
-    about: Option<Selection>,
+    subject: Option<Selection>,
     /// The owner of the setting that the card shows.
     owner: Option<Owner>,
     /// The element to focus when the card closes.
-    from: Option<HtmlElement>,
+    opener: Option<HtmlElement>,
     /// The element that the card is rendered into.
     layer: Element,
 }
@@ -84,7 +84,7 @@ impl CardSubject {
             screen: cluster.canvas.screen.clone(),
             canvas: cluster.canvas.node.clone(),
             selected: cluster.selected(),
-            group: (cluster.route.tab == Tab::Groups).then(|| groups::chosen(cluster)).flatten().map(Selection::Group),
+            group: (cluster.route.tab == Tab::Groups).then(|| groups::selected_group(cluster)).flatten().map(Selection::Group),
             hides_causes: cluster.lesson.hides_causes,
         }
     }
@@ -102,7 +102,7 @@ pub(crate) struct Props {
     #[prop_or_default]
     pub(crate) subject: Option<CardSubject>,
     /// Whether E opens a card.
-    pub(crate) letters: bool,
+    pub(crate) has_letter_shortcuts: bool,
 }
 
 pub(crate) struct TermCards {
@@ -110,9 +110,9 @@ pub(crate) struct TermCards {
     card: NodeRef,
     line: NodeRef,
     /// The card's size when it was last positioned.
-    placed: (i32, i32),
+    positioned_size: (i32, i32),
     /// The moment for which the card's setting was last requested.
-    asked: Option<u64>,
+    requested_for: Option<u64>,
     pointer: pointer::Pointer,
     _key: EventListener,
 }
@@ -135,8 +135,8 @@ impl Component for TermCards {
             open: None,
             card: NodeRef::default(),
             line: NodeRef::default(),
-            placed: (0, 0),
-            asked: None,
+            positioned_size: (0, 0),
+            requested_for: None,
             pointer,
             _key,
         }
@@ -149,13 +149,13 @@ impl Component for TermCards {
     fn update(&mut self, ctx: &Context<Self>, action: CardAction) -> bool {
         let props = ctx.props();
         let open = match action {
-            CardAction::Element(element, by) => props.of_element(&element, by),
-            CardAction::Stage(x, y, by) => props.on_stage(x, y, by),
-            CardAction::Focused if props.letters => props.of_focus(),
+            CardAction::Element(element, opened_by) => props.card_for_element(&element, opened_by),
+            CardAction::Stage(x, y, opened_by) => props.card_on_stage(x, y, opened_by),
+            CardAction::Focused if props.has_letter_shortcuts => props.card_for_focus(),
             CardAction::Focused | CardAction::Close => None,
         };
         self.close();
-        self.asked = None;
+        self.requested_for = None;
         if let Some(open) = open {
             self.show(open);
         }
@@ -167,23 +167,23 @@ impl Component for TermCards {
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, _: bool) {
-        self.settle();
+        self.position_card();
         if let Some(subject) = &ctx.props().subject {
-            self.ask_for_setting(&subject.session);
+            self.request_setting(&subject.session);
         }
     }
 }
 
 impl TermCards {
     /// Requests the current value of the card's setting. During playback, that happens once per simulated second.
-    fn ask_for_setting(&mut self, session: &Session) {
+    fn request_setting(&mut self, session: &Session) {
         let moment =
-            session.with(|player| if player.playing() { (player.now() / 1e6) as u64 } else { player.version() });
+            session.with_player(|player| if player.playing() { (player.now() / 1e6) as u64 } else { player.version() });
         if let Some(OpenCard { owner: Some(owner), term, .. }) = &self.open
             && let Some((_, name)) = term.setting
-            && std::mem::replace(&mut self.asked, moment) != moment
+            && std::mem::replace(&mut self.requested_for, moment) != moment
         {
-            session.question(Question::Setting(owner.clone(), name.to_owned()));
+            session.send_query(Question::Setting(owner.clone(), name.to_owned()));
         }
     }
 
@@ -191,30 +191,30 @@ impl TermCards {
     fn close(&mut self) -> bool {
         let Some(open) = self.open.take() else { return false };
         let card = self.card.cast::<Element>();
-        let inside = card.is_some_and(|card| card.contains(document().active_element().as_deref()));
-        if let (true, Some(from)) = (inside, open.from) {
+        let has_focus = card.is_some_and(|card| card.contains(document().active_element().as_deref()));
+        if let (true, Some(opener)) = (has_focus, open.opener) {
             // A removed element doesn't need focus.
-            let _ = from.focus();
+            let _ = opener.focus();
         }
-        self.pointer.tell(None);
+        self.pointer.set_opened_by(None);
         true
     }
 
     fn show(&mut self, open: OpenCard) {
-        self.pointer.tell(Some(open.by));
-        (self.open, self.placed) = (Some(open), (0, 0));
+        self.pointer.set_opened_by(Some(open.opened_by));
+        (self.open, self.positioned_size) = (Some(open), (0, 0));
     }
 
     /// Positions the card next to its term, once its size is known. In a narrow window, it's a bottom sheet instead.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn position_card(&mut self) {
         let (Some(open), Some(card)) = (&self.open, self.card.cast::<HtmlElement>()) else { return };
         let size = (card.offset_width(), card.offset_height());
-        if size == self.placed {
+        if size == self.positioned_size {
             return;
         }
-        self.placed = size;
-        let room = dom::window_size();
-        let placed = beside(open.place.0, open.place.1, (f64::from(size.0), f64::from(size.1)), room);
+        self.positioned_size = size;
+        let window_size = dom::window_size();
+        let placed = position_card(open.areas.0, open.areas.1, (f64::from(size.0), f64::from(size.1)), window_size);
         // This fails only for a read-only style.
         let set = |name: &str, value: f64| drop(card.style().set_property(name, &format!("{value:.0}px")));
         set("--x", placed.x);
@@ -228,55 +228,55 @@ impl TermCards {
 }
 
 impl Props {
-    fn with<T>(&self, look: impl FnOnce(&Player) -> T) -> Option<T> {
-        self.subject.as_ref()?.session.with(look)
+    fn with_player<T>(&self, read: impl FnOnce(&Player) -> T) -> Option<T> {
+        self.subject.as_ref()?.session.with_player(read)
     }
 
-    fn of_element(&self, element: &HtmlElement, by: OpenedBy) -> Option<OpenCard> {
+    fn card_for_element(&self, element: &HtmlElement, opened_by: OpenedBy) -> Option<OpenCard> {
         let term = term(&element.get_attribute("data-term")?)?;
         let rect = rect_of(element);
         let in_groups = element.closest(".groups").ok().flatten().is_some();
         let about = self.subject.clone().and_then(|subject| subject.group.filter(|_| in_groups).or(subject.selected));
-        Some(self.card(term, by, (rect, rect.grown(6.0)), about, Some(element.clone())))
+        Some(self.card(term, opened_by, (rect, rect.grown(6.0)), about, Some(element.clone())))
     }
 
-    fn on_stage(&self, x: f64, y: f64, by: OpenedBy) -> Option<OpenCard> {
+    fn card_on_stage(&self, x: f64, y: f64, opened_by: OpenedBy) -> Option<OpenCard> {
         let CardSubject { screen, canvas, .. } = self.subject.as_ref()?;
         let (name, area) = screen.term_at(x, y)?;
         let about = screen.actor_at(x, y);
-        let around = about.as_ref().and_then(|about| screen.area_of(about));
-        let place = (in_window(canvas, area), in_window(canvas, around.map_or(area, |around| area.around(&around))));
-        Some(self.card(term(name)?, by, place, about, canvas.cast()))
+        let actor_area = about.as_ref().and_then(|about| screen.area_of(about));
+        let areas = (to_window_area(canvas, area), to_window_area(canvas, actor_area.map_or(area, |around| area.around(&around))));
+        Some(self.card(term(name)?, opened_by, areas, about, canvas.cast()))
     }
 
     /// Returns the card for the focused term, or else for the selection on the stage.
-    fn of_focus(&self) -> Option<OpenCard> {
+    fn card_for_focus(&self) -> Option<OpenCard> {
         let focused = document().active_element();
         let marked = focused.as_ref().and_then(|element| element.closest("[data-term]").ok().flatten());
         if let Some(element) = marked.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
-            return self.of_element(&element, OpenedBy::Press);
+            return self.card_for_element(&element, OpenedBy::Press);
         }
         let CardSubject { screen, canvas, selected, .. } = self.subject.as_ref()?;
         let about = selected.clone()?;
-        let term = term(self.with(|p| about.term(p.scene())).flatten()?)?;
-        let place = in_window(canvas, screen.area_of(&about).unwrap_or_default());
-        Some(self.card(term, OpenedBy::Press, (place, place), Some(about), Some(canvas.cast()?)))
+        let term = term(self.with_player(|p| about.term(p.scene())).flatten()?)?;
+        let area = to_window_area(canvas, screen.area_of(&about).unwrap_or_default());
+        Some(self.card(term, OpenedBy::Press, (area, area), Some(about), Some(canvas.cast()?)))
     }
 
     fn card(
         &self,
         term: &'static Term<'static>,
-        by: OpenedBy,
-        place: (Rect, Rect),
+        opened_by: OpenedBy,
+        areas: (Rect, Rect),
         about: Option<Selection>,
-        from: Option<HtmlElement>,
+        opener: Option<HtmlElement>,
     ) -> OpenCard {
-        let term = self.with(|p| term.in_scene(p.scene())).unwrap_or(term);
+        let term = self.with_player(|p| term.in_scene(p.scene())).unwrap_or(term);
         let holder = term.setting.map(|(holder, _)| holder);
-        let owner = holder.and_then(|holder| self.with(|p| holder.owner(&moment(p, about.as_ref()))));
-        let dialog = from.as_ref().and_then(|element| element.closest(".dialog").ok().flatten());
+        let owner = holder.and_then(|holder| self.with_player(|p| holder.owner(&moment(p, about.as_ref()))));
+        let dialog = opener.as_ref().and_then(|element| element.closest(".dialog").ok().flatten());
         let layer = dialog.or_else(|| document().body().map(Into::into)).expect("the document has a body");
-        OpenCard { term, by, place, about, owner, from, layer }
+        OpenCard { term, opened_by, areas, subject: about, owner, opener, layer }
     }
 }
 
@@ -290,30 +290,30 @@ fn rect_of(element: &Element) -> Rect {
 }
 
 /// Renders text with its glossary terms linked.
-pub(crate) fn marked(text: &str) -> Html {
-    marked_for(text, &[])
+pub(crate) fn link_terms(text: &str) -> Html {
+    link_lesson_terms(text, &[])
 }
 
-/// Like [`marked`], but for a lesson that teaches these terms.
-pub(crate) fn marked_for(text: &str, taught: &[String]) -> Html {
+/// Like [`link_terms`], but for a lesson that teaches these terms.
+pub(crate) fn link_lesson_terms(text: &str, taught: &[String]) -> Html {
     let piece = |(text, term): (&str, Option<&'static Term<'static>>)| match term {
-        Some(term) => mark(term, text),
+        Some(term) => term_span(term, text),
         None => html! { { text } },
     };
-    with_terms_of(text, taught).into_iter().map(piece).collect()
+    with_lesson_terms(text, taught).into_iter().map(piece).collect()
 }
 
 /// Renders `text` as a link to the term `name`. Panics if there's no such term.
-pub(crate) fn named(name: &str, text: &str) -> Html {
-    mark(term(name).unwrap_or_else(|| panic!("unknown term `{name}`")), text)
+pub(crate) fn term_link(name: &str, text: &str) -> Html {
+    term_span(term(name).unwrap_or_else(|| panic!("unknown term `{name}`")), text)
 }
 
 /// Renders a guarantee's title, linked to its card.
-pub(crate) fn law(name: &str, title: &str) -> Html {
-    term_of_law(name).map_or_else(|| html! { { title } }, |term| mark(term, title))
+pub(crate) fn guarantee_link(name: &str, title: &str) -> Html {
+    term_for_guarantee(name).map_or_else(|| html! { { title } }, |term| term_span(term, title))
 }
 
-fn mark(term: &'static Term<'static>, text: &str) -> Html {
+fn term_span(term: &'static Term<'static>, text: &str) -> Html {
     // A line can break on both sides of a real button, which would separate a term from its punctuation.
     html! { <span role="button" tabindex="0" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</span> }
 }

@@ -1,19 +1,19 @@
 //! Renders a lesson's text.
 
-use crate::widgets::terms::marked_for;
-use terrarium_course::{Outline, quoted_title, references};
+use crate::widgets::terms::link_lesson_terms;
+use terrarium_course::{Outline, quoted_title, split_at_references};
 use terrarium_model::caption::{CaptionSpan, names};
 use terrarium_model::lesson::{ResolvedLesson, case_seed};
 use yew::prelude::*;
 
 /// A lesson's text, with names as code, and terms linked to their cards.
 pub(crate) fn prose(text: &str, lesson: &ResolvedLesson) -> Html {
-    let words = |text: &str| styled(text, &|text| marked_for(text, &lesson.terms));
+    let render = |text: &str| styled(text, &|text| link_lesson_terms(text, &lesson.terms));
     // An author's own lessons have their own numbers.
     if terrarium_course::lesson(&lesson.id).is_none() && case_seed(&lesson.id).is_none() {
-        return words(text);
+        return render(text);
     }
-    references(text).into_iter().map(|(text, other)| html! { <>{ words(text) }{ other.map(lesson_link) }</> }).collect()
+    split_at_references(text).into_iter().map(|(text, other)| html! { <>{ render(text) }{ other.map(lesson_link) }</> }).collect()
 }
 
 /// A lesson's title, as a link that opens in another tab so that the reader keeps their place.
@@ -26,20 +26,20 @@ pub(crate) fn plain_prose(text: &str) -> Html {
     styled(text, &|text| html! { { text } })
 }
 
-/// Shows `` `names` `` as code and `*new terms*` in italics. `words` renders everything but the names.
-fn styled(text: &str, words: &dyn Fn(&str) -> Html) -> Html {
+/// Shows `` `names` `` as code and `*new terms*` in italics. `render_text` renders everything but the names.
+fn styled(text: &str, render_text: &dyn Fn(&str) -> Html) -> Html {
     let part = |(n, part): (usize, &str)| {
         if n % 2 == 1 {
-            html! { <em>{ words(part) }</em> }
+            html! { <em>{ render_text(part) }</em> }
         } else {
-            words(part)
+            render_text(part)
         }
     };
     let piece = |piece: CaptionSpan<'_>| match piece {
         CaptionSpan::Name(name) => {
             html! { <code translate="no">{ for name.split_inclusive(' ').map(code_word) }</code> }
         }
-        CaptionSpan::Plain(text) | CaptionSpan::New(text) if text.matches('*').count() % 2 == 1 => words(text),
+        CaptionSpan::Plain(text) | CaptionSpan::New(text) if text.matches('*').count() % 2 == 1 => render_text(text),
         CaptionSpan::Plain(text) | CaptionSpan::New(text) => text.split('*').enumerate().map(part).collect(),
     };
     names(text).map(piece).collect()

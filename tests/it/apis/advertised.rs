@@ -8,7 +8,7 @@ use kafka_terrarium::wire::{ApiKey, BROKER_APIS, Request, RequestKind, Response,
 
 /// The APIs that a real Kafka 4.1.1 broker advertised with default configs: name, minimum version, and maximum version.
 /// The share APIs have the versions that Kafka 4.4.0 advertised.
-const KAFKAS: [(&str, i16, i16); 73] = [
+const KAFKA_APIS: [(&str, i16, i16); 73] = [
     ("Produce", 0, 13),
     ("Fetch", 4, 18),
     ("ListOffsets", 1, 10),
@@ -84,8 +84,7 @@ const KAFKAS: [(&str, i16, i16); 73] = [
     ("DeleteShareGroupOffsets", 0, 0),
 ];
 
-/// Builds an empty request for `api`.
-fn nothing(api: ApiKey) -> RequestKind {
+fn empty_request(api: ApiKey) -> RequestKind {
     macro_rules! empty {
         ($($api:ident),*) => {
             match api {
@@ -175,7 +174,7 @@ fn nothing(api: ApiKey) -> RequestKind {
 #[test]
 fn brokers_advertise_the_same_apis_and_versions_as_kafka() {
     let ours: Vec<_> = BROKER_APIS.iter().map(|range| (api_name(range.api), range.min, range.max)).collect();
-    assert_eq!(ours, KAFKAS.map(|(name, min, max)| (name.to_owned(), min, max)));
+    assert_eq!(ours, KAFKA_APIS.map(|(name, min, max)| (name.to_owned(), min, max)));
 }
 
 #[test]
@@ -184,13 +183,13 @@ fn every_advertised_version_gets_a_response() {
         // As in Kafka, Produce is advertised from version 0 but only served from version 3.
         let first = if range.api == ApiKey::Produce { 3 } else { range.min };
         for version in first..=range.max {
-            Client::connect().ask(range.api, version, nothing(range.api));
+            Client::connect().request(range.api, version, empty_request(range.api));
         }
     }
 }
 
 /// Faults to apply to a cluster of three brokers and three controllers before sending requests to broker 1.
-const STATES: [&str; 8] = [
+const FAULT_SCRIPTS: [&str; 8] = [
     "crash controller 101\ncrash controller 102\ncrash controller 103\nrun 1s",
     "crash controller 101\ncrash controller 102\nrun 5s",
     "pause controller()",
@@ -205,7 +204,7 @@ const STATES: [&str; 8] = [
 /// error.
 #[test]
 fn every_api_responds_in_an_unhealthy_cluster() {
-    for state in STATES {
+    for state in FAULT_SCRIPTS {
         let script = format!("cluster --brokers 3 --controllers 3\n{state}");
         let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
         runner.finish();
@@ -214,7 +213,7 @@ fn every_api_responds_in_an_unhealthy_cluster() {
         let conns = BROKER_APIS.iter().map(|_| world.external_connect(1).expect("broker 1")).collect::<Vec<_>>();
         world.run_until(world.now() + SimDuration::from_millis(100));
         for (range, conn) in BROKER_APIS.iter().zip(&conns) {
-            let (api, version, body) = (range.api, range.max, nothing(range.api));
+            let (api, version, body) = (range.api, range.max, empty_request(range.api));
             let request = Request { api, version, correlation_id: 1, client_id: "outside".into(), body };
             world.external_send(*conn, request.frame().slice(4..));
         }

@@ -4,9 +4,9 @@ use super::*;
 use uuid::Uuid;
 
 /// A fetch session that reads at most 300 bytes per topic at a time, and waits for 1,000 bytes in total.
-struct Reader {
+struct FetchSession {
     client: Client,
-    session: i32,
+    session_id: i32,
     epoch: i32,
     topics: [Uuid; 2],
     offsets: [i64; 2],
@@ -15,7 +15,7 @@ struct Reader {
 /// The result of a fetch: whether the broker delayed it, and the base offsets of each topic's complete batches.
 type FetchedBatches = (bool, [Vec<i64>; 2]);
 
-impl Reader {
+impl FetchSession {
     /// Creates one topic with twelve single-record batches, and one with three 30-record batches that far exceed the
     /// limit.
     fn new() -> Self {
@@ -30,45 +30,45 @@ impl Reader {
         for (id, batches, records) in [(topics[0], 12, 1), (topics[1], 3, 30)] {
             for _ in 0..batches {
                 let body = produce_body(13, 1, id, records::build(&vec![record.clone(); records]));
-                client.ask(ApiKey::Produce, 13, body);
+                client.request(ApiKey::Produce, 13, body);
             }
         }
-        client.patience_ms = 100;
-        Self { client, session: 0, epoch: 0, topics, offsets: [0; 2] }
+        client.response_wait_ms = 100;
+        Self { client, session_id: 0, epoch: 0, topics, offsets: [0; 2] }
     }
 
     fn fetch(&mut self) -> FetchedBatches {
-        let topic = |at: usize| {
-            let partition = FetchPartition::default().with_fetch_offset(self.offsets[at]).with_partition_max_bytes(300);
-            FetchTopic::default().with_topic_id(self.topics[at]).with_partitions(vec![partition])
+        let topic = |index: usize| {
+            let partition = FetchPartition::default().with_fetch_offset(self.offsets[index]).with_partition_max_bytes(300);
+            FetchTopic::default().with_topic_id(self.topics[index]).with_partitions(vec![partition])
         };
         let request = FetchRequest::default()
             .with_max_bytes(50 << 20)
             .with_min_bytes(1_000)
             .with_max_wait_ms(500)
-            .with_session_id(self.session)
+            .with_session_id(self.session_id)
             .with_session_epoch(self.epoch)
             .with_topics(vec![topic(0), topic(1)]);
         self.client.send(ApiKey::Fetch, 18, RequestKind::Fetch(request));
         let mut frames = self.client.world.external_take(self.client.conn);
-        let is_held_back = frames.is_empty();
-        if is_held_back {
+        let is_delayed = frames.is_empty();
+        if is_delayed {
             self.client.wait(450);
             frames = self.client.world.external_take(self.client.conn);
         }
-        let answer = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("it is an answer");
-        let ResponseKind::Fetch(answer) = answer.body else { panic!("Fetch") };
-        (self.session, self.epoch) = (answer.session_id, self.epoch + 1);
-        let mut brought = [Vec::new(), Vec::new()];
-        for topic in &answer.responses {
-            let at = self.topics.iter().position(|id| *id == topic.topic_id).expect("it was asked for");
+        let response = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("it is an answer");
+        let ResponseKind::Fetch(response) = response.body else { panic!("Fetch") };
+        (self.session_id, self.epoch) = (response.session_id, self.epoch + 1);
+        let mut fetched = [Vec::new(), Vec::new()];
+        for topic in &response.responses {
+            let index = self.topics.iter().position(|id| *id == topic.topic_id).expect("it was asked for");
             let bytes = topic.partitions[0].records.clone().unwrap_or_default();
             for (header, _) in records::split(bytes).expect("whole batches, and a part of one") {
-                brought[at].push(header.base_offset);
-                self.offsets[at] = header.next_offset();
+                fetched[index].push(header.base_offset);
+                self.offsets[index] = header.next_offset();
             }
         }
-        (is_held_back, brought)
+        (is_delayed, fetched)
     }
 }
 
@@ -76,8 +76,8 @@ impl Reader {
 /// back. Once its topic is first, the batch is returned whole, and is large enough to complete the fetch immediately.
 #[test]
 fn an_oversized_batch_is_not_starved() {
-    let mut reader = Reader::new();
-    let brought: Vec<FetchedBatches> = (0..6).map(|_| reader.fetch()).collect();
+    let mut session = FetchSession::new();
+    let fetched: Vec<FetchedBatches> = (0..6).map(|_| session.fetch()).collect();
     let expected = [
         (true, [vec![0], vec![]]),
         (true, [vec![1], vec![]]),
@@ -86,5 +86,5 @@ fn an_oversized_batch_is_not_starved() {
         (false, [vec![4], vec![60]]),
         (true, [vec![5], vec![]]),
     ];
-    assert_eq!(brought, expected);
+    assert_eq!(fetched, expected);
 }

@@ -1,15 +1,15 @@
 //! Tests every advertised version of every API from an external client, including requests that a broker must reject.
 
 mod advertised;
-mod authorized;
-mod coordinated;
+mod authorization;
+mod transaction_coordinator;
 mod fetching;
 mod groups;
 mod limits;
-mod logins;
+mod sasl;
 mod quotas;
 mod shares;
-mod switched_off;
+mod disabled_features;
 mod transactions;
 
 use bytes::{BufMut, Bytes, BytesMut};
@@ -42,25 +42,24 @@ struct Client {
     world: World,
     conn: ConnId,
     correlation_id: i32,
-    /// How long to wait for a response.
-    patience_ms: u64,
+    response_wait_ms: u64,
 }
 
 impl Client {
     /// Connects to a one-broker cluster with the single-partition topic `orders`.
     fn connect() -> Self {
-        Self::to(ClusterSpec::single())
+        Self::connect_to(ClusterSpec::single())
     }
 
     /// Like `connect`, but with a custom cluster spec.
-    fn to(spec: ClusterSpec) -> Self {
+    fn connect_to(spec: ClusterSpec) -> Self {
         let mut world = World::new(spec, 1);
         assert!(world.boot(SimTime::ZERO + SimDuration::from_secs(10)));
         let args = "--create --topic orders --partitions 1 --replication-factor 1 --config max.message.bytes=1000";
         let create = Invocation::new("kafka-topics", args.split(' '));
         world.apply("", &Command::Tool(create)).unwrap();
         let conn = world.external_connect(1).unwrap();
-        let mut client = Self { world, conn, correlation_id: 0, patience_ms: 500 };
+        let mut client = Self { world, conn, correlation_id: 0, response_wait_ms: 500 };
         client.wait(1_000);
         client
     }
@@ -78,10 +77,10 @@ impl Client {
         assert_eq!(frame.len(), request.size());
         assert_eq!(Request::decode(&frame.slice(4..)), Ok(request));
         self.world.external_send(self.conn, frame.slice(4..));
-        self.wait(self.patience_ms);
+        self.wait(self.response_wait_ms);
     }
 
-    fn ask(&mut self, api: ApiKey, version: i16, body: RequestKind) -> ResponseKind {
+    fn request(&mut self, api: ApiKey, version: i16, body: RequestKind) -> ResponseKind {
         self.send(api, version, body);
         let frames = self.world.external_take(self.conn);
         assert_eq!(frames.len(), 1, "{api:?} v{version}");
@@ -94,7 +93,7 @@ impl Client {
 
     fn produce(&mut self, version: i16, acks: i16, batch: Bytes) -> PartitionProduceResponse {
         let body = produce_body(version, acks, self.topic_id(), batch);
-        let ResponseKind::Produce(response) = self.ask(ApiKey::Produce, version, body) else { panic!("Produce") };
+        let ResponseKind::Produce(response) = self.request(ApiKey::Produce, version, body) else { panic!("Produce") };
         response.responses[0].partition_responses[0].clone()
     }
 
@@ -146,12 +145,12 @@ fn api_versions() {
             .with_client_software_name(StrBytes::from_static_str("rdkafka"))
             .with_client_software_version(StrBytes::from_static_str("2.15.0"));
         let body = RequestKind::ApiVersions(if version >= 3 { named } else { request });
-        let ResponseKind::ApiVersions(answer) = client.ask(ApiKey::ApiVersions, version, body) else { panic!() };
-        assert_eq!((answer.error_code, answer.api_keys.len()), (0, BROKER_APIS.len()));
+        let ResponseKind::ApiVersions(response) = client.request(ApiKey::ApiVersions, version, body) else { panic!() };
+        assert_eq!((response.error_code, response.api_keys.len()), (0, BROKER_APIS.len()));
     }
     let nameless = RequestKind::ApiVersions(ApiVersionsRequest::default());
-    let ResponseKind::ApiVersions(answer) = client.ask(ApiKey::ApiVersions, 4, nameless) else { panic!() };
-    assert_eq!(ErrorCode(answer.error_code), ErrorCode::INVALID_REQUEST);
+    let ResponseKind::ApiVersions(response) = client.request(ApiKey::ApiVersions, 4, nameless) else { panic!() };
+    assert_eq!(ErrorCode(response.error_code), ErrorCode::INVALID_REQUEST);
 }
 
 #[test]
@@ -161,29 +160,29 @@ fn metadata() {
         let topic = MetadataRequestTopic::default().with_name(Some(orders()));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
         let body = RequestKind::Metadata(request);
-        let ResponseKind::Metadata(answer) = client.ask(ApiKey::Metadata, version, body) else { panic!() };
-        assert_eq!(answer.brokers[0].port, 9092);
-        assert_eq!(answer.topics[0].partitions[0].leader_id, BrokerId(1));
-        assert_eq!(answer.topics[0].error_code, 0);
+        let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, version, body) else { panic!() };
+        assert_eq!(response.brokers[0].port, 9092);
+        assert_eq!(response.topics[0].partitions[0].leader_id, BrokerId(1));
+        assert_eq!(response.topics[0].error_code, 0);
     }
     let unknown = MetadataRequestTopic::default().with_name(None).with_topic_id(uuid::Uuid::from_u128(9));
     let body = RequestKind::Metadata(MetadataRequest::default().with_topics(Some(vec![unknown])));
-    let ResponseKind::Metadata(answer) = client.ask(ApiKey::Metadata, 12, body) else { panic!() };
-    assert_eq!(ErrorCode(answer.topics[0].error_code), ErrorCode::UNKNOWN_TOPIC_ID);
+    let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, 12, body) else { panic!() };
+    assert_eq!(ErrorCode(response.topics[0].error_code), ErrorCode::UNKNOWN_TOPIC_ID);
 }
 
 #[test]
 fn metadata_auto_creates_a_topic_that_the_next_request_finds() {
     let mut client = Client::connect();
-    let asking = |allow| {
+    let build_request = |allow| {
         let topic = MetadataRequestTopic::default().with_name(Some(TopicName(StrBytes::from_static_str("new"))));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
         RequestKind::Metadata(request.with_allow_auto_topic_creation(allow))
     };
     let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     for (allow, expected) in [(false, unknown), (true, unknown), (false, ErrorCode::NONE)] {
-        let ResponseKind::Metadata(answer) = client.ask(ApiKey::Metadata, 13, asking(allow)) else { panic!() };
-        assert_eq!(ErrorCode(answer.topics[0].error_code), expected);
+        let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, 13, build_request(allow)) else { panic!() };
+        assert_eq!(ErrorCode(response.topics[0].error_code), expected);
     }
 }
 
@@ -201,8 +200,8 @@ fn create_topics() {
         {
             request.validate_only = validate_only;
             let body = RequestKind::CreateTopics(request.clone());
-            let ResponseKind::CreateTopics(answer) = client.ask(ApiKey::CreateTopics, version, body) else { panic!() };
-            assert_eq!(ErrorCode(answer.topics[0].error_code), expected);
+            let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, version, body) else { panic!() };
+            assert_eq!(ErrorCode(response.topics[0].error_code), expected);
         }
     }
 }
@@ -212,14 +211,14 @@ fn produce_and_fetch() {
     let mut client = Client::connect();
     for version in versions(ApiKey::Produce) {
         let end = client.log_end_offset();
-        let answer = client.produce(version, 1, batch(10));
-        assert_eq!((answer.error_code, answer.base_offset), (0, end), "v{version}");
+        let response = client.produce(version, 1, batch(10));
+        assert_eq!((response.error_code, response.base_offset), (0, end), "v{version}");
     }
     let id = client.topic_id();
     for version in versions(ApiKey::Fetch) {
         let body = fetch_body(version, id, 3, 0);
-        let ResponseKind::Fetch(answer) = client.ask(ApiKey::Fetch, version, body) else { panic!() };
-        let partition = &answer.responses[0].partitions[0];
+        let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, version, body) else { panic!() };
+        let partition = &response.responses[0].partitions[0];
         assert_eq!((partition.error_code, partition.high_watermark), (0, client.log_end_offset()));
         let batches = records::split(partition.records.clone().unwrap()).unwrap();
         assert_eq!(batches[0].0.base_offset, 3);
@@ -230,20 +229,20 @@ fn produce_and_fetch() {
         (end + 1, 0, ErrorCode::OFFSET_OUT_OF_RANGE),
         (-1, 0, ErrorCode::OFFSET_OUT_OF_RANGE),
     ] {
-        let ResponseKind::Fetch(answer) = client.ask(ApiKey::Fetch, 18, fetch_body(18, id, offset, epoch)) else {
+        let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, 18, fetch_body(18, id, offset, epoch)) else {
             panic!()
         };
-        assert_eq!(ErrorCode(answer.responses[0].partitions[0].error_code), expected);
+        assert_eq!(ErrorCode(response.responses[0].partitions[0].error_code), expected);
     }
-    let elsewhere = fetch_body(18, uuid::Uuid::from_u128(9), 0, 0);
-    let ResponseKind::Fetch(answer) = client.ask(ApiKey::Fetch, 18, elsewhere) else { panic!() };
-    assert_eq!(ErrorCode(answer.responses[0].partitions[0].error_code), ErrorCode::UNKNOWN_TOPIC_ID);
+    let unknown_topic = fetch_body(18, uuid::Uuid::from_u128(9), 0, 0);
+    let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, 18, unknown_topic) else { panic!() };
+    assert_eq!(ErrorCode(response.responses[0].partitions[0].error_code), ErrorCode::UNKNOWN_TOPIC_ID);
 }
 
 #[test]
 fn init_producer_id() {
     let mut client = Client::connect();
-    let asking = |transactional_id: Option<&str>, id: i64, epoch: i16, version: i16| {
+    let build_request = |transactional_id: Option<&str>, id: i64, epoch: i16, version: i16| {
         let request = InitProducerIdRequest::default()
             .with_transactional_id(transactional_id.map(|id| TransactionalId(StrBytes::from_string(id.to_string()))))
             .with_transaction_timeout_ms(60_000);
@@ -252,28 +251,28 @@ fn init_producer_id() {
             _ => request.with_producer_id(ProducerId(id)).with_producer_epoch(epoch),
         })
     };
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for version in [0].into_iter().chain(versions(ApiKey::InitProducerId)) {
-        let ResponseKind::InitProducerId(answer) =
-            client.ask(ApiKey::InitProducerId, version, asking(None, -1, -1, version))
+        let ResponseKind::InitProducerId(response) =
+            client.request(ApiKey::InitProducerId, version, build_request(None, -1, -1, version))
         else {
             panic!()
         };
-        answers.push((ErrorCode(answer.error_code), answer.producer_id.0, answer.producer_epoch));
+        responses.push((ErrorCode(response.error_code), response.producer_id.0, response.producer_epoch));
     }
     // The first request fails because the broker has no producer IDs yet. The broker then gets a block from the
     // controller.
-    assert_eq!(answers[0], (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, -1, -1));
-    assert_eq!(answers[1..], [0, 1, 2, 3, 4, 5].map(|id| (ErrorCode::NONE, id, 0)));
+    assert_eq!(responses[0], (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, -1, -1));
+    assert_eq!(responses[1..], [0, 1, 2, 3, 4, 5].map(|id| (ErrorCode::NONE, id, 0)));
     for (transactional_id, id, epoch) in [(Some(""), -1, -1), (None, 5, -1), (None, -1, 5)] {
-        let body = asking(transactional_id, id, epoch, 5);
-        let ResponseKind::InitProducerId(answer) = client.ask(ApiKey::InitProducerId, 5, body) else { panic!() };
-        assert_eq!(ErrorCode(answer.error_code), ErrorCode::INVALID_REQUEST);
+        let body = build_request(transactional_id, id, epoch, 5);
+        let ResponseKind::InitProducerId(response) = client.request(ApiKey::InitProducerId, 5, body) else { panic!() };
+        assert_eq!(ErrorCode(response.error_code), ErrorCode::INVALID_REQUEST);
     }
 }
 
 /// Builds a compressed batch of three records with a producer ID and sequence number.
-fn stamped(codec: Compression, base_sequence: i32) -> Bytes {
+fn idempotent_batch(codec: Compression, base_sequence: i32) -> Bytes {
     let records: Vec<Record> = (0..3)
         .map(|n| Record { timestamp_ms: 5 + n, value: Some(vec![b'v'; 50].into()), ..Record::default() })
         .collect();
@@ -284,15 +283,15 @@ fn stamped(codec: Compression, base_sequence: i32) -> Bytes {
 #[test]
 fn a_duplicate_batch_is_acknowledged_but_not_appended() {
     let mut client = Client::connect();
-    let first = client.produce(13, 1, stamped(Compression::None, 0));
+    let first = client.produce(13, 1, idempotent_batch(Compression::None, 0));
     assert_eq!((first.error_code, first.base_offset), (0, 0));
-    let second = client.produce(13, -1, stamped(Compression::Lz4, 3));
+    let second = client.produce(13, -1, idempotent_batch(Compression::Lz4, 3));
     assert_eq!((second.error_code, second.base_offset), (0, 3));
     for acks in [1, -1] {
-        let again = client.produce(13, acks, stamped(Compression::None, 0));
+        let again = client.produce(13, acks, idempotent_batch(Compression::None, 0));
         assert_eq!((again.error_code, again.base_offset, client.log_end_offset()), (0, 0, 6));
     }
-    let ahead = client.produce(13, 1, stamped(Compression::None, 9));
+    let ahead = client.produce(13, 1, idempotent_batch(Compression::None, 9));
     assert_eq!(ErrorCode(ahead.error_code), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
     assert_eq!(client.log_end_offset(), 6);
 }
@@ -301,18 +300,18 @@ fn a_duplicate_batch_is_acknowledged_but_not_appended() {
 fn compressed_batches() {
     let mut client = Client::connect();
     for (n, codec) in CODECS.into_iter().enumerate() {
-        let answer = client.produce(13, 1, stamped(codec, 3 * n as i32));
-        assert_eq!((answer.error_code, answer.base_offset), (0, 3 * n as i64), "{codec}");
+        let response = client.produce(13, 1, idempotent_batch(codec, 3 * n as i32));
+        assert_eq!((response.error_code, response.base_offset), (0, 3 * n as i64), "{codec}");
     }
-    let too_early = client.produce(6, 1, stamped(Compression::Zstd, 15));
+    let too_early = client.produce(6, 1, idempotent_batch(Compression::Zstd, 15));
     assert_eq!(ErrorCode(too_early.error_code), ErrorCode::UNSUPPORTED_COMPRESSION_TYPE);
     // The checksum is valid, but the data can't be decompressed.
-    let mut damaged = stamped(Compression::Gzip, 15).to_vec();
+    let mut damaged = idempotent_batch(Compression::Gzip, 15).to_vec();
     let middle = damaged.len() - 15;
     damaged[middle..].fill(0xff);
     let stamp = ProducerStamp { producer_id: 9, epoch: 0, base_sequence: 15 };
-    let answer = client.produce(13, 1, records::restamp(&damaged.into(), stamp));
-    assert_eq!(ErrorCode(answer.error_code), ErrorCode::UNKNOWN_SERVER_ERROR);
+    let response = client.produce(13, 1, records::restamp(&damaged.into(), stamp));
+    assert_eq!(ErrorCode(response.error_code), ErrorCode::UNKNOWN_SERVER_ERROR);
     assert_eq!(client.log_end_offset(), 15);
 }
 
@@ -331,7 +330,7 @@ fn batches_are_stored_with_the_topics_compression_type() {
         let args = format!("--alter --topic orders --add-config compression.type={name}");
         client.world.apply("", &Command::Tool(Invocation::new("kafka-configs", args.split(' ')))).unwrap();
         client.wait(1_000);
-        assert_eq!(client.produce(13, 1, stamped(Compression::Lz4, 3 * n as i32)).error_code, 0, "{name}");
+        assert_eq!(client.produce(13, 1, idempotent_batch(Compression::Lz4, 3 * n as i32)).error_code, 0, "{name}");
         let log = client.world.replica(1, &TopicPartition::new("orders", 0)).unwrap();
         let batch = log.batch_at(3 * n as i64).unwrap();
         assert_eq!(records::header(&batch.bytes).unwrap().compression(), Ok(stored), "{name}");
@@ -374,8 +373,8 @@ fn list_offsets() {
             let topic = ListOffsetsTopic::default().with_name(orders()).with_partitions(vec![partition]);
             let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
             let body = RequestKind::ListOffsets(request);
-            let ResponseKind::ListOffsets(answer) = client.ask(ApiKey::ListOffsets, version, body) else { panic!() };
-            let partition = &answer.topics[0].partitions[0];
+            let ResponseKind::ListOffsets(response) = client.request(ApiKey::ListOffsets, version, body) else { panic!() };
+            let partition = &response.topics[0].partitions[0];
             assert_eq!((partition.error_code, partition.offset), (0, expected), "v{version} {timestamp}");
         }
     }
@@ -415,9 +414,9 @@ fn produce_rejects_what_kafka_rejects() {
         assert_eq!(ErrorCode(client.produce(13, acks, batch).error_code), expected);
     }
     assert_eq!(client.log_end_offset(), 0, "nothing of it was appended");
-    let elsewhere = produce_body(13, 1, uuid::Uuid::from_u128(9), good.clone());
-    let ResponseKind::Produce(answer) = client.ask(ApiKey::Produce, 13, elsewhere) else { panic!() };
-    let error = answer.responses[0].partition_responses[0].error_code;
+    let unknown_topic = produce_body(13, 1, uuid::Uuid::from_u128(9), good.clone());
+    let ResponseKind::Produce(response) = client.request(ApiKey::Produce, 13, unknown_topic) else { panic!() };
+    let error = response.responses[0].partition_responses[0].error_code;
     assert_eq!(ErrorCode(error), ErrorCode::UNKNOWN_TOPIC_ID);
     client.send(ApiKey::Produce, 13, produce_body(13, 0, client.topic_id(), good));
     assert_eq!((client.world.external_take(client.conn).len(), client.log_end_offset()), (0, 1), "acks=0 is silent");
@@ -445,14 +444,14 @@ fn too_many_partitions_and_duplicate_topic_names_are_rejected() {
     };
     let request = CreateTopicsRequest::default().with_topics(vec![topic("a", 9_000), topic("b", 1_001)]);
     let body = RequestKind::CreateTopics(request);
-    let ResponseKind::CreateTopics(answer) = client.ask(ApiKey::CreateTopics, 7, body) else { panic!() };
-    assert!(answer.topics.iter().all(|topic| ErrorCode(topic.error_code) == ErrorCode::POLICY_VIOLATION));
+    let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, 7, body) else { panic!() };
+    assert!(response.topics.iter().all(|topic| ErrorCode(topic.error_code) == ErrorCode::POLICY_VIOLATION));
     assert_eq!(client.world.topics().len(), 1);
     let twice = CreateTopicsRequest::default().with_topics(vec![topic("a", 1), topic("b", 1), topic("a", 2)]);
     let body = RequestKind::CreateTopics(twice);
-    let ResponseKind::CreateTopics(answer) = client.ask(ApiKey::CreateTopics, 7, body) else { panic!() };
-    let answers: Vec<_> = answer.topics.iter().map(|topic| (topic.name.to_string(), topic.error_code)).collect();
-    assert_eq!(answers, [("b".into(), 0), ("a".into(), ErrorCode::INVALID_REQUEST.0)], "once, after the others");
+    let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, 7, body) else { panic!() };
+    let responses: Vec<_> = response.topics.iter().map(|topic| (topic.name.to_string(), topic.error_code)).collect();
+    assert_eq!(responses, [("b".into(), 0), ("a".into(), ErrorCode::INVALID_REQUEST.0)], "once, after the others");
 }
 
 #[test]
@@ -491,15 +490,15 @@ fn invalid_frames_close_the_connection() {
 fn a_fetch_session_returns_only_changes() {
     let mut client = Client::connect();
     let topic_id = client.topic_id();
-    let fetch = |client: &mut Client, id: i32, epoch: i32, named: bool| {
+    let fetch = |client: &mut Client, id: i32, epoch: i32, includes_topics: bool| {
         let RequestKind::Fetch(full) = fetch_body(18, topic_id, 0, 0) else { panic!() };
-        let topics = if named { full.topics.clone() } else { Vec::new() };
+        let topics = if includes_topics { full.topics.clone() } else { Vec::new() };
         let request = full.with_topics(topics).with_session_id(id).with_session_epoch(epoch);
-        let ResponseKind::Fetch(answer) = client.ask(ApiKey::Fetch, 18, RequestKind::Fetch(request)) else { panic!() };
-        (answer.session_id, ErrorCode(answer.error_code), answer.responses.len())
+        let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, 18, RequestKind::Fetch(request)) else { panic!() };
+        (response.session_id, ErrorCode(response.error_code), response.responses.len())
     };
-    let (id, error, mentioned) = fetch(&mut client, 0, 0, true);
-    assert!(id != 0 && error.is_ok() && mentioned == 1);
+    let (id, error, topic_count) = fetch(&mut client, 0, 0, true);
+    assert!(id != 0 && error.is_ok() && topic_count == 1);
     assert_eq!(fetch(&mut client, id, 1, false), (id, ErrorCode::NONE, 0));
     client.produce(13, 1, batch(10));
     assert_eq!(fetch(&mut client, id, 2, false), (id, ErrorCode::NONE, 1));
@@ -522,7 +521,7 @@ fn arbitrary_bytes_never_panic_the_listener() {
         (ApiKey::Fetch, 4, fetch_body(4, uuid::Uuid::nil(), 3, 0)),
     ];
     let mut rng = kafka_terrarium::base::Rng::stream(1, "bytes");
-    let (mut read, mut refused) = (0, 0);
+    let (mut decoded, mut rejected) = (0, 0);
     for (api, version, body) in bodies {
         let client_id = StrBytes::from_static_str("outside");
         let frame = Request { api, version, correlation_id: 1, client_id, body }.frame().slice(4..);
@@ -534,12 +533,12 @@ fn arbitrary_bytes_never_panic_the_listener() {
             }
             bytes.truncate(bytes.len() - rng.below(3) as usize);
             match Request::decode(&bytes.freeze()) {
-                Ok(_) => read += 1,
-                Err(_) => refused += 1,
+                Ok(_) => decoded += 1,
+                Err(_) => rejected += 1,
             }
         }
     }
-    assert!(read > 1_000 && refused > 1_000, "{read} read, {refused} refused");
+    assert!(decoded > 1_000 && rejected > 1_000, "{decoded} read, {rejected} refused");
 }
 
 #[test]
@@ -560,10 +559,10 @@ fn describe_configs() {
                 .with_configuration_keys(Some(vec![StrBytes::from_static_str(config)]));
             let request = DescribeConfigsRequest::default().with_resources(vec![resource]).with_include_synonyms(true);
             let body = RequestKind::DescribeConfigs(request.with_include_documentation(version >= 3));
-            let ResponseKind::DescribeConfigs(answer) = client.ask(ApiKey::DescribeConfigs, version, body) else {
+            let ResponseKind::DescribeConfigs(response) = client.request(ApiKey::DescribeConfigs, version, body) else {
                 panic!()
             };
-            let configs = &answer.results[0].configs;
+            let configs = &response.results[0].configs;
             assert_eq!((configs.len(), configs[0].value.as_deref()), (1, expected), "v{version} {config}");
         }
     }
@@ -580,8 +579,8 @@ fn describe_configs() {
             .with_resource_name(StrBytes::from_static_str(name))
             .with_configuration_keys(None);
         let body = RequestKind::DescribeConfigs(DescribeConfigsRequest::default().with_resources(vec![resource]));
-        let ResponseKind::DescribeConfigs(answer) = client.ask(ApiKey::DescribeConfigs, 4, body) else { panic!() };
-        let result = &answer.results[0];
+        let ResponseKind::DescribeConfigs(response) = client.request(ApiKey::DescribeConfigs, 4, body) else { panic!() };
+        let result = &response.results[0];
         assert_eq!(ErrorCode(result.error_code), error, "{name}");
         let found = result.error_message.as_deref().expect("a message, empty or not");
         assert!(found.contains(message) && found.is_empty() == message.is_empty(), "{found}");
@@ -593,30 +592,30 @@ fn list_config_resources_and_log_directories_and_reassignments() {
     let mut client = Client::connect();
     for version in versions(ApiKey::ListConfigResources) {
         let body = RequestKind::ListConfigResources(ListConfigResourcesRequest::default());
-        let ResponseKind::ListConfigResources(answer) = client.ask(ApiKey::ListConfigResources, version, body) else {
+        let ResponseKind::ListConfigResources(response) = client.request(ApiKey::ListConfigResources, version, body) else {
             panic!()
         };
-        let listed: Vec<_> = answer.config_resources.iter().map(|resource| &*resource.resource_name).collect();
+        let listed: Vec<_> = response.config_resources.iter().map(|resource| &*resource.resource_name).collect();
         assert_eq!(listed, if version == 0 { &[][..] } else { &["1", "1", "orders"] });
     }
     let unknown = RequestKind::ListConfigResources(ListConfigResourcesRequest::default().with_resource_types(vec![7]));
-    let ResponseKind::ListConfigResources(answer) = client.ask(ApiKey::ListConfigResources, 1, unknown) else {
+    let ResponseKind::ListConfigResources(response) = client.request(ApiKey::ListConfigResources, 1, unknown) else {
         panic!()
     };
-    assert_eq!(ErrorCode(answer.error_code), ErrorCode::UNSUPPORTED_VERSION);
+    assert_eq!(ErrorCode(response.error_code), ErrorCode::UNSUPPORTED_VERSION);
     client.produce(13, 1, batch(10));
     for version in versions(ApiKey::DescribeLogDirs) {
         let body = RequestKind::DescribeLogDirs(DescribeLogDirsRequest::default().with_topics(None));
-        let ResponseKind::DescribeLogDirs(answer) = client.ask(ApiKey::DescribeLogDirs, version, body) else {
+        let ResponseKind::DescribeLogDirs(response) = client.request(ApiKey::DescribeLogDirs, version, body) else {
             panic!()
         };
-        let partition = &answer.results[0].topics[0].partitions[0];
+        let partition = &response.results[0].topics[0].partitions[0];
         assert_eq!((partition.partition_size, partition.offset_lag), (batch(10).len() as i64, 0));
     }
     let body = RequestKind::ListPartitionReassignments(ListPartitionReassignmentsRequest::default().with_topics(None));
     let api = ApiKey::ListPartitionReassignments;
-    let ResponseKind::ListPartitionReassignments(answer) = client.ask(api, 0, body) else { panic!() };
-    assert_eq!((answer.error_code, answer.topics.len()), (0, 0));
+    let ResponseKind::ListPartitionReassignments(response) = client.request(api, 0, body) else { panic!() };
+    assert_eq!((response.error_code, response.topics.len()), (0, 0));
 }
 
 #[test]
@@ -642,8 +641,8 @@ fn the_broker_validates_broker_configs() {
             IncrementalAlterConfigsRequest::default().with_resources(resources.clone()),
         );
         let api = ApiKey::IncrementalAlterConfigs;
-        let ResponseKind::IncrementalAlterConfigs(answer) = client.ask(api, version, body) else { panic!() };
-        let messages: Vec<_> = answer.responses.iter().map(|r| r.error_message.as_deref().unwrap_or("")).collect();
+        let ResponseKind::IncrementalAlterConfigs(response) = client.request(api, version, body) else { panic!() };
+        let messages: Vec<_> = response.responses.iter().map(|r| r.error_message.as_deref().unwrap_or("")).collect();
         let expected = [
             "Unexpected broker id, expected 1, but received 2",
             "",
@@ -651,10 +650,10 @@ fn the_broker_validates_broker_configs() {
             "Invalid value x for configuration min.insync.replicas: Not a number of type INT",
         ];
         assert_eq!(messages, expected, "v{version}");
-        let only_refused = IncrementalAlterConfigsRequest::default().with_resources(vec![resources[2].clone()]);
-        let body = RequestKind::IncrementalAlterConfigs(only_refused);
-        let ResponseKind::IncrementalAlterConfigs(answer) = client.ask(api, version, body) else { panic!() };
-        assert_eq!(ErrorCode(answer.responses[0].error_code), ErrorCode::INVALID_REQUEST);
+        let only_rejected = IncrementalAlterConfigsRequest::default().with_resources(vec![resources[2].clone()]);
+        let body = RequestKind::IncrementalAlterConfigs(only_rejected);
+        let ResponseKind::IncrementalAlterConfigs(response) = client.request(api, version, body) else { panic!() };
+        assert_eq!(ErrorCode(response.responses[0].error_code), ErrorCode::INVALID_REQUEST);
     }
 }
 
@@ -670,11 +669,11 @@ fn a_thread_pool_can_at_most_double_in_size() {
             .with_resource_name(StrBytes::from_static_str(broker))
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        let answer = client.ask(ApiKey::IncrementalAlterConfigs, 1, request.into());
-        let ResponseKind::IncrementalAlterConfigs(answer) = answer else { panic!() };
-        let message = answer.responses[0].error_message.as_deref().unwrap_or_default().to_owned();
-        let refused = message.strip_prefix("Invalid value org.apache.kafka.common.config.ConfigException: ");
-        refused.and_then(|why| why.strip_suffix(" for configuration Invalid dynamic configuration")).map(str::to_owned)
+        let response = client.request(ApiKey::IncrementalAlterConfigs, 1, request.into());
+        let ResponseKind::IncrementalAlterConfigs(response) = response else { panic!() };
+        let message = response.responses[0].error_message.as_deref().unwrap_or_default().to_owned();
+        let rejection = message.strip_prefix("Invalid value org.apache.kafka.common.config.ConfigException: ");
+        rejection.and_then(|reason| reason.strip_suffix(" for configuration Invalid dynamic configuration")).map(str::to_owned)
     };
     let failed = "Dynamic thread count update validation failed for num.io.threads";
     let too_many = format!("{failed}=17, value should not be greater than double the current value 8");
@@ -694,14 +693,14 @@ fn error_messages_match_kafka() {
     let unknown =
         AlterConfigsResource::default().with_resource_type(2).with_resource_name(StrBytes::from_static_str("nope"));
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![unknown]).into();
-    let ResponseKind::IncrementalAlterConfigs(response) = client.ask(ApiKey::IncrementalAlterConfigs, 1, request)
+    let ResponseKind::IncrementalAlterConfigs(response) = client.request(ApiKey::IncrementalAlterConfigs, 1, request)
     else {
         panic!()
     };
     assert_eq!(response.responses[0].error_message.as_deref(), Some("The topic 'nope' does not exist."));
 
     let request = DescribeClusterRequest::default().with_endpoint_type(2).into();
-    let ResponseKind::DescribeCluster(response) = client.ask(ApiKey::DescribeCluster, 2, request) else { panic!() };
+    let ResponseKind::DescribeCluster(response) = client.request(ApiKey::DescribeCluster, 2, request) else { panic!() };
     let expected = "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
     assert_eq!(response.error_message.as_deref(), Some(expected));
 }

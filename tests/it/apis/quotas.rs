@@ -21,8 +21,8 @@ impl Client {
     fn fetch_in_session(&mut self, id: i32, epoch: i32, offset: i64) -> FetchResponse {
         let RequestKind::Fetch(body) = fetch_body(12, self.topic_id(), offset, -1) else { panic!("Fetch") };
         let body = body.with_session_id(id).with_session_epoch(epoch);
-        let ResponseKind::Fetch(answer) = self.ask(ApiKey::Fetch, 12, body.into()) else { panic!("Fetch") };
-        answer
+        let ResponseKind::Fetch(response) = self.request(ApiKey::Fetch, 12, body.into()) else { panic!("Fetch") };
+        response
     }
 }
 
@@ -33,10 +33,10 @@ fn a_producer_is_throttled_until_its_average_rate_meets_the_quota() {
     let body = produce_body(9, 1, client.topic_id(), batch(500));
     let (api, client_id) = (ApiKey::Produce, "outside".into());
     let bytes = Request { api, version: 9, correlation_id: 0, client_id, body: body.clone() }.size() as u64 - 4;
-    assert_eq!(client.ask(api, 9, body.clone()).throttle_time(), None, "ten seconds' worth may come at once");
+    assert_eq!(client.request(api, 9, body.clone()).throttle_time(), None, "ten seconds' worth may come at once");
     // Each byte costs 10 ms. Subtract the ten empty windows and the half second since the first request.
     let wait = 2 * bytes * 10 - 10_500;
-    assert_eq!(client.ask(api, 9, body.clone()).throttle_time(), Some(SimDuration::from_millis(wait)));
+    assert_eq!(client.request(api, 9, body.clone()).throttle_time(), Some(SimDuration::from_millis(wait)));
     client.send(api, 9, body);
     client.wait(wait - 1_010);
     assert_eq!(client.log_end_offset(), 2, "the throttled request is written, and the next is not read");
@@ -92,11 +92,11 @@ fn the_most_specific_quota_applies() {
         ("--user ANONYMOUS --client outside", both),
     ];
     let mut client = Client::connect();
-    for (limit, (whom, shared_by)) in (1..).zip(weakest_first) {
-        client.configure(&format!("{whom} --add-config producer_byte_rate={limit}"));
+    for (limit, (entity, shared_by)) in (1..).zip(weakest_first) {
+        client.configure(&format!("{entity} --add-config producer_byte_rate={limit}"));
         let quotas = client.world.cluster_metadata().expect("it runs").quotas();
         let quota = quotas.of("producer_byte_rate", &Caller::ANONYMOUS, &"outside".into()).expect("one is set");
-        assert_eq!((quota.limit, &*quota.shared_by.to_string()), (f64::from(limit), shared_by), "{whom}");
+        assert_eq!((quota.limit, &*quota.shared_by.to_string()), (f64::from(limit), shared_by), "{entity}");
         assert_eq!(quotas.of("consumer_byte_rate", &Caller::ANONYMOUS, &"outside".into()), None);
     }
 }
@@ -110,11 +110,11 @@ fn creating_too_many_partitions_throttles_the_next_topic() {
         client.wait(500);
         let topic = CreatableTopic::default().with_name(TopicName(name.into())).with_replication_factor(1);
         let body = CreateTopicsRequest::default().with_topics(vec![topic.with_num_partitions(partitions)]);
-        let ResponseKind::CreateTopics(answer) = client.ask(ApiKey::CreateTopics, version, body.into()) else {
+        let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, version, body.into()) else {
             panic!()
         };
-        let seconds = (answer.throttle_time_ms + 500) / 1_000;
-        (ErrorCode(answer.topics[0].error_code), seconds, client.world.external_is_ready(client.conn))
+        let seconds = (response.throttle_time_ms + 500) / 1_000;
+        (ErrorCode(response.topics[0].error_code), seconds, client.world.external_is_ready(client.conn))
     };
     // The bucket holds 11 tokens, and the requests are one second apart.
     assert_eq!(create(6, "a", 15), (ErrorCode::NONE, 0, true));

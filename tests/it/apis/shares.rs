@@ -1,6 +1,6 @@
 //! Tests the share APIs from an external client. The expected values come from Kafka 4.4.
 
-use super::transactions::{end, markers, write};
+use super::transactions::{write_markers, markers, write};
 use super::*;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::wire::all_apis;
@@ -25,7 +25,7 @@ fn connect(configs: &str) -> Client {
     runner.finish();
     let mut world = runner.world().clone();
     let conn = world.external_connect(1).unwrap();
-    let mut client = Client { world, conn, correlation_id: 0, patience_ms: 500 };
+    let mut client = Client { world, conn, correlation_id: 0, response_wait_ms: 500 };
     let joined = client.share_heartbeat("a", 0);
     assert_eq!((joined.member_epoch, joined.assignment), (2, Some(share::Assignment::default())));
     client.wait(5_000);
@@ -59,9 +59,9 @@ impl Client {
             rack_id: None,
             subscribed_topic_names,
         };
-        let answer = self.ask(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(body));
-        let ResponseKind::ShareGroupHeartbeat(answer) = answer else { panic!() };
-        answer
+        let response = self.request(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(body));
+        let ResponseKind::ShareGroupHeartbeat(response) = response else { panic!() };
+        response
     }
 
     fn share_request(
@@ -94,8 +94,8 @@ impl Client {
             batch_size: 500,
             ..body
         });
-        let ResponseKind::ShareFetch(answer) = self.ask(ApiKey::ShareFetch, version, body) else { panic!() };
-        answer
+        let ResponseKind::ShareFetch(response) = self.request(ApiKey::ShareFetch, version, body) else { panic!() };
+        response
     }
 
     /// Acquires up to `max_records` in `record_limit` mode, or about as many in `batch_optimized` mode.
@@ -110,19 +110,19 @@ impl Client {
 
     fn acknowledge(&mut self, member: &'static str, epoch: i32, acks: &[(i64, i64, AcknowledgeType)]) -> ErrorCode {
         let body = RequestKind::ShareAcknowledge(self.share_request(member, epoch, acks));
-        let ResponseKind::ShareAcknowledge(answer) = self.ask(ApiKey::ShareAcknowledge, 2, body) else { panic!() };
-        ErrorCode(answer.responses.first().map_or(answer.error_code, |topic| topic.partitions[0].error_code))
+        let ResponseKind::ShareAcknowledge(response) = self.request(ApiKey::ShareAcknowledge, 2, body) else { panic!() };
+        ErrorCode(response.responses.first().map_or(response.error_code, |topic| topic.partitions[0].error_code))
     }
 
     /// Returns the start offset and lag of each partition that has state.
     fn share_offsets(&mut self) -> Vec<(i64, i64)> {
         let groups = vec![share::DescribeOffsetsGroup { group_id: "g".into(), topics: None }];
         let body = RequestKind::DescribeShareGroupOffsets(share::DescribeShareGroupOffsetsRequest { groups });
-        let ResponseKind::DescribeShareGroupOffsets(answer) = self.ask(ApiKey::DescribeShareGroupOffsets, 1, body)
+        let ResponseKind::DescribeShareGroupOffsets(response) = self.request(ApiKey::DescribeShareGroupOffsets, 1, body)
         else {
             panic!()
         };
-        answer.groups[0].topics.iter().flat_map(|topic| &topic.partitions).map(|it| (it.start_offset, it.lag)).collect()
+        response.groups[0].topics.iter().flat_map(|topic| &topic.partitions).map(|it| (it.start_offset, it.lag)).collect()
     }
 
     fn reconnect(&mut self) {
@@ -132,13 +132,13 @@ impl Client {
     }
 }
 
-fn acquired(answer: &ShareFetchResponse) -> Vec<Acquired> {
-    assert_eq!(answer.error_code, 0);
+fn acquired(response: &ShareFetchResponse) -> Vec<Acquired> {
+    assert_eq!(response.error_code, 0);
     let partitions =
-        answer.responses.iter().flat_map(|topic| &topic.partitions).inspect(|it| assert_eq!(it.error_code, 0));
+        response.responses.iter().flat_map(|topic| &topic.partitions).inspect(|partition| assert_eq!(partition.error_code, 0));
     partitions
-        .flat_map(|it| &it.acquired_records)
-        .map(|it| (it.first_offset, it.last_offset, it.delivery_count))
+        .flat_map(|partition| &partition.acquired_records)
+        .map(|range| (range.first_offset, range.last_offset, range.delivery_count))
         .collect()
 }
 
@@ -150,12 +150,12 @@ fn real_bodies_decode_and_encode_to_the_same_bytes() {
         let (api, version) =
             (all_apis().find(|api| format!("{api:?}") == name).unwrap(), version.parse::<i16>().unwrap());
         let body = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
-        let head = if direction == "Request" {
+        let header = if direction == "Request" {
             vec![0, api as u8, 0, version as u8, 0, 0, 0, 1, 0, 0, 0]
         } else {
             vec![0, 0, 0, 1, 0]
         };
-        let frame: Bytes = head.into_iter().chain(body).collect();
+        let frame: Bytes = header.into_iter().chain(body).collect();
         if direction == "Request" {
             let request = Request::decode(&frame).expect(name);
             assert_eq!(request.frame().slice(4..), frame, "{name}");
@@ -212,13 +212,13 @@ fn members_share_a_partition_and_are_fenced_or_expire() {
     assert_eq!(client.share_heartbeat("not a UUID", 0).assignment.unwrap().topic_partitions[0].partitions, [0]);
     assert_eq!(ErrorCode(client.share_heartbeat("a", 9).error_code), ErrorCode::FENCED_MEMBER_EPOCH);
     assert_eq!(client.share_heartbeat("a", 3).member_epoch, 4);
-    let ResponseKind::ListGroups(listed) = client.ask(ApiKey::ListGroups, 5, ListGroupsRequest::default().into())
+    let ResponseKind::ListGroups(listed) = client.request(ApiKey::ListGroups, 5, ListGroupsRequest::default().into())
     else {
         panic!()
     };
     assert_eq!((&*listed.groups[0].group_type, &*listed.groups[0].group_state), ("share", "Stable"));
     let join = JoinGroupRequest::default().with_group_id(GroupId("g".into())).with_session_timeout_ms(10_000);
-    let ResponseKind::JoinGroup(classic) = client.ask(ApiKey::JoinGroup, 9, join.into()) else { panic!() };
+    let ResponseKind::JoinGroup(classic) = client.request(ApiKey::JoinGroup, 9, join.into()) else { panic!() };
     assert_eq!(ErrorCode(classic.error_code), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
     client.wait(46_000);
     assert_eq!(ErrorCode(client.share_heartbeat("a", 4).error_code), ErrorCode::UNKNOWN_MEMBER_ID);
@@ -269,24 +269,24 @@ fn failing_records_go_out_in_smaller_groups_until_they_are_dead_letters() {
     let mut client =
         connect(",errors.deadletterqueue.topic.name=dlq.orders,errors.deadletterqueue.copy.record.enable=true");
     client.append(8);
-    for (nth, expected) in [(0, 7, 1), (0, 7, 2), (0, 7, 3), (0, 3, 4), (0, 0, 5)].into_iter().enumerate() {
-        let epoch = 2 * nth as i32;
+    for (attempt, expected) in [(0, 7, 1), (0, 7, 2), (0, 7, 3), (0, 3, 4), (0, 0, 5)].into_iter().enumerate() {
+        let epoch = 2 * attempt as i32;
         assert_eq!(client.acquire("a", epoch, 500, false), [expected]);
         assert_eq!(client.acknowledge("a", epoch + 1, &[(0, expected.1, Release)]), ErrorCode::NONE);
     }
     client.wait(5_000);
     assert_eq!(client.acquire("a", 10, 500, false), [(1, 1, 5)]);
     let log = client.world.replica(1, &TopicPartition::new("dlq.orders", 0)).unwrap();
-    let (_, letter) = records::decode(&log.batch_at(0).unwrap().bytes).unwrap().remove(0);
+    let (_, dead_letter) = records::decode(&log.batch_at(0).unwrap().bytes).unwrap().remove(0);
     let header = |(name, value): &(String, Option<Bytes>)| {
         format!("{name}:{}", str::from_utf8(value.as_ref().unwrap()).unwrap())
     };
     assert_eq!(
-        letter.headers.iter().map(header).collect::<Vec<_>>().join(","),
+        dead_letter.headers.iter().map(header).collect::<Vec<_>>().join(","),
         "__dlq.errors.topic:orders,__dlq.errors.partition:0,__dlq.errors.offset:0,__dlq.errors.group:g,\
          __dlq.errors.delivery.count:5,__dlq.errors.message:Offset delivery count exceeded the threshold."
     );
-    assert_eq!((letter.value, log.log_end_offset()), (Some("v".into()), 1));
+    assert_eq!((dead_letter.value, log.log_end_offset()), (Some("v".into()), 1));
 }
 
 #[test]
@@ -309,7 +309,7 @@ fn only_read_committed_waits_for_transactions_and_skips_aborted_ones() {
         let mut client = connect(&format!(",share.isolation.level={level}"));
         write(&mut client, (7, 0), 0, 2);
         assert_eq!(client.acquire("a", 0, 500, false), while_open);
-        assert_eq!(end(&mut client, markers((7, 0), false, 0, 0)), ErrorCode::NONE);
+        assert_eq!(write_markers(&mut client, markers((7, 0), false, 0, 0)), ErrorCode::NONE);
         assert_eq!(client.acquire("a", 1, 500, false), [after_abort], "the marker is delivered as a gap");
         assert_eq!(client.acknowledge("a", 2, &[(2, 2, Gap)]), ErrorCode::NONE);
         assert_eq!(client.share_offsets(), [(0, if while_open.is_empty() { 0 } else { 2 })]);
@@ -326,10 +326,10 @@ fn an_empty_groups_offsets_can_be_reset_and_deleted() {
         let partitions = vec![share::PartitionOffset { start_offset: 3, ..Default::default() }];
         let topics = vec![share::TopicOffsets { topic_name: "orders".into(), partitions, ..Default::default() }];
         let body = RequestKind::AlterShareGroupOffsets(share::ChangeOffsetsRequest { group_id: "g".into(), topics });
-        let ResponseKind::AlterShareGroupOffsets(answer) = client.ask(ApiKey::AlterShareGroupOffsets, 0, body) else {
+        let ResponseKind::AlterShareGroupOffsets(response) = client.request(ApiKey::AlterShareGroupOffsets, 0, body) else {
             panic!()
         };
-        ErrorCode(answer.error_code)
+        ErrorCode(response.error_code)
     };
     assert_eq!(alter(&mut client), ErrorCode::NON_EMPTY_GROUP);
     client.share_heartbeat("a", -1);
@@ -337,7 +337,7 @@ fn an_empty_groups_offsets_can_be_reset_and_deleted() {
     assert_eq!((alter(&mut client), client.share_offsets()), (ErrorCode::NONE, vec![(3, 1)]));
     assert_eq!(client.acquire("a", 0, 500, false), [(3, 3, 1)]);
     let delete = DeleteGroupsRequest::default().with_groups_names(vec![GroupId("g".into())]);
-    let ResponseKind::DeleteGroups(deleted) = client.ask(ApiKey::DeleteGroups, 2, delete.into()) else { panic!() };
+    let ResponseKind::DeleteGroups(deleted) = client.request(ApiKey::DeleteGroups, 2, delete.into()) else { panic!() };
     assert_eq!((deleted.results[0].error_code, client.share_offsets()), (0, vec![]));
     assert_eq!(client.world.broker(1).unwrap().stored_share_partitions(), []);
 }

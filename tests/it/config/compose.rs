@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 /// The output of `docker-compose config`. `compose.py`, in the same directory, generates it and describes the format.
 const CONFIGS: &str = include_str!("../../config/vectors/compose.jsonl");
 
-const BARE: &str = "services:\n  kafka:\n    image: apache/kafka:4.1.1\n";
+const MINIMAL_FILE: &str = "services:\n  kafka:\n    image: apache/kafka:4.1.1\n";
 
 fn has_note(imported: &Imported, text: &str) -> bool {
     imported.report.notes.iter().any(|note| note.message.contains(text))
@@ -18,22 +18,22 @@ fn has_note(imported: &Imported, text: &str) -> bool {
 
 #[test]
 fn a_file_is_read_as_compose_reads_it() {
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for line in CONFIGS.lines() {
         let case: Value = serde_json::from_str(line).expect(line);
         let stored = variables_of(case["dotenv"].as_str().expect(line));
         let variables = |name: &str| stored.iter().rfind(|it| it.0 == name).map(|it| it.1.clone());
-        let imported = Imported::read("c.yml", &format!("{BARE}{}", case["text"].as_str().expect(line)), &variables);
+        let imported = Imported::read("c.yml", &format!("{MINIMAL_FILE}{}", case["text"].as_str().expect(line)), &variables);
         let is_rejected = |it: &Imported| it.report.warnings.iter().any(|it| it.reason.contains("Docker Compose"));
         let result = imported.as_ref().ok().filter(|it| !is_rejected(it)).map(|imported| {
             let broker = Script::parse(&imported.script()).expect(line).spec.brokers.remove(0);
             json!({"rack": broker.rack.as_deref().unwrap_or_default(), "ports": broker.host_ports()})
         });
         if json!(result) != case["result"] {
-            wrong.push(format!("{line}\n  {result:?} {:?}", imported.err()));
+            mismatches.push(format!("{line}\n  {result:?} {:?}", imported.err()));
         }
     }
-    assert!(wrong.is_empty() && CONFIGS.lines().count() > 150, "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty() && CONFIGS.lines().count() > 150, "{}", mismatches.join("\n"));
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn nothing_is_dropped_silently() {
 
 #[test]
 fn separate_clusters_are_checked_separately() {
-    let own = |name: &str, port: u16| {
+    let base_variables = |name: &str, port: u16| {
         format!(
             "KAFKA_LISTENERS=IN://:29092,OUT://:{port} KAFKA_ADVERTISED_LISTENERS=IN://{name}:29092,OUT://localhost:{port} \
              KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=IN:PLAINTEXT,OUT:PLAINTEXT,CONTROLLER:PLAINTEXT \
@@ -118,8 +118,8 @@ fn separate_clusters_are_checked_separately() {
         "KAFKA_ZOOKEEPER_CONNECT=zk-NAME:2181",
         "KAFKA_ZOOKEEPER_CONNECT=zk-east:2181/NAME",
     ] {
-        let node = |name: &str, port: u16, more: &str| {
-            let mut variables = format!("{} {} {more}", own(name, port), mode.replace("NAME", name));
+        let node = |name: &str, port: u16, extra_variables: &str| {
+            let mut variables = format!("{} {} {extra_variables}", base_variables(name, port), mode.replace("NAME", name));
             if mode.contains("ROLES") {
                 variables = variables.replacen("IN://", "CONTROLLER://:9093,IN://", 1)
                     + " KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER";
@@ -129,8 +129,8 @@ fn separate_clusters_are_checked_separately() {
         let others = "  zk-east: {image: zookeeper}\n  zk-west: {image: zookeeper}\n  mirror: {image: a, \
             environment: [A_BOOTSTRAP=east:29092, B_BOOTSTRAP=west:29092], \
             command: 'kafka-topics --bootstrap-server west:29092 --create --topic t'}\n";
-        let file = |more: &str| {
-            read("c.yml", &format!("services:\n{}{}{others}", node("east", 9092, ""), node("west", 9192, more)))
+        let file = |extra_variables: &str| {
+            read("c.yml", &format!("services:\n{}{}{others}", node("east", 9092, ""), node("west", 9192, extra_variables)))
         };
         assert_messages(&file("").report, &[]);
         assert!(file("").summary.starts_with("1 broker, ") && !file("").summary.contains("topic"), "{mode}");
@@ -161,8 +161,8 @@ fn services_reach_the_broker_as_they_do_in_docker() {
         assert_eq!(warnings.iter().all(|it| !it.message.starts_with("app can't")), works, "{text}{warnings:#?}");
         assert!(!works || listeners == named || warnings.is_empty(), "{warnings:#?}");
     }
-    let taken = one_node("", "") + "  web: {image: a, ports: ['9092:80']}\n";
-    assert_messages(&read("c.yml", &taken).report, &["Host port 9092 is published twice."]);
+    let port_conflict = one_node("", "") + "  web: {image: a, ports: ['9092:80']}\n";
+    assert_messages(&read("c.yml", &port_conflict).report, &["Host port 9092 is published twice."]);
 }
 
 #[test]
@@ -182,12 +182,12 @@ fn only_active_brokers_are_imported() {
 
 #[test]
 fn following_the_advice_for_the_host_keeps_containers_working() {
-    let node = |id: u16, keys: &str, more: &str| {
-        let own = format!(
+    let node = |id: u16, keys: &str, extra_variables: &str| {
+        let variables = format!(
             "KAFKA_BROKER_ID={id} KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1 \
-             KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k{id}:9092 {more}"
+             KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k{id}:9092 {extra_variables}"
         );
-        service(&format!("k{id}"), "confluentinc/cp-kafka:7.9.0", keys, &own)
+        service(&format!("k{id}"), "confluentinc/cp-kafka:7.9.0", keys, &variables)
     };
     for (brokers, app) in [(1, "  app: {image: a, environment: [BOOTSTRAP=k1:9092]}\n"), (2, "")] {
         let file = |nodes: String| read("c.yml", &format!("services:\n{nodes}  zk: {{image: zookeeper}}\n{app}"));
@@ -217,7 +217,7 @@ run until acked(a) = 1 and acked(b) = 1 within 10s",
 #[test]
 fn kubernetes_files_are_recognized() {
     let pool = "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaNodePool\nspec: {replicas: 5, roles: [broker]}\n";
-    for (text, what, brokers) in [
+    for (text, kind, brokers) in [
         (&*format!("{pool}---\n{}", pool.replace("broker", "controller")), "a Strimzi resource", 5),
         ("apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nspec:\n  kafka:\n    listeners: []\n", "a Strimzi resource", 3),
         ("apiVersion: apps/v1\nkind: StatefulSet\n", "a Kubernetes resource", 3),
@@ -226,7 +226,7 @@ fn kubernetes_files_are_recognized() {
     ] {
         for name in ["kafka.yaml", "pasted text"] {
             let message = Imported::read(name, text, &|_| None).expect_err(text).message;
-            assert!(message.starts_with(&format!("cannot import {what}: Kubernetes isn't supported")), "{message}");
+            assert!(message.starts_with(&format!("cannot import {kind}: Kubernetes isn't supported")), "{message}");
             assert!(message.contains(&format!("`cluster --brokers {brokers}`")), "{message}");
         }
     }
@@ -241,17 +241,17 @@ fn a_file_that_expands_too_far_is_rejected() {
     let long = "x".repeat(120_000);
     for (text, start) in [
         (
-            format!("x-s: &s {long}\n{BARE}    command: [{}]\n", repeat("*s", 40_000)),
+            format!("x-s: &s {long}\n{MINIMAL_FILE}    command: [{}]\n", repeat("*s", 40_000)),
             "cannot import a file that's larger",
         ),
-        (format!("x-m: &m {{{}}}\n{BARE}", keys(12_000)), "cannot import a list or map with more than 1000"),
+        (format!("x-m: &m {{{}}}\n{MINIMAL_FILE}", keys(12_000)), "cannot import a list or map with more than 1000"),
         (
-            format!("x-m: &m {{{}}}\nx-n: [{}]\n{BARE}", keys(900), repeat("{<<: *m}", 20_000)),
+            format!("x-m: &m {{{}}}\nx-n: [{}]\n{MINIMAL_FILE}", keys(900), repeat("{<<: *m}", 20_000)),
             "cannot import a file that's larger",
         ),
-        (format!("x-0: &a0 a\n{doubling}{BARE}"), "cannot import a file that's larger"),
-        (format!("{BARE}    hostname: {long}\n{copies}"), "cannot import a file that's larger"),
-        (format!("{BARE}    hostname: {}\n", "$LONG".repeat(40_000)), "cannot import a file that's larger"),
+        (format!("x-0: &a0 a\n{doubling}{MINIMAL_FILE}"), "cannot import a file that's larger"),
+        (format!("{MINIMAL_FILE}    hostname: {long}\n{copies}"), "cannot import a file that's larger"),
+        (format!("{MINIMAL_FILE}    hostname: {}\n", "$LONG".repeat(40_000)), "cannot import a file that's larger"),
     ] {
         let message = Imported::read("c.yml", &text, &|_| Some(long.clone())).expect_err(start).message;
         assert!(message.starts_with(start), "{message}");

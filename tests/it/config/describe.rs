@@ -95,17 +95,17 @@ kafka-consumer-groups.sh --describe --all-groups --state
 ";
 
 #[track_caller]
-fn assert_lists(found: &[Warning], expected: &[(u32, &str)]) {
+fn assert_warnings(found: &[Warning], expected: &[(u32, &str)]) {
     let found: Vec<(u32, &str)> = found.iter().map(|it| (it.line, it.message.as_str())).collect();
     assert_eq!(found, expected);
 }
 
 /// Runs a script, and returns what a terminal shows for [`DESCRIBE`].
-fn described(script: &str) -> String {
+fn describe_output(script: &str) -> String {
     let session = run(&format!("{script}{DESCRIBE}"));
     let outputs = session.outputs().iter().filter(|output| output.text.contains("--describe"));
     let shown = outputs.map(|output| match &output.said {
-        CommandResult::Tool(tool) => format!("$ {}\n{}", output.text, tool.said()),
+        CommandResult::Tool(tool) => format!("$ {}\n{}", output.text, tool.combined_output()),
         other => panic!("{other:?}"),
     });
     shown.collect()
@@ -165,7 +165,7 @@ run 15s
 #[test]
 fn unreadable_lines_and_everything_left_out_are_reported() {
     let imported = read("prod", UNHEALTHY);
-    assert_lists(
+    assert_warnings(
         &imported.report.warnings,
         &[
             (1, "Config `message.format.version` was ignored."),
@@ -185,7 +185,7 @@ fn unreadable_lines_and_everything_left_out_are_reported() {
             (18, "`workers a 0 0 1` was ignored."),
         ],
     );
-    assert_lists(
+    assert_warnings(
         &imported.report.notes,
         &[
             (1, "The output doesn't show racks, controllers, broker configs, or brokers without replicas."),
@@ -236,11 +236,11 @@ consumer d1 --topic orders --group dispatch --command-property group.protocol=co
     let sticky = "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
     let spare =
         (1..=3).map(|n| format!("consumer c{n} --topic=-prices.v1 --group cache --command-property {sticky}\n"));
-    let before = described(&format!("{original}{}run 15s\n", spare.collect::<String>()));
+    let before = describe_output(&format!("{original}{}run 15s\n", spare.collect::<String>()));
     let imported = read("prod", &before);
-    assert_lists(&imported.report.warnings, &[]);
+    assert_warnings(&imported.report.warnings, &[]);
     assert_eq!(imported.summary, "4 brokers, 2 topics, 8 partitions, 5 groups, 7 consumers.");
-    let after = described(&imported.script());
+    let after = describe_output(&imported.script());
     // Topic IDs and coordinators are random, and members get new assignments.
     let facts = |text: &str| {
         let mut facts: Vec<String> = Vec::new();
@@ -289,7 +289,7 @@ consumer d1 --topic orders --group dispatch --command-property group.protocol=co
 fn partial_output_still_gives_a_cluster() {
     // `--topics-with-overrides` prints no partitions, and `--under-replicated-partitions` prints nothing else.
     let overrides = read("t", "Topic: a\tPartitionCount: 2\tReplicationFactor: 2\tConfigs: min.insync.replicas=2\n");
-    assert_lists(
+    assert_warnings(
         &overrides.report.warnings,
         &[
             (1, "The model adds 2 brokers that the output doesn't name."),
@@ -299,7 +299,7 @@ fn partial_output_still_gives_a_cluster() {
     );
     run(&format!("{}expect leader(a-1) = 2", overrides.script()));
     let rows = read("t", "\tTopic: a\tPartition: 0\tLeader: 2000001\tReplicas: 2000001,2000000\tIsr: 2000001\n");
-    assert_lists(
+    assert_warnings(
         &rows.report.warnings,
         &[
             (1, "Topic a has 1 partition with a replica out of sync: a-0."),
@@ -312,7 +312,7 @@ fn partial_output_still_gives_a_cluster() {
     let state = "COORDINATOR (ID) ASSIGNMENT-STRATEGY STATE #MEMBERS\nk:9092 (9) stream Stable 3\n";
     let counted = read("t", &(topic("a", 2, 2, 2) + state));
     assert_eq!(counted.summary, "3 brokers, 1 topic, 2 partitions, 1 group, 3 consumers.");
-    assert_lists(
+    assert_warnings(
         &counted.report.warnings,
         &[(5, "The output doesn't name this group."), (5, "The assignor of group my-group isn't simulated.")],
     );
@@ -330,20 +330,20 @@ fn a_later_table_replaces_the_members_of_an_earlier_one() {
 #[test]
 fn clusters_beyond_a_limit_get_an_error_that_names_it() {
     let topics = |n: usize| (0..n).map(|n| topic(&format!("t{n}"), 1, 3, 3)).collect::<String>();
-    let one = topic("a", 1, 3, 3);
+    let one_topic = topic("a", 1, 3, 3);
     let groups: String = (0..101).map(|n| group(&format!("g{n}"), "a", 1)).collect();
     for (text, message) in [
         (topic("a", 101, 101, 1), "101 brokers: the limit is 100."),
         (topics(201), "201 topics: the limit is 200."),
         (topics(5_001), "more than 5000 topics: the limit is 200."),
         (topic("a", 5_001, 3, 3), "5001 partitions: the limit is 5000."),
-        (one.replace("Count: 1", "Count: 2147483647"), "2147483647 partitions: the limit is 5000."),
+        (one_topic.replace("Count: 1", "Count: 2147483647"), "2147483647 partitions: the limit is 5000."),
         (topic("a", 4_001, 5, 5), "20005 replicas: the limit is 20000."),
-        (one.clone() + &groups, "101 groups: the limit is 100."),
-        (one.clone() + &group("g", "a", 301), "301 consumers: the limit is 300."),
-        (one.clone() + &group("g", "a", 5_001), "more than 5000 consumers: the limit is 300."),
-        (one.clone() + &"what\n".repeat(1_001), "more than 1000 unreadable lines"),
-        (one.clone() + &" ".repeat((4 << 20) + 1 - one.len()), "4194305 bytes: the limit is 4194304."),
+        (one_topic.clone() + &groups, "101 groups: the limit is 100."),
+        (one_topic.clone() + &group("g", "a", 301), "301 consumers: the limit is 300."),
+        (one_topic.clone() + &group("g", "a", 5_001), "more than 5000 consumers: the limit is 300."),
+        (one_topic.clone() + &"what\n".repeat(1_001), "more than 1000 unreadable lines"),
+        (one_topic.clone() + &" ".repeat((4 << 20) + 1 - one_topic.len()), "4194305 bytes: the limit is 4194304."),
         (topic("a.b", 1, 1, 1) + &topic("a_b", 1, 1, 1), "both a.b and a_b: their names collide"),
     ] {
         let error = Imported::read("t", &text, &|_| None).expect_err(message);
@@ -369,14 +369,14 @@ fn the_shape_is_that_of_the_largest_topic_that_a_group_reads() {
 
 #[test]
 fn the_command_line_recognizes_the_output_by_its_contents() {
-    let ran = terrarium(&["run", "-"], KAFKA_4);
-    assert_eq!(ran.status, 0, "{}", ran.err);
-    assert!(ran.out.contains("Created topic orders."), "{}", ran.out);
-    assert!(ran.err.contains(":7: note: Offsets and lag are left out."), "{}", ran.err);
+    let result = terrarium(&["run", "-"], KAFKA_4);
+    assert_eq!(result.status, 0, "{}", result.err);
+    assert!(result.out.contains("Created topic orders."), "{}", result.out);
+    assert!(result.err.contains(":7: note: Offsets and lag are left out."), "{}", result.err);
     // A script can contain such output.
     let script = format!("kafka-console-producer.sh --topic a <<END\n{}END\n", topic("b", 1, 1, 1));
-    let ran = terrarium(&["run", "-"], &script).out;
-    assert!(ran.contains("kafka-console-producer.sh") && !ran.contains("Created topic b."), "{ran}");
+    let output = terrarium(&["run", "-"], &script).out;
+    assert!(output.contains("kafka-console-producer.sh") && !output.contains("Created topic b."), "{output}");
 }
 
 #[test]
@@ -416,12 +416,12 @@ fn damaged_output_gives_an_error_or_a_script_that_runs() {
             let start = below(chars.len());
             let end = (start + [0, 1, below(12), below(200)][below(4)]).min(chars.len() - 1);
             let from = below(chars.len());
-            let new: Vec<char> = match below(3) {
+            let replacement: Vec<char> = match below(3) {
                 0 => Vec::new(),
                 1 => PIECES[below(PIECES.len())].chars().collect(),
                 _ => chars[from..].iter().copied().take(below(200)).collect(),
             };
-            chars.splice(start..end, new);
+            chars.splice(start..end, replacement);
         }
         let text: String = chars.into_iter().collect();
         let lines = 1..=text.split(['\n', '\r']).count() as u32;
@@ -443,8 +443,8 @@ fn damaged_output_gives_an_error_or_a_script_that_runs() {
                 let all = imported.report.warnings.iter().chain(&imported.report.notes);
                 assert!(all.flat_map(|it| it.also.iter().chain([&it.line])).all(|line| lines.contains(line)), "{text}");
                 // A line that's added to the text is either read or reported.
-                let more = read("t", &format!("{text}\n\nstray words"));
-                assert!(more.report.warnings.iter().any(|it| it.message == "`stray words` was ignored."), "{text}");
+                let with_stray_line = read("t", &format!("{text}\n\nstray words"));
+                assert!(with_stray_line.report.warnings.iter().any(|it| it.message == "`stray words` was ignored."), "{text}");
                 imports += 1;
                 if imports % 100 == 0 {
                     run(&imported.script());
@@ -457,26 +457,26 @@ fn damaged_output_gives_an_error_or_a_script_that_runs() {
 
 #[test]
 fn output_that_cannot_be_restored_gets_a_warning_with_the_cause() {
-    let whole = topic("a", 1, 2, 2).replace("Configs:", "Configs: retention.ms=604800000");
+    let complete = topic("a", 1, 2, 2).replace("Configs:", "Configs: retention.ms=604800000");
     let wrapped_table = group("g", "a", 1).replace(" CONSUMER-ID", "\nCONSUMER-ID").replace(" c-0", "\nc-0");
     for (text, cause) in [
-        (whole.replace("604800000", "60..."), "shortened or cut off"),
-        (whole.replace("604800000", "604800000,min.ins"), "shortened or cut off"),
-        (whole.replace("Isr: 1,2", "Isr: 1,"), "wrapped or cut off"),
-        (whole.replace("Isr: 1,2", "Isr:"), "the leader, broker 1, isn't in the ISR"),
-        (whole.clone() + "[...]\n", "The output was shortened here"),
-        (whole.clone() + &wrapped_table, "This table's lines were wrapped"),
-        (whole.clone() + "Topic: b/c\n\nPartition: 1 Leader: 1 Replicas: 1 Isr: 1", "its topic above it"),
-        (whole.clone() + "Consumer group 'g' has no active members.", "no members, and the output shows no committed"),
+        (complete.replace("604800000", "60..."), "shortened or cut off"),
+        (complete.replace("604800000", "604800000,min.ins"), "shortened or cut off"),
+        (complete.replace("Isr: 1,2", "Isr: 1,"), "wrapped or cut off"),
+        (complete.replace("Isr: 1,2", "Isr:"), "the leader, broker 1, isn't in the ISR"),
+        (complete.clone() + "[...]\n", "The output was shortened here"),
+        (complete.clone() + &wrapped_table, "This table's lines were wrapped"),
+        (complete.clone() + "Topic: b/c\n\nPartition: 1 Leader: 1 Replicas: 1 Isr: 1", "its topic above it"),
+        (complete.clone() + "Consumer group 'g' has no active members.", "no members, and the output shows no committed"),
     ] {
         let imported = read("t", &text);
         assert!(imported.report.warnings.iter().any(|it| it.reason.contains(cause)), "{text}\n{:#?}", imported.report);
         assert_eq!(imported.summary, "2 brokers, 1 topic, 1 partition.", "{text}");
     }
     // A stray word isn't the rest of the line above it.
-    let stray = read("t", &whole.replace('\n', "\ndone\n"));
-    assert_eq!(stray.script(), read("t", &whole).script());
-    assert_lists(&stray.report.warnings, &[(2, "`done` was ignored.")]);
+    let stray = read("t", &complete.replace('\n', "\ndone\n"));
+    assert_eq!(stray.script(), read("t", &complete).script());
+    assert_warnings(&stray.report.warnings, &[(2, "`done` was ignored.")]);
 }
 
 #[test]
@@ -484,16 +484,16 @@ fn the_command_line_imports_quoted_output_and_names_what_it_cannot_use() {
     let output = topic("a", 2, 2, 2);
     let quoted: String = output.lines().map(|line| format!("> {line}\n")).collect();
     for text in [quoted, format!("$ kafka-topics.sh --describe\n{output}")] {
-        let ran = terrarium(&["run", "-", "--show", "leader(a-1)"], &text);
-        assert!(ran.out.contains("show leader(a-1)\n2\n"), "{}{}", ran.out, ran.err);
+        let result = terrarium(&["run", "-", "--show", "leader(a-1)"], &text);
+        assert!(result.out.contains("show leader(a-1)\n2\n"), "{}{}", result.out, result.err);
     }
     let timeout = "Error while executing topic command : Timed out waiting for a node assignment. Call: listTopics\n";
     for (command, text, cause) in [
         ("run", timeout, "found an error from one of Kafka's tools"),
         ("experiment", &output, "is the output of `--describe`, not an experiment"),
     ] {
-        let ran = terrarium(&[command, "-"], text);
-        assert!(ran.status == 2 && ran.err.contains(cause), "{}", ran.err);
+        let result = terrarium(&[command, "-"], text);
+        assert!(result.status == 2 && result.err.contains(cause), "{}", result.err);
     }
     let error = Imported::read("t", timeout, &|_| None).expect_err("it has no cluster");
     assert!(error.message.starts_with("cannot import an error from one of Kafka's tools"), "{error}");

@@ -85,9 +85,9 @@ fn the_compose_file_opens_as_the_same_cluster_without_a_warning() {
             let servers = session.world().servers().map(|(_, server)| server);
             servers.map(|it| (it.id(), it.rack().map(str::to_owned), it.file().clone())).collect()
         };
-        let again = run(&imported.script());
-        assert_eq!(nodes(&again), nodes(&session));
-        assert_eq!(again.world().spec().controllers, session.world().spec().controllers);
+        let reimported = run(&imported.script());
+        assert_eq!(nodes(&reimported), nodes(&session));
+        assert_eq!(reimported.world().spec().controllers, session.world().spec().controllers);
     }
 }
 
@@ -109,12 +109,12 @@ fn an_exported_test_has_the_setup_as_a_script_and_the_rest_as_commands() {
 }
 
 /// Returns the shell script and the Compose file for a script.
-fn docker(script: &str) -> [String; 2] {
+fn export_docker(script: &str) -> [String; 2] {
     let files = export(&run(script), Format::Docker);
     [files[0].text.clone(), files[1].text.clone()]
 }
 
-fn assert_has(text: &str, parts: &[&str]) {
+fn assert_contains_all(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part}\n{text}");
     }
@@ -122,7 +122,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 
 #[test]
 fn two_clusters_stay_apart() {
-    let [script, compose] = docker(
+    let [script, compose] = export_docker(
         "cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1
          kafka-topics.sh --bootstrap-server localhost:9192 --create --topic b
          kafka-topics.sh --create --topic A/a
@@ -131,7 +131,7 @@ fn two_clusters_stay_apart() {
          producer q --topic A/a
          send p value=to-b\nsend q value=to-a\nrun 2s\ncrash broker 11\ncrash cluster A",
     );
-    assert_has(
+    assert_contains_all(
         &script,
         &[
             "\nSERVERS=broker-1:19092\nSECOND_SERVERS=broker-11:19092\n",
@@ -147,7 +147,7 @@ fn two_clusters_stay_apart() {
         ],
     );
     let (first, second) = compose.split_once("  controller-111:\n").expect("the second cluster's controller");
-    let voters = |text: &str, of: &str| text.matches(&format!("VOTERS: \"{of}\"\n")).count();
+    let voters = |text: &str, value: &str| text.matches(&format!("VOTERS: \"{value}\"\n")).count();
     assert_eq!((voters(first, "101@controller-101:9093"), voters(second, "111@controller-111:9093")), (2, 2));
     assert_eq!((first.matches("CLUSTER_ID").count(), second.matches("CLUSTER_ID").count()), (0, 2));
     assert!(second.contains("127.0.0.1:9093:9092") && !compose.contains("later"), "{compose}");
@@ -155,14 +155,14 @@ fn two_clusters_stay_apart() {
 
 #[test]
 fn log_directories_are_writable_and_the_wait_has_a_limit() {
-    let [script, compose] = docker("cluster --brokers 1 --controllers 1 --set log.dirs=/data/a,/tmp/b,c");
-    assert_has(&compose, &["KAFKA_LOG_DIRS: \"/tmp/data/a,/tmp/b,/tmp/c\"", "# Moved, because the image's user"]);
-    assert_has(&script, &["if [ \"$SECONDS\" -ge 180 ]; then"]);
+    let [script, compose] = export_docker("cluster --brokers 1 --controllers 1 --set log.dirs=/data/a,/tmp/b,c");
+    assert_contains_all(&compose, &["KAFKA_LOG_DIRS: \"/tmp/data/a,/tmp/b,/tmp/c\"", "# Moved, because the image's user"]);
+    assert_contains_all(&script, &["if [ \"$SECONDS\" -ge 180 ]; then"]);
 }
 
 #[test]
 fn avro_is_left_out_with_a_comment() {
-    let [script, _] = docker(
+    let [script, _] = export_docker(
         r#"cluster --brokers 1 --controllers combined --set offsets.topic.replication.factor=1
            registry
            echo '"tea"' | kafka-avro-console-producer --topic orders --property value.schema='"string"'
@@ -175,7 +175,7 @@ fn avro_is_left_out_with_a_comment() {
 
 #[test]
 fn exported_tool_lines_are_valid_for_the_real_tools() {
-    let [script, _] = docker(
+    let [script, _] = export_docker(
         "cluster --brokers 1 --controllers combined\nkafka-topics.sh --create --topic t
          echo a | kafka-console-producer.sh --producer-property bootstrap.servers=localhost:9092 --topic t
          echo b | kafka-console-producer.sh --producer-property=bootstrap.servers=localhost:9092 --topic t --sync
@@ -189,7 +189,7 @@ fn exported_tool_lines_are_valid_for_the_real_tools() {
          send slow key=NULL
          docker stop kafka",
     );
-    assert_has(
+    assert_contains_all(
         &script,
         &[
             " a | kafka kafka-console-producer.sh --bootstrap-server \"$SERVERS\" --topic t\n",
@@ -216,7 +216,7 @@ fn invisible_characters_are_escaped_in_tests() {
                        send p value=a\u{feff}b");
     for format in &Format::ALL[1..] {
         let test = &export(&session, *format)[0].text;
-        assert_has(test, &["command(\"docker kill kafka2\")", "command(\"send p value=a\\uFEFFb\")"]);
+        assert_contains_all(test, &["command(\"docker kill kafka2\")", "command(\"send p value=a\\uFEFFb\")"]);
         assert!(!test.contains('\u{feff}'), "{test}");
     }
 }

@@ -15,10 +15,10 @@ const SERVER: &str = include_str!("../../config/files/server.properties");
 #[track_caller]
 pub(super) fn assert_warns(report: &Report, expected: &[(u32, &str, Option<&str>)]) {
     assert_eq!(report.warnings.len(), expected.len(), "{:#?}", report.warnings);
-    for (warning, (line, start, its_lesson)) in report.warnings.iter().zip(expected) {
+    for (warning, (line, start, expected_lesson)) in report.warnings.iter().zip(expected) {
         assert!(warning.to_string().starts_with(start), "{warning}");
-        assert_eq!((warning.line, warning.lesson), (*line, *its_lesson), "{warning}");
-        assert!(its_lesson.is_none_or(|id| lesson(id).is_some()), "{warning}");
+        assert_eq!((warning.line, warning.lesson), (*line, *expected_lesson), "{warning}");
+        assert!(expected_lesson.is_none_or(|id| lesson(id).is_some()), "{warning}");
     }
 }
 
@@ -84,10 +84,10 @@ fn each_docker_image_follows_its_own_conventions() {
         ],
     );
     // In ZooKeeper mode, the controller uses the advertised address even to reach its own broker.
-    let set_up: Vec<String> = wurstmeister.script().lines().take(3).map(str::to_owned).collect();
-    assert!(!run(&format!("{}\nrun 1s", set_up.join("\n"))).world().is_up());
-    let mended = read("docker-compose.yml", &WURSTMEISTER.replace("9095:9092", "9092:9092"));
-    run(&format!("{}expect leader(prices-1) = 1001", mended.script()));
+    let setup: Vec<String> = wurstmeister.script().lines().take(3).map(str::to_owned).collect();
+    assert!(!run(&format!("{}\nrun 1s", setup.join("\n"))).world().is_up());
+    let fixed = read("docker-compose.yml", &WURSTMEISTER.replace("9095:9092", "9092:9092"));
+    run(&format!("{}expect leader(prices-1) = 1001", fixed.script()));
     let bare = read("compose.yml", "services:\n  kafka:\n    image: apache/kafka\n    ports: ['9092:9092']\n");
     assert_warns(&bare.report, &[]);
 }
@@ -113,20 +113,20 @@ expect children(/brokers/ids) = {{1,2}}\ncrash broker 2\nrun until children(/bro
 
 #[test]
 fn zookeeper_mistakes_are_reported() {
-    let warns =
+    let assert_warns_after_replacing =
         |from: &str, to: &str, expected| assert_warns(&read("c.yml", &ZOOKEEPER.replace(from, to)).report, expected);
-    warns(
+    assert_warns_after_replacing(
         "cp-kafka:7.6.0",
         "cp-kafka:latest",
         &[(2, "This image runs Kafka 4, which doesn't support ZooKeeper", Some("8.3"))],
     );
-    warns(
+    assert_warns_after_replacing(
         "zk-1:2181,zk-2:2181,zk-3:2181",
         "localhost:2181",
         &[(2, "ZooKeeper isn't listening at localhost", Some("11.2"))],
     );
-    warns("  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n", "", &[(2, "ZooKeeper has 2 servers.", Some("8.3"))]);
-    warns("SESSION_TIMEOUT_MS: 6000", "SESSION_TIMEOUT_MS: 6s", &[(3, "Kafka 3.9 rejects this value", None)]);
+    assert_warns_after_replacing("  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n", "", &[(2, "ZooKeeper has 2 servers.", Some("8.3"))]);
+    assert_warns_after_replacing("SESSION_TIMEOUT_MS: 6000", "SESSION_TIMEOUT_MS: 6s", &[(3, "Kafka 3.9 rejects this value", None)]);
     let kraft =
         read("server.properties", &format!("{SERVER}zookeeper.connect=a:2181\nlog.message.format.version=2.8\n"));
     for name in ["zookeeper.connect", "log.message.format.version"] {
@@ -173,10 +173,10 @@ fn a_file_gives_the_same_cluster_however_it_was_saved() {
     let quoted = read("server.properties", &SERVER.replace("node.id=2", "node.id=\"2\""));
     assert_eq!(quoted.script(), read("server.properties", SERVER).script());
     assert_eq!((quoted.report.warnings[0].line, &*quoted.report.warnings[0].message), (3, "The value is in quotes."));
-    for blanks in ["\t", "\u{a0}\u{a0}"] {
-        let odd = read("c.yml", &BITNAMI.replace("  ", blanks));
-        assert_eq!(odd.script(), read("c.yml", BITNAMI).script());
-        assert!(odd.report.warnings[0].message.starts_with("Lines are indented with tabs"));
+    for indent in ["\t", "\u{a0}\u{a0}"] {
+        let reindented = read("c.yml", &BITNAMI.replace("  ", indent));
+        assert_eq!(reindented.script(), read("c.yml", BITNAMI).script());
+        assert!(reindented.report.warnings[0].message.starts_with("Lines are indented with tabs"));
     }
 }
 
@@ -271,7 +271,7 @@ fn corrupt_files_give_a_script_or_an_error() {
         "\"\\n\\r\"",
     ];
     let mut rng = Rng::stream(25, "damaged files");
-    let (mut read, spec) = (0, Script::parse("").expect("a script").spec);
+    let (mut import_count, spec) = (0, Script::parse("").expect("a script").spec);
     for round in 0..3_000 {
         let files = [THREE_BROKERS, MISTAKES, BITNAMI, WURSTMEISTER, SERVER];
         let mut text: Vec<char> = files[round % 5].chars().collect();
@@ -288,12 +288,12 @@ fn corrupt_files_give_a_script_or_an_error() {
         if let Ok(imported) =
             Imported::read(if round % 5 == 4 { "server.properties" } else { "c.yml" }, &text, &|_| None)
         {
-            read += 1;
+            import_count += 1;
             let script = imported.script_on_host();
             assert!(Script::parse(&script).is_ok(), "{:?}\n{script}\n{text}", Script::parse(&script).err());
         }
     }
-    assert!(read > 1_200, "{read}");
+    assert!(import_count > 1_200, "{import_count}");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use kafka_terrarium::machine::Fact;
 use kafka_terrarium::script::Script;
 use kafka_terrarium::sim::TraceKind;
 
-const TWO: &str = "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+const TWO_BROKERS: &str = "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
 broker 1 --container kafka-1 --publish 9092:9092 --advertised-listeners INTERNAL://kafka-1:19092,HOST://localhost:9092
 broker 2 --container kafka-2 --publish 9093:9092 --listeners HOST://:9092,INTERNAL://:19092 \\
   --advertised-listeners INTERNAL://:19092,HOST://localhost:9093
@@ -15,7 +15,7 @@ kafka-topics.sh --create --topic t --replica-assignment 2:1 --config min.insync.
 #[test]
 fn a_broker_advertises_the_listener_that_received_the_request() {
     run(&format!(
-        "{TWO}kafka-broker-api-versions.sh --bootstrap-server localhost:9092
+        "{TWO_BROKERS}kafka-broker-api-versions.sh --bootstrap-server localhost:9092
 expect output matches \"localhost:9093 .id: 2\"
 kafka-broker-api-versions.sh --bootstrap-server kafka-1:19092
 expect output matches \"kafka-2:19092 .id: 2\"
@@ -36,22 +36,22 @@ run until acked(inner) = 2 within 5s"
 
 #[test]
 fn an_unreachable_address_is_reported_once_with_the_reason() {
-    for (place, servers, address, reason) in [
+    for (network, servers, address, reason) in [
         ("docker", "kafka-2:9092", "localhost:9093", "in a container, localhost is that container itself"),
         ("host", "kafka-1:19092", "kafka-1:19092", "only containers know the name kafka-1"),
         ("host", "localhost:19092", "localhost:19092", "no broker publishes port 19092 on the host"),
         ("docker", "broker:9092", "broker:9092", "no container has the name broker"),
     ] {
         let mut session = run(&format!(
-            "{TWO}producer p --topic t --in {place} --producer-property bootstrap.servers={servers}
+            "{TWO_BROKERS}producer p --topic t --in {network} --producer-property bootstrap.servers={servers}
 send p value=a
 run 2s
 expect acked(p) = 0"
         ));
-        let told = Fact::Unreachable { address: address.into(), reason: reason.into() };
+        let expected = Fact::Unreachable { address: address.into(), reason: reason.into() };
         let trace = session.take_trace();
-        let times = trace.iter().filter(|event| matches!(&event.kind, TraceKind::Fact(fact) if *fact == told)).count();
-        assert_eq!(times, 1, "{place} {servers}");
+        let count = trace.iter().filter(|event| matches!(&event.kind, TraceKind::Fact(fact) if *fact == expected)).count();
+        assert_eq!(count, 1, "{network} {servers}");
     }
 }
 
@@ -97,11 +97,11 @@ fn keys_go_where_librdkafka_puts_them() {
             "cluster --brokers 1 --controllers combined\nkafka-topics.sh --create --topic t --partitions 12\n\
              producer p --topic t --producer-property partitioner={partitioner}\n"
         );
-        for (nth, (key, partition)) in keys.iter().zip(partitions).enumerate() {
+        for (index, (key, partition)) in keys.iter().zip(partitions).enumerate() {
             let key = if key.is_empty() { String::new() } else { format!("key={key}") };
-            let offset = partitions[..nth].iter().filter(|other| *other == partition).count();
+            let offset = partitions[..index].iter().filter(|other| *other == partition).count();
             script +=
-                &format!("send p {key} value=v{nth}\nrun 500ms\nexpect record(t-{partition}, {offset}) = v{nth}\n");
+                &format!("send p {key} value=v{index}\nrun 500ms\nexpect record(t-{partition}, {offset}) = v{index}\n");
         }
         run(&script);
     }

@@ -11,7 +11,7 @@ mod describe;
 mod export;
 mod import;
 mod listeners;
-mod program;
+mod cli;
 mod risk;
 mod startup;
 mod unhealthy;

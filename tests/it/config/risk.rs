@@ -35,7 +35,7 @@ workers MZj5KL5ISy23qWF45IEPYQ /127.0.0.1 w1 1 jobs:0
 workers NZj5KL5ISy23qWF45IEPYQ /127.0.0.1 w2 1 jobs:0
 ";
 
-fn finished(script: &str) -> Session {
+fn run_to_end(script: &str) -> Session {
     let mut session = Session::start(script, 1).unwrap();
     while !session.run_lines(1_000) {
         session.take_trace();
@@ -47,20 +47,20 @@ fn finished(script: &str) -> Session {
 #[test]
 fn json_lists_what_each_broker_and_rack_would_break() {
     let text = format!("{CLUSTER}{GROUP}audit logs 0 1 1 0 - - -\n");
-    let ran = terrarium(&["risk", "-", "--rack", "a=1,4", "--rack", "b=2,3", "--json"], &text);
-    let found: Value = serde_json::from_str(&ran.out).unwrap();
+    let result = terrarium(&["risk", "-", "--rack", "a=1,4", "--rack", "b=2,3", "--json"], &text);
+    let report: Value = serde_json::from_str(&result.out).unwrap();
     let fields = |entry: &Value| json!([entry["offline"], entry["below_min_isr"], entry["groups"], entry["safe"]]);
-    let brokers = found["brokers"].as_array().unwrap();
+    let brokers = report["brokers"].as_array().unwrap();
     assert_eq!(Vec::from_iter(brokers.iter().map(|entry| &entry["id"])), [1, 2, 3, 4]);
     assert_eq!(fields(&brokers[0]), json!([[], [], [], true]));
     assert_eq!(fields(&brokers[1]), json!([[], ["orders-1"], ["billing"], false]));
     assert_eq!(fields(&brokers[3]), json!([["orders-2"], ["orders-1"], ["billing"], false]));
-    let rack = &found["racks"][0];
+    let rack = &report["racks"][0];
     assert_eq!(rack["name"], "a");
     assert_eq!(fields(rack), json!([["__consumer_offsets-0", "orders-2"], ["orders-1"], ["audit", "billing"], false]));
     assert_eq!(rack["badly_placed"], json!(["__consumer_offsets-0", "orders-2"]));
     assert_eq!(
-        found["unhealthy"],
+        report["unhealthy"],
         json!({ "offline": [], "below_min_isr": ["orders-2"], "under_replicated": ["orders-1"] })
     );
 }
@@ -70,8 +70,8 @@ fn a_shell_on_an_import_starts_with_the_brokers_that_are_safe_to_restart() {
     let file = concat!(env!("CARGO_TARGET_TMPDIR"), "/risk-shell.txt");
     #[expect(clippy::disallowed_methods, reason = "the shell reads its commands from stdin")]
     std::fs::write(file, CLUSTER).unwrap();
-    let ran = terrarium(&["sh", file], "");
-    assert!(ran.err.starts_with("These brokers are safe to restart, one at a time: 1, 3. For details"), "{}", ran.err);
+    let result = terrarium(&["sh", file], "");
+    assert!(result.err.starts_with("These brokers are safe to restart, one at a time: 1, 3. For details"), "{}", result.err);
 }
 
 #[test]
@@ -126,23 +126,23 @@ fn every_row_agrees_with_the_simulation() {
     for seed in 1..=4 {
         let text = random_cluster(&mut Rng::stream(seed, "risk"), 5);
         let risk = Risk::assess(&text, &racks).unwrap();
-        let before = finished(&script("t", &text, &racks, None).unwrap());
+        let before = run_to_end(&script("t", &text, &racks, None).unwrap());
         for impact in risk.brokers.iter().chain(&risk.racks) {
-            let after = finished(&script("t", &text, &racks, Some(&impact.outage)).unwrap());
+            let after = run_to_end(&script("t", &text, &racks, Some(&impact.outage)).unwrap());
             let watch = Watch::start(Session::start(after.source(), 1).unwrap()).0;
             assert_eq!(watch.tour_problems(), [], "{}", after.source());
             assert_eq!(watch.tour().unwrap().steps[1].title, "The result");
-            let (mut offline, mut below) = (Vec::new(), Vec::new());
+            let (mut offline, mut below_min_isr) = (Vec::new(), Vec::new());
             for tp in (0..25).map(|n| TopicPartition::new(format!("t{}", n / 5), n % 5)) {
                 let [old, new] = [&before, &after].map(|session| session.world().partition(&tp).unwrap());
                 if new.leader.is_none() {
                     offline.push(tp);
                 } else if new.isr.len() < old.isr.len().min(new.min_insync_replicas) {
-                    below.push(tp);
+                    below_min_isr.push(tp);
                 }
             }
-            assert_eq!((&impact.offline, &impact.below_min_isr), (&offline, &below), "{}\n{text}", impact.outage);
-            affected = [affected[0] + offline.len(), affected[1] + below.len()];
+            assert_eq!((&impact.offline, &impact.below_min_isr), (&offline, &below_min_isr), "{}\n{text}", impact.outage);
+            affected = [affected[0] + offline.len(), affected[1] + below_min_isr.len()];
         }
     }
     assert!(affected.iter().all(|count| *count > 20), "{affected:?}");
@@ -164,15 +164,15 @@ fn damaged_racks_and_output_never_panic() {
         assert!(Racks::parse(text).is_err(), "{text}");
     }
     let (mut rng, mut assessed) = (Rng::stream(1, "damage"), 0);
-    let mut damaged = |text: &str| {
+    let mut corrupt = |text: &str| {
         let mut words = Vec::from_iter(text.split(' '));
         let at = rng.below(words.len() as u64) as usize;
         words[at] = ["", "-", "=", "2147483647", "9223372036854775807", "é", "\n", "0", "a:1"][rng.below(9) as usize];
         words.join(" ")
     };
     for _ in 0..600 {
-        let racks = Racks::parse(&damaged("a = 1 , 4 b = 2 3")).unwrap_or_default();
-        for text in [GROUP, SHARE_GROUP, &format!("{CLUSTER}{GROUP}{SHARE_GROUP}")].map(&mut damaged) {
+        let racks = Racks::parse(&corrupt("a = 1 , 4 b = 2 3")).unwrap_or_default();
+        for text in [GROUP, SHARE_GROUP, &format!("{CLUSTER}{GROUP}{SHARE_GROUP}")].map(&mut corrupt) {
             assessed += Risk::assess(&text, &racks).map_or(0, |risk| risk.summary().rows.len().min(1));
             for script in [
                 script("t", &text, &racks, Some(&Outage::Broker(4))),
@@ -199,27 +199,27 @@ fn a_groups_table_alone_gives_a_cluster_with_its_lag() {
     ] {
         let imported = Imported::read("t", text, &|_| None).unwrap();
         assert_eq!(imported.report.warnings, []);
-        let ran = terrarium(&["run", "-"], &format!("{}expect {checks}\n", imported.script()));
-        assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
+        let result = terrarium(&["run", "-"], &format!("{}expect {checks}\n", imported.script()));
+        assert_eq!(result.status, 0, "{}{}", result.out, result.err);
     }
 }
 
 #[test]
 fn scale_out_says_when_a_pasted_group_catches_up() {
-    let seconds = |table: &str| {
-        let ran =
+    let catch_up_seconds = |table: &str| {
+        let result =
             terrarium(&["experiment", "-", "--set", "rate=30", "--set", "work=20", "--seeds", "1", "--json"], table);
-        let found: Value = serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
-        [0, 2].map(|variant| found["variants"][variant]["metrics"]["catch-up"]["median"].as_f64().unwrap())
+        let report: Value = serde_json::from_str(&result.out).unwrap_or_else(|_| panic!("{}", result.err));
+        [0, 2].map(|variant| report["variants"][variant]["metrics"]["catch-up"]["median"].as_f64().unwrap())
     };
     // The busiest partition drains at 50 - 10 records per second down to 175, however many consumers there are.
-    assert!(seconds(GROUP).iter().all(|time| (67.0..75.0).contains(time)), "{:?}", seconds(GROUP));
+    assert!(catch_up_seconds(GROUP).iter().all(|time| (67.0..75.0).contains(time)), "{:?}", catch_up_seconds(GROUP));
     // One consumer has all the lag, in two topics. It drains 3,800 records at 50 - 15 per second.
     let row = |n: usize| format!("g t{} {} 0 {2} {2} c{3} /10.0.0.1 app\n", n / 4, n % 4, 1_000 * (n % 2), n % 2);
-    let [alone, _] = seconds(&format!("{}\n{}", GROUP.lines().next().unwrap(), String::from_iter((0..8).map(row))));
+    let [alone, _] = catch_up_seconds(&format!("{}\n{}", GROUP.lines().next().unwrap(), String::from_iter((0..8).map(row))));
     assert!((100.0..118.0).contains(&alone), "{alone}");
     // In a share group, 3,800 records drain at 100 - 30 per second, or at 200 - 30 once two more members have joined.
-    let [two, four] = seconds(SHARE_GROUP);
+    let [two, four] = catch_up_seconds(SHARE_GROUP);
     assert!((52.0..58.0).contains(&two) && (22.0..28.0).contains(&four), "{two} {four}");
 }
 

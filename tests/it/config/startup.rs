@@ -39,13 +39,13 @@ const WORDING: &[(&str, &str)] = &[
 
 /// Returns the warnings that say that Kafka itself won't start.
 fn rejections(report: &Report) -> Vec<String> {
-    let all = report.warnings.iter().map(ToString::to_string);
-    all.filter(|it| it.contains("won't start") && !it.contains("start script")).collect()
+    let warnings = report.warnings.iter().map(ToString::to_string);
+    warnings.filter(|it| it.contains("won't start") && !it.contains("start script")).collect()
 }
 
 #[test]
 fn a_node_is_rejected_exactly_when_kafka_rejects_it() {
-    let (mut bases, mut verdicts, mut wrong) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut bases, mut verdicts, mut mismatches) = (Vec::new(), Vec::new(), Vec::new());
     let mut counts = [0, 0];
     for line in VERDICTS.lines() {
         let (kind, rest) = line.split_once(' ').expect(line);
@@ -72,14 +72,14 @@ fn a_node_is_rejected_exactly_when_kafka_rejects_it() {
                         let found = rejections(&report);
                         counts[usize::from(is_valid)] += 1;
                         if if is_valid { !found.is_empty() } else { !found.iter().any(|it| it.contains(wording)) } {
-                            wrong.push(format!("{version} {}: {verdict}: {found:?}", case[2]));
+                            mismatches.push(format!("{version} {}: {verdict}: {found:?}", case[2]));
                         }
                     }
                 }
             }
         }
     }
-    assert!(wrong.is_empty(), "{} wrong:\n{}", wrong.len(), wrong[..wrong.len().min(60)].join("\n"));
+    assert!(mismatches.is_empty(), "{} wrong:\n{}", mismatches.len(), mismatches[..mismatches.len().min(60)].join("\n"));
     assert!(counts[0] > 4_000 && counts[1] > 1_000, "{counts:?}");
 }
 
@@ -126,7 +126,7 @@ pub(super) fn one_node(keys: &str, variables: &str) -> String {
     format!("services:\n{}", service("kafka", "apache/kafka:4.1.1", &keys, &format!("{KRAFT} {variables}")))
 }
 
-fn on_image(image: &str, variables: &str) -> Imported {
+fn import_with_image(image: &str, variables: &str) -> Imported {
     let kafka = service("kafka", image, "ports: ['9092:9092'],", variables);
     read("c.yml", &format!("services:\n{kafka}  zookeeper: {{image: zookeeper}}\n"))
 }
@@ -144,7 +144,7 @@ fn each_start_script_has_its_own_requirements() {
     let secured = "KAFKA_LISTENERS=SASL_SSL://:9092,CONTROLLER://:9093 KAFKA_ADVERTISED_LISTENERS=SASL_SSL://localhost:9092 \
         KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT KAFKA_INTER_BROKER_LISTENER_NAME=SASL_SSL \
         KAFKA_SSL_KEYSTORE_FILENAME=a KAFKA_SSL_KEY_CREDENTIALS=b";
-    let open = "KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://0.0.0.0:9093";
+    let wildcard_listeners = "KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://0.0.0.0:9093";
     let cases: [(&str, &str, &str, &[&str]); 21] = [
         (confluent, KRAFT, "", &["Confluent's image requires CLUSTER_ID in KRaft mode."]),
         (confluent, KRAFT, "CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk", &[]),
@@ -170,8 +170,8 @@ fn each_start_script_has_its_own_requirements() {
             ],
         ),
         (apache, "", "KAFKA_HEAP_OPTS=-Xmx1G", &[]),
-        ("apache/kafka:3.9.0", KRAFT, open, &["Kafka 3.9.0 advertises CONTROLLER as 0.0.0.0."]),
-        ("apache/kafka:3.9.1", KRAFT, open, &[]),
+        ("apache/kafka:3.9.0", KRAFT, wildcard_listeners, &["Kafka 3.9.0 advertises CONTROLLER as 0.0.0.0."]),
+        ("apache/kafka:3.9.1", KRAFT, wildcard_listeners, &[]),
         (
             "apache/kafka:3.8.0",
             KRAFT,
@@ -211,11 +211,11 @@ fn each_start_script_has_its_own_requirements() {
         ("debezium/kafka:2.7", "", "ZOOKEEPER_CONNECT=zookeeper:2181 ADVERTISED_HOST_NAME=localhost", &[]),
         ("debezium/kafka:2.7", "", "ADVERTISED_HOST_NAME=localhost", &["ZooKeeper isn't listening at 0.0.0.0."]),
     ];
-    for (image, base, more, expected) in cases {
-        println!("{image} {more}");
-        assert_messages(&on_image(image, &format!("{base} {more}")).report, expected);
+    for (image, base, extra_variables, expected) in cases {
+        println!("{image} {extra_variables}");
+        assert_messages(&import_with_image(image, &format!("{base} {extra_variables}")).report, expected);
     }
-    let dropped = on_image(apache, "KAFKA_JMX_PORT=9999").report.warnings;
+    let dropped = import_with_image(apache, "KAFKA_JMX_PORT=9999").report.warnings;
     assert!(
         dropped[0].message.contains("drops its default configs") && dropped[1].message == "process.roles is missing."
     );
@@ -234,7 +234,7 @@ fn a_command_that_may_change_the_settings_turns_a_rejection_into_a_note() {
 fn bitnami_accepts_older_variable_names() {
     let old = "KAFKA_AUTO_CREATE_TOPICS_ENABLE=false KAFKA_MAX_MESSAGE_BYTES=5000000 KAFKA_CFG_MESSAGE_MAX_BYTES=7 \
         KAFKA_SEGMENT_BYTES=2000000";
-    let imported = on_image("bitnami/kafka:3.7", &format!("{} {old}", KRAFT.replace("KAFKA_", "KAFKA_CFG_")));
+    let imported = import_with_image("bitnami/kafka:3.7", &format!("{} {old}", KRAFT.replace("KAFKA_", "KAFKA_CFG_")));
     assert_messages(&imported.report, &[]);
     for config in ["auto.create.topics.enable=false", "message.max.bytes=5000000", "log.segment.bytes=2000000"] {
         assert!(imported.script().contains(config), "{config}");
@@ -244,9 +244,9 @@ fn bitnami_accepts_older_variable_names() {
 #[test]
 fn debezium_takes_ids_and_roles_from_its_own_variables() {
     let node = |id: u32| {
-        let own =
+        let variables =
             format!("NODE_ID={id} KAFKA_CONTROLLER_QUORUM_VOTERS=7@n7:9093,8@n8:9093,9@n9:9093 CREATE_TOPICS=t:1:3");
-        service(&format!("n{id}"), "debezium/kafka:3.2", "", &own)
+        service(&format!("n{id}"), "debezium/kafka:3.2", "", &variables)
     };
     let imported = read("c.yml", &format!("services:\n{}{}{}  app: {{image: app}}\n", node(7), node(8), node(9)));
     assert_messages(&imported.report, &[]);
@@ -258,7 +258,7 @@ fn the_nodes_of_a_cluster_must_agree() {
     let broker = "KAFKA_NODE_ID=2 KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=PLAINTEXT://:9092 \
         KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://second:9092";
     let voters = "controller.quorum.voters lists";
-    for (keys, more, expected) in [
+    for (keys, extra_variables, expected) in [
         ("", "", String::new()),
         ("", "CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk", "The nodes have different cluster IDs.".into()),
         (
@@ -280,10 +280,10 @@ fn the_nodes_of_a_cluster_must_agree() {
     ] {
         let first =
             service("kafka", "apache/kafka", "", &format!("{KRAFT} KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:9092"));
-        let second = service("second", "apache/kafka", keys, &format!("{KRAFT} {broker} {more}"));
+        let second = service("second", "apache/kafka", keys, &format!("{KRAFT} {broker} {extra_variables}"));
         let imported =
             read("c.yml", &format!("services:\n{first}{second}  app: {{image: app}}\nnetworks: {{inner: }}\n"));
-        assert!(imported.summary.starts_with("2 brokers"), "{more}");
+        assert!(imported.summary.starts_with("2 brokers"), "{extra_variables}");
         assert_messages(&imported.report, &Vec::from_iter(Some(&*expected).filter(|it| !it.is_empty())));
     }
 }

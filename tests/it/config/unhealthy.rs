@@ -12,7 +12,7 @@ Topic: orders Partition: 0 Leader: 4 Replicas: 4,8,3 Isr: 4,3 Elr: LastKnownElr:
 Topic: orders Partition: 1 Leader: 4 Replicas: 8,4,3 Isr: 4 Elr: LastKnownElr:
 ";
 
-const HEALS: &str = "heal\nrun until under-replicated() = 0 and offline() = 0 within 20s\n";
+const HEAL_AND_WAIT: &str = "heal\nrun until under-replicated() = 0 and offline() = 0 within 20s\n";
 
 fn warnings(imported: &Imported) -> Vec<&str> {
     imported.report.warnings.iter().map(|warning| warning.message.as_str()).collect()
@@ -116,7 +116,7 @@ fn a_random_cluster_has_the_same_description_after_an_import() {
         let imported = read("prod", &before);
         let script = imported.script();
         // The state has to last longer than `replica.lag.time.max.ms`, and then heal.
-        let after = describe(&format!("{script}run 50s\n"), HEALS);
+        let after = describe(&format!("{script}run 50s\n"), HEAL_AND_WAIT);
         assert_eq!(facts(&after), facts(&before), "seed {seed}\n{before}\n{script}\n{after}");
         for row in before.lines().filter(|line| line.contains("Leader: ")) {
             let field = |name: &str| row.split('\t').find_map(|field| field.strip_prefix(name)).expect(name);
@@ -133,8 +133,8 @@ fn a_random_cluster_has_the_same_description_after_an_import() {
                 each_line(&word_wrapped(&before, width), "> > ", "\r"),
                 each_line(&hard_wrapped(&before, width), "\u{1b}[1;32m", "\u{1b}[0m"),
             ] {
-                let again = read("prod", &pasted);
-                assert_eq!((&again.script(), warnings(&again)), (&script, warnings(&imported)), "{pasted}");
+                let reimported = read("prod", &pasted);
+                assert_eq!((&reimported.script(), warnings(&reimported)), (&script, warnings(&imported)), "{pasted}");
             }
         }
         all_scripts += &script;
@@ -163,7 +163,7 @@ fn a_short_isr_is_a_warning_and_decides_what_a_failure_does() {
 expect acked(p) = 1 and leo(orders-1) = 0
 stop broker 4\nrun 10s
 expect leader(orders-1) = none and leader(orders-0) = 3 and isr(orders-0) = {{3}}
-start broker 4\n{HEALS}run until acked(p) = 2 within 10s\nexpect lost() = 0",
+start broker 4\n{HEAL_AND_WAIT}run until acked(p) = 2 within 10s\nexpect lost() = 0",
         imported.script()
     ));
 }
@@ -198,7 +198,7 @@ Partition: 3 Leader: -1 Replicas: 1,2 Isr:";
     run(&format!(
         "{}restart broker 1\nrun 6m\nexpect offline() = 3
 kafka-leader-election.sh --election-type unclean --topic t --partition 1\nrun 5s\nexpect isr(t-1) = {{2}}
-{HEALS}expect leader(t-2) = 1",
+{HEAL_AND_WAIT}expect leader(t-2) = 1",
         imported.script()
     ));
 }
@@ -244,8 +244,8 @@ fn every_unhealthy_topic_is_named_however_many_warnings_there_are() {
     let noise: String = (0..150).map(|n| format!("stray line {n}\n")).collect();
     let topics: String = (0..150).map(|n| SHORT_ISR.replace("orders", &format!("t{n}"))).collect();
     let imported = read("prod", &(noise + &topics));
-    let all = warnings(&imported);
-    let below = all.iter().find(|it| it.starts_with("150 topics have 150 partitions below min")).expect("a warning");
+    let messages = warnings(&imported);
+    let below = messages.iter().find(|it| it.starts_with("150 topics have 150 partitions below min")).expect("a warning");
     assert!((0..150).all(|n| below.contains(&format!(" t{n} (1)"))), "{below}");
 }
 
@@ -281,7 +281,7 @@ fn random_states_under_load_lose_nothing_and_heal() {
 kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=2
 producer p --topic t --rate 20/s\nrun 2s");
     let (mut rng, mut accepted) = (Rng::stream(1, "partition states"), 0);
-    let mut pick = |all: &[&'static str]| all[rng.below(all.len() as u64) as usize];
+    let mut pick = |choices: &[&'static str]| choices[rng.below(choices.len() as u64) as usize];
     for _ in 0..800 {
         let line = format!(
             "partition t-0 --leader {} --isr {} {} {}",
@@ -299,14 +299,14 @@ producer p --topic t --rate 20/s\nrun 2s");
             session.command(next).expect(next);
         }
         let verdict = session.command("expect lost() = 0 and under-replicated() = 0 and offline() = 0");
-        assert_eq!((verdict, session.world().laws_hold()), (Ok(Reply::Said(CommandResult::Met)), true), "{line}");
+        assert_eq!((verdict, session.world().guarantees_hold()), (Ok(Reply::Said(CommandResult::Met)), true), "{line}");
     }
     assert!(accepted > 50, "{accepted}");
 }
 
 #[test]
 fn why_explains_a_stalled_replica_and_its_recovery() {
-    let why = |lines: &str, subject: &str| {
+    let explain = |lines: &str, subject: &str| {
         let script = format!(
             "cluster --brokers 3 --controllers 1
              kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=2
@@ -320,10 +320,10 @@ fn why_explains_a_stalled_replica_and_its_recovery() {
         assert_eq!(session.stopped(), None);
         let mut causes = terrarium_watch::why::Causes::default();
         for event in session.take_trace() {
-            causes.hear(&event);
+            causes.on_event(&event);
         }
-        let why = causes.explain(&subject.parse().expect("a subject"), session.world()).expect(subject);
-        why.causes.into_iter().map(|cause| cause.text).collect::<Vec<_>>()
+        let explanation = causes.explain(&subject.parse().expect("a subject"), session.world()).expect(subject);
+        explanation.causes.into_iter().map(|cause| cause.text).collect::<Vec<_>>()
     };
     let stall = "partition t-0 --leader 2 --isr 2";
     let expected = [
@@ -331,12 +331,12 @@ fn why_explains_a_stalled_replica_and_its_recovery() {
         "That stalled t-0 on brokers 1 and 3. A stalled replica doesn’t fetch until you heal it.",
         "Broker 2 leads t-0, and the ISR has broker 2.",
     ];
-    assert_eq!(why(stall, "isr(t-0)"), expected);
-    assert_eq!(why(stall, "leader(t-0)"), expected);
-    assert_eq!(why(stall, "refusal(t-0)")[..2], expected[..2]);
-    assert_eq!(why(&format!("{stall}\nrun 2s\nheal partition t-0"), "isr(t-0)")[0], "You ran heal partition t-0.");
+    assert_eq!(explain(stall, "isr(t-0)"), expected);
+    assert_eq!(explain(stall, "leader(t-0)"), expected);
+    assert_eq!(explain(stall, "refusal(t-0)")[..2], expected[..2]);
+    assert_eq!(explain(&format!("{stall}\nrun 2s\nheal partition t-0"), "isr(t-0)")[0], "You ran heal partition t-0.");
     let unrelated = "partition t-0 --leader 1 --isr 1,2,3\nrun 2s\ncrash broker 3";
-    assert_eq!(why(unrelated, "isr(t-0)")[0], "You crashed broker 3.");
+    assert_eq!(explain(unrelated, "isr(t-0)")[0], "You crashed broker 3.");
 }
 
 #[test]

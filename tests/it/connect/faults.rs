@@ -1,25 +1,25 @@
 //! Tests at-least-once delivery while workers and brokers fail.
 
-use crate::connect::{ONE, STRINGS, connector, passes, play};
+use crate::connect::{ONE_BROKER, STRING_CONVERTER, connector, assert_passes, run_with_mutant};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::machine::Mutant;
 
-const QUICK: &str = "--set offset.flush.interval.ms=2000 --set offset.storage.partitions=2 --set status.storage.partitions=1 \
+const FAST_SETTINGS: &str = "--set offset.flush.interval.ms=2000 --set offset.storage.partitions=2 --set status.storage.partitions=1 \
                      --set consumer.session.timeout.ms=6000";
 
 /// Returns a pipeline that copies a file to a topic, and the topic to another file.
 fn pipeline() -> String {
-    let source = connector("src", "FileStreamSource", &format!(r#""file":"in","topic":"t",{STRINGS}"#));
-    let sink = connector("snk", "FileStreamSink", &format!(r#""file":"out","topics":"t","tasks.max":2,{STRINGS}"#));
+    let source = connector("src", "FileStreamSource", &format!(r#""file":"in","topic":"t",{STRING_CONVERTER}"#));
+    let sink = connector("snk", "FileStreamSink", &format!(r#""file":"out","topics":"t","tasks.max":2,{STRING_CONVERTER}"#));
     format!(
         "kafka-topics.sh --create --topic t --partitions 2\nfeed file in --rate 5/s --line '{{n}}'\n{source}{sink}run 15s\n"
     )
 }
 
-fn breach(script: &str, mutant: Option<Mutant>) -> Option<String> {
-    let runner = play(script, 1, mutant);
+fn first_violation(script: &str, mutant: Option<Mutant>) -> Option<String> {
+    let runner = run_with_mutant(script, 1, mutant);
     assert_eq!(runner.stopped(), None);
-    runner.world().laws().into_iter().find_map(|law| Some(format!("{}: {}", law.name, law.breach?.what)))
+    runner.world().guarantees().into_iter().find_map(|guarantee| Some(format!("{}: {}", guarantee.name, guarantee.breach?.what)))
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn every_line_arrives_whatever_fails() {
         let mut script = "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=2 \
                           --set default.replication.factor=3 --set min.insync.replicas=2\n"
             .to_owned();
-        script.extend((1..=3).map(|n| format!("worker w{n} {QUICK} --set scheduled.rebalance.max.delay.ms=5000\n")));
+        script.extend((1..=3).map(|n| format!("worker w{n} {FAST_SETTINGS} --set scheduled.rebalance.max.delay.ms=5000\n")));
         script += &pipeline();
         for _ in 0..4 {
             let (worker, broker) = (format!("worker w{}", 1 + rng.below(3)), format!("broker {}", 1 + rng.below(3)));
@@ -43,41 +43,41 @@ fn every_line_arrives_whatever_fails() {
             script += &format!("{fault}\nrun {}s\n{repair}\nrun {}s\n", 1 + rng.below(20), 1 + rng.below(8));
         }
         script += "feed file in --stop\nrun 60s\nexpect running-tasks(src) = 1 and running-tasks(snk) = 2\ncat in\nsort -n -u out";
-        let (_, printed) = passes(&script, seed);
-        let [.., written, copied] = &printed[..] else { panic!("{printed:?}") };
+        let (_, outputs) = assert_passes(&script, seed);
+        let [.., written, copied] = &outputs[..] else { panic!("{outputs:?}") };
         assert!(written.lines().count() > 300 && written == copied, "seed {seed}:\n{script}");
     }
 }
 
 #[test]
 fn a_returning_worker_gets_its_tasks_only_after_the_rebalance_delay() {
-    let worker = |name| format!("worker {name} {QUICK} --set scheduled.rebalance.max.delay.ms=30000\nrun 5s\n");
+    let worker = |name| format!("worker {name} {FAST_SETTINGS} --set scheduled.rebalance.max.delay.ms=30000\nrun 5s\n");
     let script = format!(
-        "{ONE}{}{}{}stop worker w2\nrun 10s\nstart worker w2\nrun 15s\nexpect running-tasks(src) + running-tasks(snk) < 3
+        "{ONE_BROKER}{}{}{}stop worker w2\nrun 10s\nstart worker w2\nrun 15s\nexpect running-tasks(src) + running-tasks(snk) < 3
          run 12s\nexpect running-tasks(src) + running-tasks(snk) = 3 and copied-again(src) + copied-again(snk) = 0",
         worker("w1"),
         worker("w2"),
         pipeline()
     );
-    passes(&script, 1);
+    assert_passes(&script, 1);
 }
 
 #[test]
 fn the_guarantee_catches_a_source_that_stores_offsets_too_early() {
-    let script = format!("{ONE}worker w1 {QUICK}\n{}pause broker 1\nrun 4s\nresume broker 1\nrun 2s", pipeline());
-    assert_eq!(breach(&script, None), None);
-    let breach = breach(&script, Some(Mutant::SourceFlushesBeforeAck)).unwrap();
-    assert!(breach.starts_with("connect-at-least-once: src stored offset"), "{breach}");
+    let script = format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\n{}pause broker 1\nrun 4s\nresume broker 1\nrun 2s", pipeline());
+    assert_eq!(first_violation(&script, None), None);
+    let violation = first_violation(&script, Some(Mutant::SourceFlushesBeforeAck)).unwrap();
+    assert!(violation.starts_with("connect-at-least-once: src stored offset"), "{violation}");
 }
 
 #[test]
 fn the_guarantee_catches_a_sink_that_commits_failed_records() {
     let sink = connector("snk", "FileStreamSink", r#""file":"out","topics":"t""#);
-    let script = format!("{ONE}worker w1 {QUICK}\necho bad | kafka-console-producer.sh --topic t\n{sink}run 10s");
-    assert_eq!(breach(&script, None), None);
-    let breach = breach(&script, Some(Mutant::SinkCommitsWhatFailed)).unwrap();
+    let script = format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\necho bad | kafka-console-producer.sh --topic t\n{sink}run 10s");
+    assert_eq!(first_violation(&script, None), None);
+    let violation = first_violation(&script, Some(Mutant::SinkCommitsWhatFailed)).unwrap();
     assert_eq!(
-        breach,
+        violation,
         "connect-at-least-once: snk committed offset 1 for t-0 but never delivered offset 0 to the sink"
     );
 }

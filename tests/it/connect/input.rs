@@ -1,11 +1,11 @@
 //! Tests that invalid SQL, requests, and internal topic records cause errors rather than panics.
 
-use crate::connect::{ONE, connector, passes};
+use crate::connect::{ONE_BROKER, connector, assert_passes};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::connect::{Sql, Systems};
 
-fn pick<'a>(rng: &mut Rng, from: &[&'a str]) -> &'a str {
-    from[rng.below(from.len() as u64) as usize]
+fn pick<'a>(rng: &mut Rng, choices: &[&'a str]) -> &'a str {
+    choices[rng.below(choices.len() as u64) as usize]
 }
 
 #[test]
@@ -17,7 +17,7 @@ fn malformed_statements_are_rejected_and_change_nothing() {
         "UPDATE t SET name = 'b' WHERE id = 1",
         "DELETE FROM t WHERE name = true ;",
     ];
-    let (mut rng, mut systems, mut done) = (Rng::stream(1, "sql"), Systems::default(), 0);
+    let (mut rng, mut systems, mut executed) = (Rng::stream(1, "sql"), Systems::default(), 0);
     let select = Sql::parse("SELECT * FROM t").unwrap();
     for _ in 0..2_000 {
         let mut words: Vec<&str> = pick(&mut rng, &statements).split(' ').collect();
@@ -28,18 +28,18 @@ fn malformed_statements_are_rejected_and_change_nothing() {
         let Ok(sql) = Sql::parse(&words.join(" ")) else { continue };
         let before = systems.clone();
         match systems.execute(&sql) {
-            Ok(_) => done += 1,
-            Err(_) if done < 100 => assert_eq!(systems.execute(&select), before.clone().execute(&select)),
+            Ok(_) => executed += 1,
+            Err(_) if executed < 100 => assert_eq!(systems.execute(&select), before.clone().execute(&select)),
             Err(_) => assert_eq!(systems.row_count("t"), before.row_count("t")),
         }
     }
-    assert!(done > 200, "{done}");
+    assert!(executed > 200, "{executed}");
 }
 
 #[test]
 fn a_worker_survives_strange_requests_and_records() {
     let mut rng = Rng::stream(1, "rest");
-    let mut script = format!("{ONE}worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n");
+    let mut script = format!("{ONE_BROKER}worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n");
     let keys = ["connector-a", "task-a-0", "task-a--1", "commit-a", "target-state-a", "status-task-a-9", "[\"a\",1]"];
     let values =
         ["{}", "x", r#"{"tasks":1}"#, r#"{"tasks":-3}"#, r#"{"properties":{"connector.class":"JdbcSource"}}"#, "[{}]"];
@@ -59,17 +59,17 @@ fn a_worker_survives_strange_requests_and_records() {
         );
     }
     script += &connector("b", "FileStreamSource", r#""file":"f","topic":"t""#);
-    passes(&format!("{script}echo x > f\nrun until copied(b) = 1 within 20s"), 1);
+    assert_passes(&format!("{script}echo x > f\nrun until copied(b) = 1 within 20s"), 1);
 }
 
 #[test]
 fn a_connector_name_that_is_too_long_for_an_assignment_is_rejected() {
     let create = |name: &str| connector(name, "FileStreamSource", r#""file":"f","topic":"t""#);
     let script = format!(
-        "{ONE}worker w1\nrun 10s\n{}expect output matches \"Invalid connector name: it is 32768 bytes long\"\n\
+        "{ONE_BROKER}worker w1\nrun 10s\n{}expect output matches \"Invalid connector name: it is 32768 bytes long\"\n\
          {}echo x > f\nrun until copied(b) = 1 within 20s",
         create(&"x".repeat(32_768)).replace("-sf", "-s"),
         create("b"),
     );
-    passes(&script, 1);
+    assert_passes(&script, 1);
 }

@@ -1,14 +1,14 @@
 //! Tests the output of the built-in connectors, converters, and transforms.
 
-use crate::connect::{ONE, STRINGS, connector, passes};
+use crate::connect::{ONE_BROKER, STRING_CONVERTER, connector, assert_passes};
 
 const WORKER: &str = "worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n";
-const PLAIN: &str = r#""value.converter":"JsonConverter","value.converter.schemas.enable":"false""#;
+const SCHEMALESS_JSON: &str = r#""value.converter":"JsonConverter","value.converter.schemas.enable":"false""#;
 const SMT: &str = "org.apache.kafka.connect.transforms";
 
 /// Runs a script and returns the output of its last command.
-fn last(script: &str) -> String {
-    passes(&format!("{ONE}{WORKER}{script}"), 1).1.pop().unwrap()
+fn last_output(script: &str) -> String {
+    assert_passes(&format!("{ONE_BROKER}{WORKER}{script}"), 1).1.pop().unwrap()
 }
 
 #[test]
@@ -20,7 +20,7 @@ fn kafkas_quickstart_copies_a_file() {
          expect record(connect-test-0, 0) = '{{\"schema\":{{\"type\":\"string\",\"optional\":false}},\"payload\":\"foo\"}}'
          echo 'Another line' >> test.txt\nrun 2s\ncat test.sink.txt"
     );
-    assert_eq!(last(&script), "foo\nAnother line\n");
+    assert_eq!(last_output(&script), "foo\nAnother line\n");
 }
 
 #[test]
@@ -36,21 +36,21 @@ fn a_query_source_misses_updates_and_deletes_that_cdc_captures() {
            "transforms.t.type":"io.debezium.transforms.ExtractNewRecordState""#,
     );
     let script = format!(
-        "{ONE}{WORKER}sql \"CREATE TABLE people (id SERIAL PRIMARY KEY, name VARCHAR(20))\"
+        "{ONE_BROKER}{WORKER}sql \"CREATE TABLE people (id SERIAL PRIMARY KEY, name VARCHAR(20))\"
          sql \"INSERT INTO people (name) VALUES ('ada'), ('bob')\"\n{query}{log}{sink}run until rows(copy) = 2 within 20s
          sql \"UPDATE people SET name = 'o''neil' WHERE id = 1\"\nsql \"DELETE FROM people WHERE name = 'bob'\"
          sql \"INSERT INTO people VALUES (7, 'cy')\"\nrun 6s
          expect hw(q-people-0) = 3 and hw(db.public.people-0) = 6 and record(db.public.people-0, 4) = none"
     );
     let select = kafka_terrarium::connect::Sql::parse("select * from copy").unwrap();
-    let copy = passes(&script, 1).0.world().systems().execute(&select).unwrap();
+    let copy = assert_passes(&script, 1).0.world().systems().execute(&select).unwrap();
     assert_eq!(copy, " id | name\n----+--------\n 1  | o'neil\n 7  | cy\n(2 rows)");
 }
 
 #[test]
 fn transforms_apply_in_order_and_bad_records_go_to_the_dead_letter_queue() {
     let config = format!(
-        r#""file":"out","topics":"t",{PLAIN},"key.converter":"StringConverter",
+        r#""file":"out","topics":"t",{SCHEMALESS_JSON},"key.converter":"StringConverter",
            "errors.tolerance":"all","errors.deadletterqueue.topic.name":"dlq",
            "errors.deadletterqueue.topic.replication.factor":"1","errors.deadletterqueue.context.headers.enable":"true",
            "transforms":"drop,mask,rename,route,stamp","predicates":"dead",
@@ -68,7 +68,7 @@ fn transforms_apply_in_order_and_bad_records_go_to_the_dead_letter_queue() {
          kafka-console-consumer.sh --topic dlq --from-beginning --max-messages 1 --property print.headers=true >> out\ncat out",
         connector("s", "FileStreamSink", &config)
     );
-    let out = last(&script);
+    let out = last_output(&script);
     assert!(out.starts_with("{name=ada, card=***, from=t_v2}\n__connect.errors.topic:t,"), "{out}");
     assert!(
         out.contains("errors.offset:1,") && out.contains("errors.stage:TRANSFORMATION,") && out.ends_with("\t42\n"),
@@ -79,7 +79,7 @@ fn transforms_apply_in_order_and_bad_records_go_to_the_dead_letter_queue() {
 #[test]
 fn plain_json_fails_a_sink_that_expects_a_schema() {
     let sink = connector("s", "FileStreamSink", r#""file":"out","topics":"t""#);
-    let trace = last(&format!(
+    let trace = last_output(&format!(
         "echo '{{\"a\":1}}' | kafka-console-producer.sh --topic t\n{sink}run until failed-tasks(s) = 1 within 20s\nrun 1s
          curl -s localhost:8083/connectors/s/status | jq -r '.tasks[0].trace'"
     ));
@@ -88,9 +88,9 @@ fn plain_json_fails_a_sink_that_expects_a_schema() {
 
 #[test]
 fn a_recreated_connector_resumes_unless_its_offsets_are_reset() {
-    let source = connector("in", "FileStreamSource", &format!(r#""file":"f","topic":"t",{STRINGS}"#));
+    let source = connector("in", "FileStreamSource", &format!(r#""file":"f","topic":"t",{STRING_CONVERTER}"#));
     let url = "localhost:8083/connectors/in";
-    last(&format!(
+    last_output(&format!(
         "seq 5 > f\n{source}run 5s\ncurl -sf -X DELETE {url}\nrun 5s\necho 6 >> f\n{source}run 5s\nexpect hw(t-0) = 6
          curl -sf -X PUT {url}/stop\nrun 2s\ncurl -sf -X DELETE {url}/offsets\ncurl -sf -X PUT {url}/resume\nrun 5s
          expect hw(t-0) = 12"

@@ -1,6 +1,6 @@
 //! Replays the `connect-file` recording, sending the same requests at the same times.
 
-use crate::connect::{ONE, passes};
+use crate::connect::{ONE_BROKER, assert_passes};
 use kafka_terrarium::base::{Json, TopicPartition};
 use kafka_terrarium::machine::{ConnectFact, Fact};
 use kafka_terrarium::sim::{TraceKind, World};
@@ -14,7 +14,7 @@ const SETTINGS: &str = "--set group.id=workers --set key.converter=org.apache.ka
 
 /// Everything in the recording other than requests. Each worker starts at the time when the real worker's JVM was up.
 /// The `expect` lines use the recorded numbers, with some tolerance for heartbeat timing.
-const HAPPENINGS: [(f64, &str); 16] = [
+const TIMED_COMMANDS: [(f64, &str); 16] = [
     (1.0, "kafka-topics.sh --create --topic lines --partitions 3\nfeed file in.txt --rate 10/s"),
     (5.4, "worker w1 --port 17153 SETTINGS"),
     (20.8, "worker w2 --port 17154 SETTINGS"),
@@ -36,7 +36,7 @@ const HAPPENINGS: [(f64, &str); 16] = [
 ];
 
 /// Requests whose simulated response has the recorded status but a different body.
-const OTHER_BODIES: [(&str, &str); 7] = [
+const DIFFERENT_BODIES: [(&str, &str); 7] = [
     ("12.3", "the cluster has another id"),
     ("12.8", "the plugins are others"),
     ("13.4 no such class", "the same"),
@@ -63,43 +63,43 @@ fn requests() -> Vec<(f64, &'static str, String, &'static str)> {
 fn script() -> String {
     let requests = requests();
     // The recording requested the status right after creating the connector, before any rebalance.
-    let asked =
+    let timed_requests =
         requests.iter().map(|(at, note, line, _)| (if note.ends_with("at once") { 13.4 } else { *at }, &**line));
-    let mut all: Vec<(f64, &str)> = asked.chain(HAPPENINGS).collect();
-    all.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let mut commands: Vec<(f64, &str)> = timed_requests.chain(TIMED_COMMANDS).collect();
+    commands.sort_by(|a, b| a.0.total_cmp(&b.0));
     let line = |(at, line): (f64, &str)| format!("run until time() >= {}ms\n{line}\n", (at * 1e3) as u64);
-    format!("{ONE}{}", all.into_iter().map(line).collect::<String>().replace("SETTINGS", SETTINGS))
+    format!("{ONE_BROKER}{}", commands.into_iter().map(line).collect::<String>().replace("SETTINGS", SETTINGS))
 }
 
 /// Converts `snk[connector, 0] src[0]` to the sorted list `snk snk-0 src-0`.
 fn jobs(recorded: &str) -> Vec<String> {
     let groups = recorded.split(']').filter_map(|group| group.trim().split_once('['));
     let job = |name: &str, task: &str| if task == "connector" { name.to_owned() } else { format!("{name}-{task}") };
-    let mut all: Vec<String> =
+    let mut names: Vec<String> =
         groups.flat_map(|(name, tasks)| tasks.split(", ").map(move |it| job(name, it))).collect();
-    all.sort();
-    all
+    names.sort();
+    names
 }
 
 /// Returns each worker's assignment in each generation, until the source is stopped. After that, requests race with
 /// rebalances.
 fn recorded_assignments() -> Vec<String> {
     let between = |text: &'static str, from: &str, to: &str| text.split_once(from).unwrap().1.split(to).next().unwrap();
-    let mut all = Vec::new();
+    let mut rows = Vec::new();
     for line in RECORDING.lines().filter(|line| line.contains("SyncGroup")).take(15) {
         for part in between(line, "assignments=[", "\n").split('}').filter(|part| part.contains("->")) {
             let (assigned, revoked) =
                 (jobs(between(part, "assigned=", " revoked")), jobs(between(part, "revoked=", " delay")));
             let (generation, delay) = (between(line, "gen=", " "), between(part, "delay=", " "));
-            all.push(format!("{generation:>2} {} +{assigned:?} -{revoked:?} {delay}", &part.trim()[..2]));
+            rows.push(format!("{generation:>2} {} +{assigned:?} -{revoked:?} {delay}", &part.trim()[..2]));
         }
     }
-    all.sort();
-    all
+    rows.sort();
+    rows
 }
 
 fn assignments(world: &World) -> Vec<String> {
-    let told = world.untaken_trace().iter().filter_map(|event| match &event.kind {
+    let reported = world.untaken_trace().iter().filter_map(|event| match &event.kind {
         TraceKind::Fact(Fact::Connect(ConnectFact::Assigned {
             generation: generation @ ..=15,
             assigned,
@@ -111,9 +111,9 @@ fn assignments(world: &World) -> Vec<String> {
         }
         _ => None,
     });
-    let mut all: Vec<String> = told.collect();
-    all.sort();
-    all
+    let mut rows: Vec<String> = reported.collect();
+    rows.sort();
+    rows
 }
 
 /// Sorts the fields of all objects in `json`.
@@ -130,14 +130,14 @@ fn config_record(key: &str, value: &str) -> String {
 
 #[test]
 fn workers_match_the_kafka_recording() {
-    let (runner, printed) = passes(&script(), 1);
-    let answers: Vec<&String> =
+    let (runner, printed) = assert_passes(&script(), 1);
+    let responses: Vec<&String> =
         printed.iter().filter(|text| text.rsplit(' ').next().unwrap().parse::<u16>().is_ok()).collect();
-    assert_eq!(answers.len(), requests().len());
-    for ((_, note, line, real), ours) in requests().into_iter().zip(answers) {
-        let (body, status) = ours.rsplit_once(' ').unwrap();
+    assert_eq!(responses.len(), requests().len());
+    for ((_, note, line, real), simulated) in requests().into_iter().zip(responses) {
+        let (body, status) = simulated.rsplit_once(' ').unwrap();
         assert_eq!(status, &real[..3], "{line}: {body}");
-        if OTHER_BODIES.iter().all(|(other, _)| *other != note) {
+        if DIFFERENT_BODIES.iter().all(|(other, _)| *other != note) {
             assert_eq!(body.replace("localhost", "127.0.0.1"), real.split_once(" s)").unwrap().1.trim(), "{line}");
         }
     }
@@ -145,9 +145,9 @@ fn workers_match_the_kafka_recording() {
 
     let log = runner.world().replica(1, &TopicPartition::new("connect-configs", 0)).unwrap();
     let text = |bytes: Option<bytes::Bytes>| bytes.map_or("null".into(), |it| String::from_utf8(it.to_vec()).unwrap());
-    let ours = log.batches_from(0).flat_map(|batch| records::decode(&batch.bytes).unwrap());
-    let ours: Vec<String> = ours.map(|(_, record)| config_record(&text(record.key), &text(record.value))).collect();
+    let simulated = log.batches_from(0).flat_map(|batch| records::decode(&batch.bytes).unwrap());
+    let simulated: Vec<String> = simulated.map(|(_, record)| config_record(&text(record.key), &text(record.value))).collect();
     let real =
         RECORDING.lines().filter(|line| line.starts_with("p0@")).map(|line| line.splitn(5, ' ').collect::<Vec<_>>());
-    assert_eq!(ours, real.map(|words| config_record(words[2], words[4])).collect::<Vec<_>>());
+    assert_eq!(simulated, real.map(|words| config_record(words[2], words[4])).collect::<Vec<_>>());
 }

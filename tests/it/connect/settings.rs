@@ -1,6 +1,6 @@
 //! Tests that every setting and request either does what it does in Kafka, or is reported as not simulated.
 
-use crate::connect::{ONE, connector, passes};
+use crate::connect::{ONE_BROKER, connector, assert_passes};
 use kafka_terrarium::base::{Json, Rng};
 use kafka_terrarium::script::{CommandResult, Runner, Script};
 
@@ -18,9 +18,9 @@ fn request(request: &str, body: &str) -> String {
 }
 
 /// Returns everything that the script's commands printed to stdout or stderr.
-fn said(runner: &Runner) -> Vec<String> {
-    let text = |said: &CommandResult| match said {
-        CommandResult::Tool(output) => Some(output.said()),
+fn all_output(runner: &Runner) -> Vec<String> {
+    let text = |result: &CommandResult| match result {
+        CommandResult::Tool(output) => Some(output.combined_output()),
         CommandResult::Status(text) => Some(text.clone()),
         _ => None,
     };
@@ -28,7 +28,7 @@ fn said(runner: &Runner) -> Vec<String> {
 }
 
 fn run(script: &str) -> Vec<String> {
-    said(&passes(&format!("{ONE}{WORKER}{script}"), 1).0)
+    all_output(&assert_passes(&format!("{ONE_BROKER}{WORKER}{script}"), 1).0)
 }
 
 /// Each line of `sinks.jsonl` has a record and a file sink's config. It also has what Kafka Connect 4.1.1 did with
@@ -37,18 +37,18 @@ fn run(script: &str) -> Vec<String> {
 fn sink_configs_match_kafka() {
     let cases = Json::parse_all(include_str!("sinks.jsonl")).unwrap();
     let text = |case: &Json, name: &str| case.field(name).and_then(Json::text).map(str::to_owned);
-    let (mut script, mut requests) = (format!("{ONE}{WORKER}"), String::new());
+    let (mut script, mut requests) = (format!("{ONE_BROKER}{WORKER}"), String::new());
     for (n, case) in cases.iter().enumerate() {
         let (topic, value) = (text(case, "topic").unwrap(), text(case, "value").unwrap());
         let produce = format!("echo '{value}' | kafka-console-producer.sh --topic {topic}\n");
         if !script.contains(&produce) {
             script += &produce;
         }
-        let own = &case.field("config").unwrap().to_string()[1..];
-        let config = format!(r#"{{"connector.class":"FileStreamSink","file":"f{n}","topics":"{topic}",{own}"#);
+        let extra_config = &case.field("config").unwrap().to_string()[1..];
+        let config = format!(r#"{{"connector.class":"FileStreamSink","file":"f{n}","topics":"{topic}",{extra_config}"#);
         requests += &request(&format!("PUT /connectors/c{n}/config"), &config);
     }
-    let (runner, printed) = passes(&format!("{script}{requests}run 15s"), 1);
+    let (runner, printed) = assert_passes(&format!("{script}{requests}run 15s"), 1);
     let (world, responses) = (runner.world(), &printed[printed.len() - cases.len()..]);
     for (n, (case, response)) in cases.iter().zip(responses).enumerate() {
         let (body, status) = response.rsplit_once(' ').unwrap();
@@ -73,13 +73,13 @@ fn insert_field_adds_the_timestamp_of_the_record() {
         r#""file":"f","topics":"t","transforms":"x","transforms.x.type":"{SMT}.InsertField$Value",
            "transforms.x.timestamp.field":"ts""#
     );
-    let said = run(&format!(
+    let outputs = run(&format!(
         "echo '{{\"n\":1}}' | kafka-console-producer.sh --topic t\n{}run until lines(f) = 1 within 20s
          kafka-console-consumer.sh --topic t --from-beginning --max-messages 1 --property print.timestamp=true\ncat f",
         connector("c", "FileStreamSink", &config)
     ));
-    let timestamp = said[said.len() - 2].split([':', '\t']).nth(1).unwrap();
-    assert_eq!(said[said.len() - 1], format!("{{n=1, ts={timestamp}}}\n"));
+    let timestamp = outputs[outputs.len() - 2].split([':', '\t']).nth(1).unwrap();
+    assert_eq!(outputs[outputs.len() - 1], format!("{{n=1, ts={timestamp}}}\n"));
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn settings_with_no_effect_are_listed_by_curl_and_by_status() {
                     "transforms.u.type":"io.debezium.transforms.ExtractNewRecordState""#;
     let (sink, source) = (connector("a", "FileStreamSink", &sink), connector("b", "Postgres", source));
     let clean = connector("c", "FileStreamSource", r#""file":"f","topic":"t","tasks.max":1"#);
-    let said = run(&format!("{sink}{source}{clean}run 5s\nstatus"));
+    let outputs = run(&format!("{sink}{source}{clean}run 5s\nstatus"));
     for (n, name, note) in [
         (0, "a", "Stored, but not simulated: errors.retry.timeout, consumer.override.enable.auto.commit"),
         (
@@ -103,11 +103,11 @@ fn settings_with_no_effect_are_listed_by_curl_and_by_status() {
         ),
         (1, "b", "Stored, but not simulated: database.hostname, transforms.u.add.fields"),
     ] {
-        assert!(said[n].contains(&format!("\n{note}.\n")), "{}", said[n]);
-        assert!(said[3].contains(&format!("connector {name} · {note}\n")), "{}", said[3]);
+        assert!(outputs[n].contains(&format!("\n{note}.\n")), "{}", outputs[n]);
+        assert!(outputs[3].contains(&format!("connector {name} · {note}\n")), "{}", outputs[3]);
     }
-    assert!(said[1].contains("No table in the simulated database matches"), "{}", said[1]);
-    assert!(Json::parse(&said[2]).is_ok() && !said[3].contains("connector c ·"), "{said:?}");
+    assert!(outputs[1].contains("No table in the simulated database matches"), "{}", outputs[1]);
+    assert!(Json::parse(&outputs[2]).is_ok() && !outputs[3].contains("connector c ·"), "{outputs:?}");
 }
 
 #[test]
@@ -133,9 +133,9 @@ fn real_features_that_are_not_simulated_are_not_called_mistakes() {
         (sink, r#""insert.mode":"update""#, "insert.mode=update"),
         (sink, r#""pk.mode":"record_value","pk.fields":"a,b""#, "several columns"),
     ];
-    let put = |(base, own, _): (&str, &str, &str)| request("PUT /connectors/c/config", &format!("{{{base},{own}}}"));
-    for ((.., what), said) in cases.iter().zip(run(&cases.map(put).concat())) {
-        assert!(said.contains(&format!("{what} isn't simulated")) && said.ends_with(" 501"), "{said}");
+    let put_request = |(base, extra_config, _): (&str, &str, &str)| request("PUT /connectors/c/config", &format!("{{{base},{extra_config}}}"));
+    for ((.., feature), output) in cases.iter().zip(run(&cases.map(put_request).concat())) {
+        assert!(output.contains(&format!("{feature} isn't simulated")) && output.ends_with(" 501"), "{output}");
     }
 }
 
@@ -163,32 +163,32 @@ fn requests_get_kafkas_status_or_501() {
         ("PUT /admin/loggers/org.apache.kafka", r#"{"level":"INFO"}"#, 501),
     ];
     let script = cases.map(|(line, body, _)| request(line, body)).concat();
-    let said = run(&format!(
+    let outputs = run(&format!(
         "{script}curl -si -X PUT --json '{config}' localhost:8083/connectors/a%20b/config
          curl -s 'localhost:8083/connector-plugins?connectorsOnly=false'
          curl -si -X PATCH localhost:8083/connectors/in"
     ));
-    for ((line, body, status), said) in cases.iter().zip(&said) {
-        assert!(said.ends_with(&format!(" {status}")), "{line} {body}: {said}");
+    for ((line, body, status), output) in cases.iter().zip(&outputs) {
+        assert!(output.ends_with(&format!(" {status}")), "{line} {body}: {output}");
     }
-    assert!(said[cases.len()].contains("Location: http://localhost:8083/connectors/a%20b\n"), "{said:?}");
-    assert!(said[cases.len() + 1].contains("aren't simulated for this request: connectorsOnly."), "{said:?}");
-    assert!(said[cases.len() + 2].contains("Allow: GET, DELETE\n"), "{said:?}");
+    assert!(outputs[cases.len()].contains("Location: http://localhost:8083/connectors/a%20b\n"), "{outputs:?}");
+    assert!(outputs[cases.len() + 1].contains("aren't simulated for this request: connectorsOnly."), "{outputs:?}");
+    assert!(outputs[cases.len() + 2].contains("Allow: GET, DELETE\n"), "{outputs:?}");
 }
 
 #[test]
 fn a_worker_exits_if_an_internal_topic_is_unsuitable() {
-    for (topic, why) in [
+    for (topic, reason) in [
         ("connect-offsets", "'offset.storage.topic' property is required to have 'cleanup.policy=compact'"),
         ("connect-status --config cleanup.policy=compact,delete", "currently has 'cleanup.policy=compact,delete'"),
         ("connect-configs --partitions 3 --config cleanup.policy=compact", "but found 3 partitions"),
     ] {
         let script = format!(
-            "{ONE}kafka-topics.sh --create --topic {topic}\n{WORKER}run 5s
+            "{ONE_BROKER}kafka-topics.sh --create --topic {topic}\n{WORKER}run 5s
              expect state(worker w1) != running and last-error(w1) != none\nstatus"
         );
-        let status = said(&passes(&script, 1).0).pop().unwrap();
-        assert!(status.contains("worker w1 · failed · Topic 'connect-") && status.contains(why), "{status}");
+        let status = all_output(&assert_passes(&script, 1).0).pop().unwrap();
+        assert!(status.contains("worker w1 · failed · Topic 'connect-") && status.contains(reason), "{status}");
     }
 }
 
@@ -196,31 +196,31 @@ fn a_worker_exits_if_an_internal_topic_is_unsuitable() {
 fn worker_settings_are_used_or_reported() {
     let script = "worker w1 --set plugin.path=/opt --set offset.storage.replication.factor=-1 \
                   --set status.storage.partitions=-1 --set consumer.enable.auto.commit=false --set producer.acks=1";
-    let said = said(&passes(&format!("{ONE}{script}\nrun 5s\nexpect state(worker w1) = running"), 1).0).concat();
-    assert!(said.contains("plugin.path") && said.contains("enable.auto.commit") && !said.contains("acks"), "{said}");
-    for (setting, why) in [
+    let output = all_output(&assert_passes(&format!("{ONE_BROKER}{script}\nrun 5s\nexpect state(worker w1) = running"), 1).0).concat();
+    assert!(output.contains("plugin.path") && output.contains("enable.auto.commit") && !output.contains("acks"), "{output}");
+    for (setting, reason) in [
         ("grup.id=a", "did you mean group.id?"),
         ("value.converter=io.confluent.connect.avro.AvroConverter", "isn't simulated"),
         ("value.converter=JsonConvertor", "could not be found"),
         ("value.converter.schemas.enable=no", "either true or false"),
     ] {
         let error = Script::parse(&format!("worker w1 --set {setting}")).map(drop).unwrap_err().to_string();
-        assert!(error.contains(why), "{error}");
+        assert!(error.contains(reason), "{error}");
     }
 }
 
 #[test]
 fn status_and_last_error_say_why_a_task_or_an_instance_failed() {
     let sink = connector("s", "FileStreamSink", r#""file":"f","topics":"clicks""#);
-    let why = "Converting byte[] to Kafka Connect data failed due to serialization error";
-    let mut said = run(&format!(
+    let reason = "Converting byte[] to Kafka Connect data failed due to serialization error";
+    let mut outputs = run(&format!(
         "kafka-topics.sh --create --topic clicks\nkafka-topics.sh --create --topic users --partitions 2
          streams pairs --from clicks --join users --to joined\n{sink}run 10s\nexpect last-error(s) = none
          echo x | kafka-console-producer.sh --topic clicks\nrun 2s\nexpect last-error(pairs-1) != none
-         expect last-error(s) = \"{why}\" and last-error(s-0) = \"{why}\" and last-error(w1) = \"{why}\"\nstatus"
+         expect last-error(s) = \"{reason}\" and last-error(s-0) = \"{reason}\" and last-error(w1) = \"{reason}\"\nstatus"
     ));
-    let status = said.pop().unwrap();
-    assert!(status.contains(&format!("worker w1 · s-0 · FAILED · {why}\n")), "{status}");
+    let status = outputs.pop().unwrap();
+    assert!(status.contains(&format!("worker w1 · s-0 · FAILED · {reason}\n")), "{status}");
     let instance = status.lines().find(|line| line.starts_with("instance pairs-1 · failed · "));
     assert!(instance.is_some_and(|line| line.contains("partition")), "{status}");
 }
@@ -247,8 +247,8 @@ fn debezium_settings_change_the_events() {
         ),
     ];
     let (mut script, mut reads) = (PLANTS.to_owned(), String::new());
-    for (n, (transform, own, values)) in cases.iter().enumerate() {
-        let config = format!(r#""topic.prefix":"d{n}","transforms":"u",{transform},{own}"#);
+    for (n, (transform, extra_config, values)) in cases.iter().enumerate() {
+        let config = format!(r#""topic.prefix":"d{n}","transforms":"u",{transform},{extra_config}"#);
         script += &connector(&format!("c{n}"), "Postgres", &config);
         let (topic, count) = (format!("d{n}.public.plants"), values.len());
         reads += &format!(
@@ -256,10 +256,10 @@ fn debezium_settings_change_the_events() {
              kafka-console-consumer.sh --topic {topic} --partition 0 --offset 0 --max-messages {count}\n"
         );
     }
-    let script = format!("{ONE}{WORKER}{script}run 8s\nsql \"DELETE FROM plants WHERE id = 1\"\nrun 2s\n{reads}");
-    let (runner, printed) = passes(&script, 1);
-    for ((_, own, values), printed) in cases.iter().zip(&printed[cases.len()..]) {
-        assert_eq!(printed.lines().collect::<Vec<_>>(), *values, "{own}");
+    let script = format!("{ONE_BROKER}{WORKER}{script}run 8s\nsql \"DELETE FROM plants WHERE id = 1\"\nrun 2s\n{reads}");
+    let (runner, printed) = assert_passes(&script, 1);
+    for ((_, extra_config, values), printed) in cases.iter().zip(&printed[cases.len()..]) {
+        assert_eq!(printed.lines().collect::<Vec<_>>(), *values, "{extra_config}");
     }
     let has_pots = |n| runner.world().topics().iter().any(|topic| *topic.name == *format!("d{n}.public.pots"));
     assert_eq!([0, 2, 3].map(has_pots), [false, false, true]);
@@ -270,23 +270,23 @@ fn jdbc_settings_choose_tables_and_add_columns() {
     let json = r#""value.converter":"JsonConverter","connection.url":"jdbc:postgresql://db/shop""#;
     let source =
         connector("in", "JdbcSource", &format!(r#""mode":"incrementing","table.blacklist":"pots,copy",{json}"#));
-    let sink = |name: &str, own: &str| {
-        connector(name, "JdbcSink", &format!(r#""topics":"plants","table.name.format":"copy",{json},{own}"#))
+    let sink = |name: &str, extra_config: &str| {
+        connector(name, "JdbcSink", &format!(r#""topics":"plants","table.name.format":"copy",{json},{extra_config}"#))
     };
-    let said = run(&format!(
+    let outputs = run(&format!(
         "{PLANTS}sql \"CREATE TABLE copy (id)\"\n{source}run 8s\n{}{}run 8s
          expect copied(in) = 1 and last-error(keyless) = \"insert.mode=upsert requires a primary key: set pk.mode\"
          sql \"SELECT * FROM copy\"",
         sink("out", r#""auto.evolve":true,"insert.mode":"UPSERT","pk.mode":"record_value","pk.fields":"id""#),
         sink("keyless", r#""insert.mode":"upsert""#),
     ));
-    assert_eq!(said.last().unwrap(), " id | name\n----+------\n 1  | fern\n(1 row)\n");
+    assert_eq!(outputs.last().unwrap(), " id | name\n----+------\n 1  | fern\n(1 row)\n");
 }
 
 #[test]
 fn arbitrary_field_paths_never_panic() {
     let mut rng = Rng::stream(1, "paths");
-    let mut put = |_| {
+    let mut put_request = |_| {
         let path: String = (0..=rng.below(6)).map(|_| ["a", "é", ".", "`", "\\\\"][rng.below(5) as usize]).collect();
         let config = format!(
             r#"{{"connector.class":"FileStreamSink","transforms":"x","transforms.x.type":"{SMT}.ExtractField$Key",
@@ -294,15 +294,15 @@ fn arbitrary_field_paths_never_panic() {
         );
         request("PUT /connectors/c/config", &config.replace('\n', ""))
     };
-    let said = run(&(0..200).map(&mut put).collect::<String>());
-    assert_eq!(said.iter().filter(|said| said.contains("Must configure one of topics")).count(), 200);
+    let outputs = run(&(0..200).map(&mut put_request).collect::<String>());
+    assert_eq!(outputs.iter().filter(|outputs| outputs.contains("Must configure one of topics")).count(), 200);
 }
 
 #[test]
 fn a_repeated_setting_keeps_its_place_and_its_last_value_in_a_large_config() {
-    let many: String = (0..20_000).map(|n| format!(r#""k{n}":"1","#)).collect();
-    let config = format!(r#"{{{many}"connector.class":"FileStreamSink","topics":"t","file":"f","k0":2}}"#);
-    let script = format!("{ONE}{WORKER}run 9s\ncurl -X PUT --json '{config}' localhost:8083/connectors/a/config");
-    let response = said(&passes(&script, 1).0).pop().unwrap();
+    let many_settings: String = (0..20_000).map(|n| format!(r#""k{n}":"1","#)).collect();
+    let config = format!(r#"{{{many_settings}"connector.class":"FileStreamSink","topics":"t","file":"f","k0":2}}"#);
+    let script = format!("{ONE_BROKER}{WORKER}run 9s\ncurl -X PUT --json '{config}' localhost:8083/connectors/a/config");
+    let response = all_output(&assert_passes(&script, 1).0).pop().unwrap();
     assert!(response.contains(r#"{"k0":"2","k1":"1","#), "{response:.200}");
 }

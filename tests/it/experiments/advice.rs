@@ -8,7 +8,7 @@ use terrarium_model::experiment::Results;
 use terrarium_sim::explore::experiment::run;
 
 /// Plans an experiment. In `settings`, `a=1` sets a parameter, and `a=1,2` varies it instead of the usual ones.
-pub(super) fn configured(script: &str, settings: &str) -> Result<Experiment, Error> {
+pub(super) fn plan_with_settings(script: &str, settings: &str) -> Result<Experiment, Error> {
     let mut experiment = read(script).unwrap();
     if settings.contains(',') {
         experiment.vary.clear();
@@ -21,15 +21,15 @@ pub(super) fn configured(script: &str, settings: &str) -> Result<Experiment, Err
             experiment.parameters.iter_mut().find(|parameter| parameter.name == name).unwrap().value = value.into();
         }
     }
-    plan(&experiment.written())
+    plan(&experiment.to_script())
 }
 
-/// Runs an experiment with the `settings` of [`configured`].
-pub(super) fn ask(script: &str, settings: &str) -> Results {
-    let mut results = Results::new(configured(script, settings).unwrap());
-    for nth in 0..results.runs.len() {
-        let (variant, seed) = results.experiment.run(nth);
-        results.runs[nth] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
+/// Runs an experiment with the `settings` of [`plan_with_settings`].
+pub(super) fn run_experiment(script: &str, settings: &str) -> Results {
+    let mut results = Results::new(plan_with_settings(script, settings).unwrap());
+    for index in 0..results.runs.len() {
+        let (variant, seed) = results.experiment.run(index);
+        results.runs[index] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
     }
     assert_eq!(results.failures(), [""; 0]);
     assert!((2..=3).contains(&results.finding().len()), "{:?}", results.finding());
@@ -55,11 +55,11 @@ fn check(results: &Results, winners: &[&str], phrases: &[&str]) {
 struct Question {
     name: &'static str,
     /// Settings that make its runs cheaper without changing the answer.
-    small: &'static str,
+    cheap_settings: &'static str,
     /// Replacements that remove its fault from the script.
     without_fault: &'static [(&'static str, &'static str)],
     /// Small changes to the timing and to the sizes.
-    nudges: [&'static str; 2],
+    perturbations: [&'static str; 2],
     winners: &'static [&'static str],
     claims: &'static [&'static str],
 }
@@ -67,60 +67,60 @@ struct Question {
 const ADVICE: [Question; QUESTIONS.len()] = [
     Question {
         name: "rolling-deploy",
-        small: "consumers=4 partitions=16 rate=30 shutdown=killed",
+        cheap_settings: "consumers=4 partitions=16 rate=30 shutdown=killed",
         without_fault: &[("roll group", "run 20s #")],
-        nudges: ["restart=11 gap=8.5 warm-up=450", "consumers=5 partitions=20 work=6"],
+        perturbations: ["restart=11 gap=8.5 warm-up=450", "consumers=5 partitions=20 work=6"],
         winners: &["static"],
         claims: &["Static membership has the lowest peak lag", "waiting for a missing consumer"],
     },
     Question {
         name: "consumer-timeouts",
-        small: "rate=5 session.timeout.ms=10000,20000,45000 max.poll.interval.ms=30000,60000",
+        cheap_settings: "rate=5 session.timeout.ms=10000,20000,45000 max.poll.interval.ms=30000,60000",
         without_fault: &[("\npause", "\n#"), ("\nresume", "\n#"), ("\nbusy", "\n#"), ("\ncrash", "\n#")],
-        nudges: ["gc-pause=14 slow-batch=44", "consumers=5 partitions=15"],
+        perturbations: ["gc-pause=14 slow-batch=44", "consumers=5 partitions=15"],
         winners: &["20000 60000"],
         claims: &["no avoidable rebalances", "The cost is a longer time without an owner"],
     },
     Question {
         name: "zone-outage",
-        small: "rate=10 request.timeout.ms=30000,5000",
+        cheap_settings: "rate=10 request.timeout.ms=30000,5000",
         without_fault: &[("${failure} rack a", ""), ("\nheal", ""), ("start all", "")],
-        nudges: ["outage=53", "brokers=7 partitions=21"],
+        perturbations: ["outage=53", "brokers=7 partitions=21"],
         winners: &["5000"],
         claims: &["the shortest write delays", "requests to a failed broker hung"],
     },
     Question {
         name: "producer-durability",
-        small: "rate=10",
+        cheap_settings: "rate=10",
         without_fault: &[("\ncut", "\n#"), ("\npower-loss", "\n#"), ("\nheal", ""), ("\nstart", "\n#")],
-        nudges: ["isolation=65 outage=27", "partitions=7 isolation=55"],
+        perturbations: ["isolation=65 outage=27", "partitions=7 isolation=55"],
         winners: &["all 2"],
         claims: &["Only acks=all with min.insync.replicas=2 lost no", "more write downtime", "the ISR fell below"],
     },
     Question {
         name: "broker-roll",
-        small: "rate=10 bandwidth=2",
+        cheap_settings: "rate=10 bandwidth=2",
         without_fault: &[("roll brokers", "run 20s #")],
-        nudges: ["restart=33 gap=2.5", "partitions=9 size=9000"],
+        perturbations: ["restart=33 gap=2.5", "partitions=9 size=9000"],
         winners: &["isr"],
         claims: &["Waiting for the ISR has the shortest", "With no waiting", "below min.insync.replicas=2"],
     },
     Question {
         name: "scale-out",
-        small: "rate=25 work=160 max.poll.records=12 added=3,9 partitions=3,12",
+        cheap_settings: "rate=25 work=160 max.poll.records=12 added=3,9 partitions=3,12",
         without_fault: &[
             ("--work ${work}ms", "--work 5ms"),
             ("\nconsumer extra --count ${added}", "\nconsumer extra --count 0"),
         ],
-        nudges: ["delay=43 warm-up=220", "max.poll.records=15 rate=24"],
+        perturbations: ["delay=43 warm-up=220", "max.poll.records=15 rate=24"],
         winners: &["9 12"],
         claims: &["With partitions = 3, the group is overloaded", "no partition to read", "shortest catch-up time"],
     },
     Question {
         name: "share-scale-out",
-        small: "rate=25 work=160 max.poll.records=12 added=3,9 group=consumer,share",
+        cheap_settings: "rate=25 work=160 max.poll.records=12 added=3,9 group=consumer,share",
         without_fault: &[("--work ${work}ms", "--work 5ms")],
-        nudges: ["delay=43", "max.poll.records=15 rate=24"],
+        perturbations: ["delay=43", "max.poll.records=15 rate=24"],
         winners: &["9 share"],
         claims: &[
             "Consumer group: The group is overloaded",
@@ -135,21 +135,21 @@ fn without_its_fault_no_question_names_a_winner() {
     for (advice, (name, _)) in ADVICE.iter().zip(QUESTIONS) {
         assert_eq!(advice.name, name);
         let script =
-            advice.without_fault.iter().fold(question(name).unwrap().to_owned(), |script, (fault, instead)| {
+            advice.without_fault.iter().fold(question(name).unwrap().to_owned(), |script, (fault, replacement)| {
                 assert!(script.contains(fault), "{name}: {fault}");
-                script.replace(fault, instead)
+                script.replace(fault, replacement)
             });
-        let results = ask(&script, advice.small);
+        let results = run_experiment(&script, advice.cheap_settings);
         check(&results, &[], &["The variants tie"]);
         let finding = results.finding().concat();
         assert!(!finding.contains("because") && !finding.contains(" has the "), "{name}: {finding}");
     }
 }
 
-fn check_advice(nudge: Option<usize>) {
+fn check_advice(perturbation: Option<usize>) {
     for advice in ADVICE {
-        let settings = format!("{} {}", advice.small, nudge.map_or("", |nth| advice.nudges[nth]));
-        check(&ask(question(advice.name).unwrap(), &settings), advice.winners, advice.claims);
+        let settings = format!("{} {}", advice.cheap_settings, perturbation.map_or("", |nth| advice.perturbations[nth]));
+        check(&run_experiment(question(advice.name).unwrap(), &settings), advice.winners, advice.claims);
     }
 }
 
@@ -173,7 +173,7 @@ macro_rules! known {
     ($($fact:ident: $name:literal $settings:literal => $winners:expr, $claims:expr;)*) => {$(
         #[test]
         fn $fact() {
-            check(&ask(question($name).unwrap(), $settings), &$winners, &$claims);
+            check(&run_experiment(question($name).unwrap(), $settings), &$winners, &$claims);
         }
     )*};
 }
@@ -249,7 +249,7 @@ known! {
 
 #[test]
 fn two_replicas_with_a_min_isr_of_two_block_writes_in_every_restart() {
-    let results = ask(question("broker-roll").unwrap(), "rate=5 replication=2 wait=isr");
+    let results = run_experiment(question("broker-roll").unwrap(), "rate=5 replication=2 wait=isr");
     check(&results, &[], &["Slowest write: 3", "two replicas with min.insync.replicas=2"]);
     let slowest = results.spread(0, Measure::ProduceMax).unwrap();
     assert!(slowest.min > 25_000_000 && slowest.max < 40_000_000, "{slowest:?}");
@@ -266,20 +266,20 @@ run 5s
 crash broker 1
 reset metrics
 run 40s";
-    check(&ask(script, ""), &["2"], &["writes never recovered", "three replicas with min.insync.replicas=3", "Only"]);
+    check(&run_experiment(script, ""), &["2"], &["writes never recovered", "three replicas with min.insync.replicas=3", "Only"]);
 }
 
 #[test]
 fn acks_zero_does_not_win_because_its_losses_go_uncounted() {
     let script =
         question("producer-durability").unwrap().replace("choice acks 1", "choice acks 0 acks=0 0\nchoice acks 1");
-    check(&ask(&script, "rate=5 acks=0,1,all"), &["all"], &["With acks=0", "aren’t counted"]);
+    check(&run_experiment(&script, "rate=5 acks=0,1,all"), &["all"], &["With acks=0", "aren’t counted"]);
 }
 
 #[test]
 fn a_large_group_has_settled_before_its_deploy() {
     let script = question("rolling-deploy").unwrap().replace("roll group", "run 40s #");
-    let results = ask(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
-    let most = |measure| results.spread(0, measure).unwrap().max;
-    assert!(most(Measure::UnownedMax) == 0 && most(Measure::PeakLag) < 10, "{:?}", results.finding());
+    let results = run_experiment(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
+    let max = |measure| results.spread(0, measure).unwrap().max;
+    assert!(max(Measure::UnownedMax) == 0 && max(Measure::PeakLag) < 10, "{:?}", results.finding());
 }

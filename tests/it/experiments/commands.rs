@@ -1,6 +1,6 @@
 //! Tests the commands that experiments are written with.
 
-use super::ran;
+use super::run_script;
 use kafka_terrarium::base::reports::{Measure, MemberChange, Rebalancing};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::explore::experiment::measure;
@@ -43,7 +43,7 @@ fn a_script_without_parameters_leaves_dollar_signs_alone() {
 #[test]
 fn a_roll_that_waits_for_the_isr_never_has_two_brokers_out() {
     let retried = |flag| {
-        let runner = ran(&format!(
+        let runner = run_script(&format!(
             "{ORDERS}producer p --topic orders --rate 20/s --keys uniform:50\nroll brokers --down 5s --gap 0s {flag}\nrun 20s\nexpect under-replicated() = 0 and offline() = 0"
         ));
         let metrics = runner.world().metrics();
@@ -71,7 +71,7 @@ fn a_typed_roll_runs_in_the_background_and_survives_a_save() {
 
 #[test]
 fn a_rack_has_its_brokers_and_one_of_the_controllers() {
-    ran(&format!(
+    run_script(&format!(
         "{ORDERS}power-loss rack b
 expect state(broker 2) = dark and state(controller 102) = dark and state(broker 1) = running and state(controller 101) = running
 run until under-replicated() = 6 within 30s
@@ -94,7 +94,7 @@ fn a_third_site_can_have_only_a_member_of_the_quorum() {
         ("--brokers 2 --zookeeper 3 --racks a,b,c", "zookeeper 3"),
         ("--brokers 2 --controllers 3 --racks a,b\ncontroller 101 --set broker.rack=c", "controller 101"),
     ] {
-        ran(&format!(
+        run_script(&format!(
             "cluster --network datacenter {setup}
 kafka-topics.sh --create --topic orders --replica-assignment 1:2
 crash rack a
@@ -110,7 +110,7 @@ expect state({third}) = crashed and state(broker 2) = running"
 
 #[test]
 fn each_cluster_spreads_its_controllers_over_its_own_racks() {
-    ran("cluster --brokers 1 --controllers 3 --racks a
+    run_script("cluster --brokers 1 --controllers 3 --racks a
 cluster --name B --brokers 1 --controllers 1 --racks b
 crash rack b
 expect state(controller 111) != running and state(broker 11) != running and state(controller 102) = running");
@@ -118,7 +118,7 @@ expect state(controller 111) != running and state(broker 11) != running and stat
 
 #[test]
 fn setting_broker_rack_puts_a_broker_in_that_rack() {
-    let runner = ran("cluster --brokers 2 --controllers 1\nbroker 1 --rack a\nbroker 2 --set broker.rack=b\nrun 1s");
+    let runner = run_script("cluster --brokers 2 --controllers 1\nbroker 1 --rack a\nbroker 2 --set broker.rack=b\nrun 1s");
     let racks: Vec<_> = runner.world().brokers().map(|(_, server)| server.broker().unwrap().rack()).collect();
     assert_eq!(racks, [Some("a"), Some("b")]);
 }
@@ -130,7 +130,7 @@ fn limited_links_delay_writes() {
         let script = format!(
             "{ORDERS}producer p --topic orders --rate 2/s --value-size 12500\nrun 2s\n{limits}reset metrics\nrun 60s"
         );
-        ran(&script).world().measure(measure) / 1_000
+        run_script(&script).world().measure(measure) / 1_000
     };
     // 100,000 bits take 100 ms at 1 Mbit/s.
     assert!((100..=112).contains(&latency("--bandwidth 1Mbit", Measure::ProduceP50)));
@@ -141,8 +141,8 @@ fn limited_links_delay_writes() {
 
 #[test]
 fn the_rebalance_listener_delays_the_next_owner_under_every_protocol() {
-    for (how, seconds) in [(Rebalancing::Eager, 9), (Rebalancing::Cooperative, 6), (Rebalancing::Consumer, 6)] {
-        let flags = how.flags("", [SimDuration::from_secs(45), SimDuration::from_millis(100)]);
+    for (rebalancing, seconds) in [(Rebalancing::Eager, 9), (Rebalancing::Cooperative, 6), (Rebalancing::Consumer, 6)] {
+        let flags = rebalancing.flags("", [SimDuration::from_secs(45), SimDuration::from_millis(100)]);
         let consumer =
             |name| format!("consumer {name} --topic orders --group g --revoke-cost 1s --assign-cost 1s {flags}");
         let settle = "run 1s\nrun until state(g) = Stable and rebalancing(g) = 0\nrun 10s";
@@ -151,24 +151,24 @@ fn the_rebalance_listener_delays_the_next_owner_under_every_protocol() {
             " --set group.consumer.heartbeat.interval.ms=100 --set group.consumer.min.heartbeat.interval.ms=100\n",
             1,
         );
-        let runner = ran(&format!(
+        let runner = run_script(&format!(
             "{cluster}{}\n{settle}\nreset metrics\n{}\n{settle}\nexpect laws hold",
             consumer("a"),
             consumer("b")
         ));
         // The eager member revokes six partitions, and the others revoke three. Then three are assigned.
-        assert_eq!(runner.world().measure(Measure::UnownedMax) / 1_000_000, seconds, "{how:?}");
+        assert_eq!(runner.world().measure(Measure::UnownedMax) / 1_000_000, seconds, "{rebalancing:?}");
     }
 }
 
 #[test]
 fn the_rebalance_comparison_copies_the_users_group() {
-    let runner = ran(&format!(
+    let runner = run_script(&format!(
         "{ORDERS}consumer shop --count 3 --topic orders --group g --consumer-property session.timeout.ms=9000\nrun 1s"
     ));
-    let trial = |change, how| {
-        let mut observation = Observation::of_group(runner.world(), "g", change, how).unwrap();
-        std::iter::repeat_with(|| observation.go_on().unwrap()).flatten().next().unwrap()
+    let trial = |change, rebalancing| {
+        let mut observation = Observation::of_group(runner.world(), "g", change, rebalancing).unwrap();
+        std::iter::repeat_with(|| observation.advance().unwrap()).flatten().next().unwrap()
     };
     let restart = trial(MemberChange::Restarts, Rebalancing::Static);
     let paused: Vec<_> =
@@ -182,9 +182,9 @@ fn settle_waits_for_a_recovery_and_gives_up_without_failing() {
     let start = format!(
         "{ORDERS}consumer c --count 2 --topic orders --group g\nproducer p --topic orders --rate 5/s --keys uniform:50\nsettle\n"
     );
-    ran(&format!("{start}expect time() < 20s\ncrash consumer c-1\nsettle\nexpect generation(g) = 2 and time() < 80s"));
+    run_script(&format!("{start}expect time() < 20s\ncrash consumer c-1\nsettle\nexpect generation(g) = 2 and time() < 80s"));
     let stuck =
-        ran(&format!("{start}run until time() >= 20s\nstop broker 1\nsettle --within 30s\nexpect time() = 50s"));
+        run_script(&format!("{start}run until time() >= 20s\nstop broker 1\nsettle --within 30s\nexpect time() = 50s"));
     assert!(format!("{:?}", stuck.outputs()).contains("didn't settle in time"));
     let mut session = Session::start(ORDERS, 1).unwrap();
     assert!(session.command("settle").unwrap_err().message.contains("in a script"));

@@ -11,14 +11,14 @@ use terrarium_sim::explore::experiment::run;
 
 fn compute(script: &str) -> Results {
     let mut results = Results::new(plan(script).unwrap());
-    for nth in 0..results.runs.len() {
-        let (variant, seed) = results.experiment.run(nth);
-        results.runs[nth] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
+    for index in 0..results.runs.len() {
+        let (variant, seed) = results.experiment.run(index);
+        results.runs[index] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
     }
     results
 }
 
-fn file_of(name: &str) -> PathBuf {
+fn results_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name))
 }
 
@@ -26,11 +26,11 @@ fn file_of(name: &str) -> PathBuf {
 fn check_stored_results(last_seed: u64) {
     for (name, _) in QUESTIONS {
         let advice = format!("the results of {name} changed: run this test with UPDATE_GOLDEN=1");
-        let stored = fs::read_to_string(file_of(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
+        let stored = fs::read_to_string(results_path(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
         assert!(stored.experiment == plan(question(name).unwrap()).unwrap(), "{advice}");
         assert_eq!(stored.failures(), [""; 0]);
-        for (nth, result) in stored.runs.iter().enumerate() {
-            let (variant, seed) = stored.experiment.run(nth);
+        for (index, result) in stored.runs.iter().enumerate() {
+            let (variant, seed) = stored.experiment.run(index);
             let recompute = || run(&stored.experiment.variant_script(variant), seed).unwrap();
             assert!(result.as_ref().is_some_and(|result| seed > last_seed || *result == recompute()), "{advice}");
         }
@@ -41,7 +41,7 @@ fn check_stored_results(last_seed: u64) {
 fn the_stored_results_are_current() {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         for (name, _) in QUESTIONS {
-            fs::write(file_of(name), compute(question(name).unwrap()).pack() + "\n").unwrap();
+            fs::write(results_path(name), compute(question(name).unwrap()).pack() + "\n").unwrap();
         }
     }
     check_stored_results(1);
@@ -61,7 +61,7 @@ fn the_page_lists_the_questions_that_the_scripts_ask() {
 
 #[test]
 fn damaged_results_are_never_read_as_other_numbers() {
-    let results = compute(super::SMALL);
+    let results = compute(super::SMALL_EXPERIMENT);
     let text = results.pack();
     assert_eq!(Results::unpack(&text).as_ref(), Some(&results));
     for seed in 0..300 {
@@ -80,7 +80,7 @@ fn the_notes_cover_what_stands_out_in_the_default_tables() {
         ("rolling-deploy", "Killed: Cooperative has the most duplicates"),
         ("producer-durability", "acks=all with min.insync.replicas=1 also has"),
     ] {
-        let notes = Results::unpack(&fs::read_to_string(file_of(name)).unwrap()).unwrap().notes();
+        let notes = Results::unpack(&fs::read_to_string(results_path(name)).unwrap()).unwrap().notes();
         assert!(notes.len() == 1 && notes[0].starts_with(start), "{notes:?}");
     }
 }

@@ -18,12 +18,12 @@ fn results<const SEEDS: usize>(flags: &str, values: &[[u64; SEEDS]]) -> Results 
     let metrics = RunMetrics { totals, step: SimDuration(500_000), samples: vec![[7; 9]], ..RunMetrics::default() };
     results.runs.fill(Some((RunResult { metrics, failures: Vec::new() }, Diagnosis::default())));
     let measure = results.experiment.report[0];
-    with(results, measure, values)
+    with_values(results, measure, values)
 }
 
-fn with<const SEEDS: usize>(mut results: Results, measure: Measure, values: &[[u64; SEEDS]]) -> Results {
-    for (nth, (run, _)) in results.runs.iter_mut().flatten().enumerate() {
-        let (variant, seed) = results.experiment.run(nth);
+fn with_values<const SEEDS: usize>(mut results: Results, measure: Measure, values: &[[u64; SEEDS]]) -> Results {
+    for (index, (run, _)) in results.runs.iter_mut().flatten().enumerate() {
+        let (variant, seed) = results.experiment.run(index);
         run.metrics.totals[measure as usize] = values[variant][seed as usize - 1];
     }
     results
@@ -87,9 +87,9 @@ fn two_seeds_name_no_winner_and_their_median_is_the_midpoint() {
 #[test]
 fn the_cost_is_the_metric_where_a_winner_does_worst() {
     let tied = results("--vary c=x,y,z --report peak-lag,rebalances", &[[51; 3], [51; 3], [900; 3]]);
-    let tied = with(tied, Measure::Rebalances, &[[9; 3], [48; 3], [0; 3]]);
+    let tied = with_values(tied, Measure::Rebalances, &[[9; 3], [48; 3], [0; 3]]);
     assert_eq!(tied.finding()[1], "The cost of KIP-848 is *more rebalances*: 48, compared with 9 for eager.");
-    let tied = with(tied, Measure::Duplicates, &[[67; 3], [0; 3], [0; 3]]);
+    let tied = with_values(tied, Measure::Duplicates, &[[67; 3], [0; 3], [0; 3]]);
     assert_eq!(tied.finding()[1], "The cost of eager is *more duplicates*: 67, compared with 0 for KIP-848.");
 }
 
@@ -97,7 +97,7 @@ fn the_cost_is_the_metric_where_a_winner_does_worst() {
 fn every_cost_has_its_numbers() {
     let results = results("--vary c=x,y --vary a=1,2", &[[10; 3], [90; 3], [20; 3], [80; 3]]);
     assert_eq!(
-        with(results, Measure::Duplicates, &[[67; 3], [0; 3], [50; 3], [3; 3]]).plain_finding(),
+        with_values(results, Measure::Duplicates, &[[67; 3], [0; 3], [50; 3], [3; 3]]).plain_finding(),
         [
             "Size = 1: Eager has the lowest peak lag: 10 records, compared with 90 for KIP-848.",
             "Size = 1: The cost is more duplicates: 67, compared with 0 for KIP-848.",
@@ -111,7 +111,7 @@ fn the_table_has_every_metric_that_the_finding_cites() {
     let plain = results("--vary c=x,y", &[[10; 3], [90; 3]]);
     assert_eq!(plain.columns(), [Measure::PeakLag]);
     for (measure, values) in [(Measure::Duplicates, [[67; 3], [0; 3]]), (Measure::Lost, [[0; 3], [0, 0, 67]])] {
-        let results = with(plain.clone(), measure, &values);
+        let results = with_values(plain.clone(), measure, &values);
         assert!(results.finding()[1].contains("67"), "{:?}", results.finding());
         assert_eq!(results.columns(), [Measure::PeakLag, measure]);
         assert!(results.poster(&[]).svg().contains(measure.quantity().label));
@@ -121,7 +121,7 @@ fn the_table_has_every_metric_that_the_finding_cites() {
 #[test]
 fn a_note_names_a_loser_with_far_more_duplicates() {
     let lags = results("--vary c=x,y,z --report peak-lag,duplicates", &[[900; 3], [500; 3], [10; 3]]);
-    let notes = |duplicates: [u64; 3]| with(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
+    let notes = |duplicates: [u64; 3]| with_values(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
     assert_eq!(notes([2_000, 50, 300]), ["Eager has the most duplicates: 2,000, compared with 300 for static."]);
     assert_eq!(notes([310, 50, 300]), [""; 0]);
     assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost says so already");
@@ -130,7 +130,7 @@ fn a_note_names_a_loser_with_far_more_duplicates() {
 #[test]
 fn a_note_does_not_repeat_the_cost_of_a_narrow_leader() {
     let lags = results("--vary c=x,y,z --report peak-lag,downtime", &[[10, 20, 60], [50, 90, 150], [140, 200, 300]]);
-    let mut results = with(lags, Measure::Downtime, &[[9_500_000; 3], [0; 3], [9_000_000; 3]]);
+    let mut results = with_values(lags, Measure::Downtime, &[[9_500_000; 3], [0; 3], [9_000_000; 3]]);
     for (_, diagnosis) in results.runs.iter_mut().flatten() {
         diagnosis.writes = Some((Blocker::BrokerDown, SimDuration(9_000_000)));
     }
@@ -144,8 +144,8 @@ fn a_note_does_not_repeat_the_cost_of_a_narrow_leader() {
 fn a_wait_that_other_variants_share_does_not_explain_the_highest_lag() {
     let notes = |waits: [u64; 3]| {
         let mut results = results("--vary c=x,y,z", &[[9_000; 3], [500; 3], [10; 3]]);
-        for (nth, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
-            diagnosis.reads = Some((Blocker::AbsentMember, SimDuration::from_secs(waits[nth % 3])));
+        for (index, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
+            diagnosis.reads = Some((Blocker::AbsentMember, SimDuration::from_secs(waits[index % 3])));
         }
         results.notes()
     };
@@ -157,7 +157,7 @@ fn a_wait_that_other_variants_share_does_not_explain_the_highest_lag() {
 fn without_a_winner_the_worst_variant_matters_more_than_a_harmless_cost() {
     let lags = [100, 120, 140, 900, 90, 10].map(|lag| [lag; 3]);
     let results = results("--vary c=x,y,z --vary a=1,2 --report peak-lag,rebalances", &lags);
-    let mut results = with(results, Measure::Rebalances, &[4, 4, 0, 0, 0, 0].map(|count| [count; 3]));
+    let mut results = with_values(results, Measure::Rebalances, &[4, 4, 0, 0, 0, 0].map(|count| [count; 3]));
     results.runs[0].as_mut().unwrap().1.has_acks_zero = true;
     assert_eq!(
         results.plain_finding()[0],
@@ -213,8 +213,8 @@ fn the_verb_does_not_depend_on_the_words_in_a_label() {
 fn only_the_most_serious_problem_is_described() {
     let mut results = results("--vary c=x,y,z", &[[1; 3]; 3]);
     let overload = Overload { limit: Bottleneck::Consumers, capacity: 5_000, traffic: 9_000, has_lost_consumer: false };
-    for (nth, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
-        diagnosis.problem = [Some(Problem::Behind), Some(Problem::Overloaded(overload)), None][nth % 3];
+    for (index, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
+        diagnosis.problem = [Some(Problem::Behind), Some(Problem::Overloaded(overload)), None][index % 3];
     }
     let problem = "With KIP-848, the group is overloaded. It can process 5 records per second and gets 9. Variants \
                    marked “still behind” may catch up in a longer run.";
@@ -233,7 +233,7 @@ fn a_variant_that_fails_once_only_loses_if_its_other_runs_do() {
 #[test]
 fn a_variant_cannot_win_by_leaving_work_undone() {
     for (measure, amount) in [(Measure::Failed, 500), (Measure::Skipped, 500), (Measure::Downtime, 60_000_000)] {
-        let results = with(results("--vary c=x,y", &[[0; 3], [900; 3]]), measure, &[[amount; 3], [0; 3]]);
+        let results = with_values(results("--vary c=x,y", &[[0; 3], [900; 3]]), measure, &[[amount; 3], [0; 3]]);
         assert!(results.winners().is_empty() && results.finding()[0].contains("*no winner*"), "{measure:?}");
     }
 }
@@ -250,7 +250,7 @@ fn random_results_obey_the_rules() {
         let mut results = results(&flags, &[[0; 3]; 6]);
         for measure in [measure, Measure::ALL[rng.below(22) as usize]] {
             let levels = [(); 6].map(|()| [0, 30, 40, 9_000_000][rng.below(4) as usize]);
-            results = with(results, measure, &levels.map(|level| [(); 3].map(|()| level + rng.below(level))));
+            results = with_values(results, measure, &levels.map(|level| [(); 3].map(|()| level + rng.below(level))));
         }
         for run in &mut results.runs {
             let diagnosis = &mut run.as_mut().unwrap().1;
@@ -273,9 +273,9 @@ fn random_results_obey_the_rules() {
             assert!(results.columns().contains(&Measure::Lost), "seed {seed}: {finding:?}");
         }
         for winner in results.winners() {
-            let own = results.spread(winner, measure).unwrap();
-            let is_beaten = |other| results.spread(other, measure).unwrap().min > own.max;
-            assert!(own.seeds == 3 && results.problem(winner).is_none(), "seed {seed}: {finding:?}");
+            let winner_spread = results.spread(winner, measure).unwrap();
+            let is_beaten = |other| results.spread(other, measure).unwrap().min > winner_spread.max;
+            assert!(winner_spread.seeds == 3 && results.problem(winner).is_none(), "seed {seed}: {finding:?}");
             assert!(variants.clone().any(is_beaten), "seed {seed}: {finding:?}");
             with_winners += 1;
         }
@@ -343,9 +343,9 @@ Topic: audit\tPartitionCount: 1\tReplicationFactor: 3\tConfigs:
 }
 
 #[test]
-fn a_group_that_ran_out_of_time_is_not_said_to_never_catch_up() {
+fn a_group_that_ran_out_of_time_is_not_reported_as_never_catching_up() {
     let never = terrarium_base::reports::NEVER;
-    let mut results = with(results("--vary c=x,y", &[[9], [9]]), Measure::CatchUp, &[[never], [5_000_000]]);
+    let mut results = with_values(results("--vary c=x,y", &[[9], [9]]), Measure::CatchUp, &[[never], [5_000_000]]);
     results.runs[0].as_mut().unwrap().1.problem = Some(Problem::Behind);
     assert_eq!(results.spread(0, Measure::CatchUp).unwrap().texts(Measure::CatchUp), ("not reached".into(), None));
     assert!(results.finding()[0].ends_with("It may catch up in a longer run."), "{:?}", results.finding());

@@ -44,12 +44,12 @@ fn too_many_runs_are_blamed_on_the_seeds() {
 
 #[test]
 fn results_name_their_main_numbers_and_every_changed_one() {
-    let (defaults, own) = (deploy(&[]), deploy(&[("consumers", "1"), ("restart", "30")]));
+    let (defaults, custom) = (deploy(&[]), deploy(&[("consumers", "1"), ("restart", "30")]));
     assert_eq!(
-        main_numbers(&own, &defaults).unwrap(),
+        main_numbers(&custom, &defaults).unwrap(),
         "1 consumer, 24 partitions, 100 records per second, and restart time = 30 s"
     );
-    assert_eq!(differing_numbers(&defaults, &own).unwrap(), "6 consumers and restart time = 10 s");
-    assert_eq!(differing_numbers(&own, &own), None);
+    assert_eq!(differing_numbers(&defaults, &custom).unwrap(), "6 consumers and restart time = 10 s");
+    assert_eq!(differing_numbers(&custom, &custom), None);
     assert!(main_numbers(&defaults, &defaults).unwrap().ends_with("restart time = 10 s"));
 }

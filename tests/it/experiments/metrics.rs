@@ -1,11 +1,11 @@
 //! Checks a run's metrics against values that follow from the script.
 
-use super::ran;
+use super::run_script;
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::base::reports::{Measure, NEVER, Series};
 use kafka_terrarium::session::Session;
 
-const FLOWING: &str =
+const STEADY_TRAFFIC: &str =
     "cluster --brokers 1 --controllers 1 --network latency=10ms --set offsets.topic.replication.factor=1
 kafka-topics.sh --create --topic t --partitions 2
 consumer c --topic t --group g
@@ -15,13 +15,13 @@ run until time() >= 10s
 reset metrics
 ";
 
-const THREE: &str = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+const THREE_BROKERS: &str = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=3
 ";
 
 #[test]
 fn latency_is_the_sum_of_the_network_hops() {
-    let metrics = ran(&format!("{FLOWING}run 10s")).world().metrics();
+    let metrics = run_script(&format!("{STEADY_TRAFFIC}run 10s")).world().metrics();
     let millis = |measure| (metrics.total(measure) + 500) / 1_000;
     assert_eq!([Measure::ProduceP50, Measure::ProduceMax, Measure::EndToEndP50].map(millis), [20, 20, 20]);
     assert_eq!([Measure::Retries, Measure::Downtime, Measure::Rebalances].map(|it| metrics.total(it)), [0; 3]);
@@ -30,9 +30,9 @@ fn latency_is_the_sum_of_the_network_hops() {
 
 #[test]
 fn a_frozen_consumer_builds_lag_and_leaves_its_partitions_without_an_owner() {
-    let frozen = format!("{FLOWING}pause consumer c\nrun 10s\n");
-    assert_eq!(ran(&frozen).world().measure(Measure::CatchUp), NEVER);
-    let metrics = ran(&format!("{frozen}resume consumer c\nrun 5s\nexpect metric(catch-up) < 1s")).world().metrics();
+    let frozen = format!("{STEADY_TRAFFIC}pause consumer c\nrun 10s\n");
+    assert_eq!(run_script(&frozen).world().measure(Measure::CatchUp), NEVER);
+    let metrics = run_script(&format!("{frozen}resume consumer c\nrun 5s\nexpect metric(catch-up) < 1s")).world().metrics();
     assert!((198..=202).contains(&metrics.total(Measure::PeakLag)), "{:?}", metrics.totals);
     assert_eq!([Measure::UnownedMax, Measure::UnownedTotal].map(|it| metrics.total(it)), [10_000_000, 20_000_000]);
     assert_eq!(metrics.total(Measure::EndToEndMax) / 100_000, 100);
@@ -42,12 +42,12 @@ fn a_frozen_consumer_builds_lag_and_leaves_its_partitions_without_an_owner() {
 
 #[test]
 fn an_outage_counts_as_offline_time_downtime_and_failed_writes() {
-    let short = "--producer-property request.timeout.ms=1000 --producer-property delivery.timeout.ms=4000";
+    let short_timeouts = "--producer-property request.timeout.ms=1000 --producer-property delivery.timeout.ms=4000";
     // With no brokers left, the producer starts over with no metadata, so `send` blocks and then fails.
-    let short = format!("{short} --producer-property max.block.ms=2000");
+    let short_timeouts = format!("{short_timeouts} --producer-property max.block.ms=2000");
     let script =
-        format!("{FLOWING}restart producer p {short}\nrun 1s\nstop broker 1\nrun 10s\nstart broker 1\nrun 10s");
-    let runner = ran(&script);
+        format!("{STEADY_TRAFFIC}restart producer p {short_timeouts}\nrun 1s\nstop broker 1\nrun 10s\nstart broker 1\nrun 10s");
+    let runner = run_script(&script);
     let (metrics, failed) = (runner.world().metrics(), runner.world().producer("p").unwrap().failed());
     assert!(failed > 4 && metrics.total(Measure::Failed) == failed, "{failed}, {:?}", metrics.errors);
     assert_eq!(
@@ -63,7 +63,7 @@ fn an_outage_counts_as_offline_time_downtime_and_failed_writes() {
 fn a_long_run_keeps_a_bounded_series_however_it_is_split() {
     let run = |step: usize| {
         let mut session = Session::start(
-            &format!("{FLOWING}run 5s\nclose p\nclose c\nrun 1s\ncrash broker 1\ncrash controller 101"),
+            &format!("{STEADY_TRAFFIC}run 5s\nclose p\nclose c\nrun 1s\ncrash broker 1\ncrash controller 101"),
             1,
         )
         .unwrap();
@@ -75,83 +75,83 @@ fn a_long_run_keeps_a_bounded_series_however_it_is_split() {
     assert_eq!(metrics, run(125));
 }
 
-fn seconds(script: &str, measures: &[Measure]) -> Vec<u64> {
-    let metrics = ran(script).world().metrics();
+fn measure_seconds(script: &str, measures: &[Measure]) -> Vec<u64> {
+    let metrics = run_script(script).world().metrics();
     measures.iter().map(|measure| (metrics.total(*measure) + 500_000) / 1_000_000).collect()
 }
 
 #[test]
 fn a_write_that_is_waiting_failed_or_abandoned_counts_with_its_wait() {
     let measures = [Measure::ProduceMax, Measure::ProduceP50, Measure::Downtime, Measure::EndToEndMax];
-    let outage = format!("{FLOWING}pause broker 1\nrun 20s\n");
-    assert_eq!(seconds(&outage, &measures), [20, 10, 20, 20]);
-    assert_eq!(seconds(&format!("{outage}crash producer p\nrun 5s"), &measures[..3]), [20, 10, 20]);
-    let charted = ran(&outage).world().metrics().value_at(Series::Produce, SimTime(25_000_000));
+    let outage = format!("{STEADY_TRAFFIC}pause broker 1\nrun 20s\n");
+    assert_eq!(measure_seconds(&outage, &measures), [20, 10, 20, 20]);
+    assert_eq!(measure_seconds(&format!("{outage}crash producer p\nrun 5s"), &measures[..3]), [20, 10, 20]);
+    let charted = run_script(&outage).world().metrics().value_at(Series::Produce, SimTime(25_000_000));
     assert_eq!(charted.map(|wait| wait / 1_000_000), Some(15));
     // Each write fails after `delivery.timeout.ms`.
-    let blocked = format!("{THREE}producer p --topic t --rate 5/s\nrun 5s\ncrash broker 1\nreset metrics\nrun 150s");
-    assert_eq!(seconds(&blocked, &[Measure::ProduceMax, Measure::Downtime]), [120, 150]);
+    let blocked = format!("{THREE_BROKERS}producer p --topic t --rate 5/s\nrun 5s\ncrash broker 1\nreset metrics\nrun 150s");
+    assert_eq!(measure_seconds(&blocked, &[Measure::ProduceMax, Measure::Downtime]), [120, 150]);
 }
 
 #[test]
 fn writes_that_fail_immediately_are_downtime() {
     let producer = "producer p --topic t --rate 5/s --producer-property retries=0";
-    let script = format!("{THREE}{producer}\nstop broker 3\nrun 5s\nreset metrics\nrun 10s");
-    assert_eq!(seconds(&script, &[Measure::ProduceMax, Measure::Downtime]), [0, 10]);
+    let script = format!("{THREE_BROKERS}{producer}\nstop broker 3\nrun 5s\nreset metrics\nrun 10s");
+    assert_eq!(measure_seconds(&script, &[Measure::ProduceMax, Measure::Downtime]), [0, 10]);
 }
 
 #[test]
 fn time_blocked_in_send_counts_for_every_record_that_it_held_up() {
     let script = format!(
-        "{THREE}pause broker 1\npause broker 2\npause broker 3\nproducer p --topic t --rate 20/s\nrun 4s
+        "{THREE_BROKERS}pause broker 1\npause broker 2\npause broker 3\nproducer p --topic t --rate 20/s\nrun 4s
 resume broker 1\nresume broker 2\nresume broker 3\nrun 2s\nexpect slowest-ack(p) > 4s and slowest-ack(p) < 4500ms"
     );
     // 80 records were due while it waited for metadata, and 40 afterward.
-    assert_eq!(seconds(&script, &[Measure::ProduceMax, Measure::ProduceP50]), [4, 1]);
+    assert_eq!(measure_seconds(&script, &[Measure::ProduceMax, Measure::ProduceP50]), [4, 1]);
 }
 
 #[test]
 fn an_unprocessed_record_counts_with_its_age() {
     let measures = [Measure::EndToEndMax, Measure::EndToEndP99, Measure::EndToEndP50];
-    assert_eq!(seconds(&format!("{FLOWING}pause consumer c\nrun 10s"), &measures), [10, 10, 5]);
+    assert_eq!(measure_seconds(&format!("{STEADY_TRAFFIC}pause consumer c\nrun 10s"), &measures), [10, 10, 5]);
     let share = format!(
-        "{THREE}consumer c --topic t --group g --share\nrun 15s\nproducer p --topic t --rate 20/s\nrun 2s\nreset metrics
+        "{THREE_BROKERS}consumer c --topic t --group g --share\nrun 15s\nproducer p --topic t --rate 20/s\nrun 2s\nreset metrics
 pause consumer c\nrun 10s"
     );
-    assert_eq!(seconds(&share, &measures), [10, 10, 5]);
+    assert_eq!(measure_seconds(&share, &measures), [10, 10, 5]);
 }
 
 #[test]
 fn a_partition_that_never_had_an_owner_is_unowned_and_has_lag() {
     let grown = format!(
-        "{FLOWING}close p\nkafka-topics.sh --alter --topic t --partitions 4\nrun 100ms\nproducer q --topic t
+        "{STEADY_TRAFFIC}close p\nkafka-topics.sh --alter --topic t --partitions 4\nrun 100ms\nproducer q --topic t
 send q partition=3 value=a\nrun 30s\nexpect generation(g) = 1"
     );
-    assert_eq!(seconds(&grown, &[Measure::UnownedMax, Measure::UnownedTotal, Measure::EndToEndMax]), [30, 60, 30]);
-    assert_eq!(ran(&grown).world().metrics().value_at(Series::Lag, SimTime(30_000_000)), Some(1));
-    let never_joins = format!("{THREE}consumer c --topic t --group g\npause consumer c\nrun 8s");
-    assert_eq!(seconds(&never_joins, &[Measure::UnownedMax]), [8]);
+    assert_eq!(measure_seconds(&grown, &[Measure::UnownedMax, Measure::UnownedTotal, Measure::EndToEndMax]), [30, 60, 30]);
+    assert_eq!(run_script(&grown).world().metrics().value_at(Series::Lag, SimTime(30_000_000)), Some(1));
+    let never_joins = format!("{THREE_BROKERS}consumer c --topic t --group g\npause consumer c\nrun 8s");
+    assert_eq!(measure_seconds(&never_joins, &[Measure::UnownedMax]), [8]);
 }
 
 #[test]
 fn catch_up_time_includes_the_wait_for_added_consumers() {
     let script = |warm_up: &str| {
-        format!("{FLOWING}close c\nrun 10s\nconsumer d --topic t --group g --assign-cost {warm_up}\nrun 30s\n")
+        format!("{STEADY_TRAFFIC}close c\nrun 10s\nconsumer d --topic t --group g --assign-cost {warm_up}\nrun 30s\n")
     };
     // Joining takes about 3.5 s, including the initial rebalance delay. The consumer then warms up two partitions.
-    assert_eq!(seconds(&script("0s"), &[Measure::CatchUp]), [4]);
-    assert_eq!(seconds(&script("5s"), &[Measure::CatchUp]), [14]);
+    assert_eq!(measure_seconds(&script("0s"), &[Measure::CatchUp]), [4]);
+    assert_eq!(measure_seconds(&script("5s"), &[Measure::CatchUp]), [14]);
     let later_backlog = script("0s") + "pause consumer d\nrun 20s\nresume consumer d\nrun 5s";
-    assert_eq!(seconds(&later_backlog, &[Measure::CatchUp]), [0]);
+    assert_eq!(measure_seconds(&later_backlog, &[Measure::CatchUp]), [0]);
 }
 
 #[test]
 fn a_busy_group_that_keeps_up_has_caught_up() {
     let catch_up = |work: &str| {
         let script = format!(
-            "{FLOWING}restart consumer c --work {work}\nrun 20s\nreset metrics\npause consumer c\nrun 500ms\nresume consumer c\nrun 20s"
+            "{STEADY_TRAFFIC}restart consumer c --work {work}\nrun 20s\nreset metrics\npause consumer c\nrun 500ms\nresume consumer c\nrun 20s"
         );
-        ran(&script).world().measure(Measure::CatchUp)
+        run_script(&script).world().measure(Measure::CatchUp)
     };
     assert!(catch_up("40ms") < 1_000_000);
     assert_eq!(catch_up("60ms"), NEVER);
@@ -170,9 +170,9 @@ fn a_marker_lasts_until_its_own_fault_is_undone() {
         "skew broker 2 +0s",
         "pause broker 3",
     ];
-    let script = format!("{THREE}run until time() >= 10s\n{}", commands.join("\nrun 1s\n"));
+    let script = format!("{THREE_BROKERS}run until time() >= 10s\n{}", commands.join("\nrun 1s\n"));
     let second = |time: SimTime| time.0 / 1_000_000;
-    let faults = ran(&script).world().metrics().faults;
+    let faults = run_script(&script).world().metrics().faults;
     let spans: Vec<_> = faults.iter().map(|fault| (second(fault.at), fault.until.map(second))).collect();
     assert_eq!(spans, [(10, Some(11)), (12, Some(14)), (13, Some(16)), (15, Some(17)), (18, None)]);
 }

@@ -19,7 +19,7 @@ use kafka_terrarium::script::{CommandResult, Runner, Script};
 use serde_json::Value;
 use terrarium_base::reports::required_choice;
 
-const SMALL: &str = "\
+const SMALL_EXPERIMENT: &str = "\
 param rate 20 --label Traffic --unit records/s --min 1 --max 1000
 param how clean
 choice how clean Clean
@@ -37,7 +37,7 @@ roll group g --down 1s --gap 10s ${how}
 ";
 
 /// Runs a script to its end, and requires all of its expectations to be met.
-pub(crate) fn ran(script: &str) -> Runner {
+pub(crate) fn run_script(script: &str) -> Runner {
     let mut runner = Runner::new(Script::parse(script).unwrap(), 1);
     runner.finish();
     assert_eq!(runner.stopped(), None);
@@ -62,12 +62,12 @@ fn every_question_is_valid_and_shows_few_fields() {
 }
 
 /// Measures one seed of a built-in question, with these parameter values.
-fn answer(name: &str, values: &[(&str, &str)]) -> impl Fn(Measure) -> u64 + use<> {
+fn measure_question(name: &str, values: &[(&str, &str)]) -> impl Fn(Measure) -> u64 + use<> {
     let mut experiment = read(question(name).unwrap()).unwrap();
     for (name, value) in values {
         experiment.parameters.iter_mut().find(|it| it.name == *name).unwrap().value = (*value).into();
     }
-    let result = measure(&experiment.written(), 1).unwrap();
+    let result = measure(&experiment.to_script(), 1).unwrap();
     assert_eq!(result.failures, [""; 0]);
     move |measure| result.metrics.total(measure)
 }
@@ -75,18 +75,18 @@ fn answer(name: &str, values: &[(&str, &str)]) -> impl Fn(Measure) -> u64 + use<
 #[test]
 fn static_members_deploy_without_rebalances_and_only_killed_consumers_cause_duplicates() {
     let deploy = |strategy, shutdown| {
-        answer("rolling-deploy", &[("consumers", "3"), ("rate", "20"), ("strategy", strategy), ("shutdown", shutdown)])
+        measure_question("rolling-deploy", &[("consumers", "3"), ("rate", "20"), ("strategy", strategy), ("shutdown", shutdown)])
     };
-    let (eager, fixed) = (deploy("eager", "graceful"), deploy("static", "killed"));
+    let (eager, static_members) = (deploy("eager", "graceful"), deploy("static", "killed"));
     assert_eq!([Measure::Rebalances, Measure::Duplicates, Measure::Skipped].map(&eager), [6, 0, 0]);
-    assert_eq!([Measure::Rebalances, Measure::Skipped].map(&fixed), [0, 0]);
-    assert!(fixed(Measure::Duplicates) > 0);
+    assert_eq!([Measure::Rebalances, Measure::Skipped].map(&static_members), [0, 0]);
+    assert!(static_members(Measure::Duplicates) > 0);
 }
 
 #[test]
 fn timeouts_longer_than_the_pauses_avoid_evictions() {
     let evictions = |session, poll| {
-        answer("consumer-timeouts", &[("rate", "2"), ("session.timeout.ms", session), ("max.poll.interval.ms", poll)])(
+        measure_question("consumer-timeouts", &[("rate", "2"), ("session.timeout.ms", session), ("max.poll.interval.ms", poll)])(
             Measure::Evictions,
         )
     };
@@ -96,7 +96,7 @@ fn timeouts_longer_than_the_pauses_avoid_evictions() {
 #[test]
 fn only_acks_all_with_two_in_sync_replicas_loses_nothing() {
     let run =
-        |acks, least| answer("producer-durability", &[("rate", "10"), ("acks", acks), ("min.insync.replicas", least)]);
+        |acks, min_isr| measure_question("producer-durability", &[("rate", "10"), ("acks", acks), ("min.insync.replicas", min_isr)]);
     assert!(run("1", "2")(Measure::Lost) > 0 && run("all", "1")(Measure::Lost) > 0);
     let safe = run("all", "2");
     assert_eq!(safe(Measure::Lost), 0);
@@ -105,9 +105,9 @@ fn only_acks_all_with_two_in_sync_replicas_loses_nothing() {
 
 #[test]
 fn the_command_line_reports_the_same_numbers_as_single_runs() {
-    let output = terrarium(&["experiment", "-", "--json", "--set", "rate=30", "--seeds", "3"], SMALL);
+    let output = terrarium(&["experiment", "-", "--json", "--set", "rate=30", "--seeds", "3"], SMALL_EXPERIMENT);
     let report: Value = serde_json::from_str(&output.out).expect(&output.err);
-    let script = SMALL.replace("rate 20", "rate 30").replace("how clean\n", "how killed\n");
+    let script = SMALL_EXPERIMENT.replace("rate 20", "rate 30").replace("how clean\n", "how killed\n");
     let mut duplicates = [1, 2, 3].map(|seed| measure(&script, seed).unwrap().metrics.total(Measure::Duplicates));
     let killed = &report["variants"][1];
     assert_eq!(killed["runs"][2]["metrics"]["duplicates"], duplicates[2]);
@@ -122,8 +122,8 @@ fn the_command_line_reports_the_same_numbers_as_single_runs() {
 
 #[test]
 fn an_expectation_gates_the_exit_status() {
-    let gated = |how| terrarium(&["experiment", "-", "--set", how, "--expect", "metric(duplicates) = 0"], SMALL);
-    let (clean, killed) = (gated("how=clean"), gated("how=killed"));
+    let run_gated = |setting| terrarium(&["experiment", "-", "--set", setting, "--expect", "metric(duplicates) = 0"], SMALL_EXPERIMENT);
+    let (clean, killed) = (run_gated("how=clean"), run_gated("how=killed"));
     assert_eq!((clean.status, killed.status), (0, 1));
     assert!(
         killed.out.contains("FAILED: Your setup, seed 2: line 15: expected metric(duplicates) = 0"),
@@ -164,11 +164,11 @@ fn invalid_and_oversized_experiments_name_the_limit() {
 
 #[test]
 fn rewriting_an_experiment_keeps_its_meaning_whatever_its_line_endings() {
-    let original = plan(SMALL).unwrap();
-    let windows = format!("\u{feff}{}", SMALL.replace("--seeds 2", "\\\n --seeds 2").replace('\n', "\r\n"));
-    let again = plan(&plan(&windows).unwrap().written()).unwrap();
-    assert_eq!((&again.parameters, &again.vary, again.seeds), (&original.parameters, &original.vary, 2));
-    assert_eq!(again.question, "What happens at 20 records/s?");
+    let original = plan(SMALL_EXPERIMENT).unwrap();
+    let windows = format!("\u{feff}{}", SMALL_EXPERIMENT.replace("--seeds 2", "\\\n --seeds 2").replace('\n', "\r\n"));
+    let replanned = plan(&plan(&windows).unwrap().to_script()).unwrap();
+    assert_eq!((&replanned.parameters, &replanned.vary, replanned.seeds), (&original.parameters, &original.vary, 2));
+    assert_eq!(replanned.question, "What happens at 20 records/s?");
 }
 
 #[test]
@@ -199,8 +199,8 @@ fn damaged_experiments_never_panic() {
             text.splice(at..at + rng.below(8) as usize, pieces[rng.below(pieces.len() as u64) as usize].chars());
         }
         if let Ok(experiment) = plan(&String::from_iter(text)) {
-            let again = plan(&experiment.written()).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-            assert_eq!(again.vary, experiment.vary, "seed {seed}");
+            let replanned = plan(&experiment.to_script()).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+            assert_eq!(replanned.vary, experiment.vary, "seed {seed}");
         }
     }
 }

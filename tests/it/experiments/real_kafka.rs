@@ -19,7 +19,7 @@ fn compare(name: &str, script: &str, shutdown: &str, strategy: &str, tolerances:
         let value = if parameter.name == "shutdown" { shutdown } else { strategy };
         parameter.value = value.into();
     }
-    let result = measure(&experiment.written(), 1).unwrap();
+    let result = measure(&experiment.to_script(), 1).unwrap();
     assert_eq!(result.failures, [""; 0]);
     for &(metric, tolerance) in tolerances {
         let quantity = metric.quantity();

@@ -1,6 +1,6 @@
 //! Tests `roll group` as a Deployment and as a StatefulSet.
 
-use super::advice::ask;
+use super::advice::run_experiment;
 use kafka_terrarium::base::reports::Measure;
 use kafka_terrarium::explore::experiment::question;
 use kafka_terrarium::script::Line;
@@ -24,7 +24,7 @@ run until time() >= 20s\n{before}\nroll group g {flags}"
     commanded.collect()
 }
 
-fn listed(commands: &[(u64, String)]) -> String {
+fn format_commands(commands: &[(u64, String)]) -> String {
     Vec::from_iter(commands.iter().map(|(at, line)| format!("{at} {}", line.replace(" consumer", "")))).join(", ")
 }
 
@@ -39,8 +39,8 @@ fn a_deployment_rounds_its_surge_up_and_its_unavailable_pods_down() {
         (4, "--surge 100% --unavailable 0", &[(4, 4)]),
     ] {
         let count = |wave: &[(u64, String)], verb| wave.iter().filter(|(_, line)| line.starts_with(verb)).count();
-        let all = commands(consumers, "", flags);
-        let waves = all.chunk_by(|a, b| a.0 == b.0).map(|wave| (count(wave, "clone"), count(wave, "close")));
+        let rollout = commands(consumers, "", flags);
+        let waves = rollout.chunk_by(|a, b| a.0 == b.0).map(|wave| (count(wave, "clone"), count(wave, "close")));
         assert_eq!(Vec::from_iter(waves), expected, "{consumers} {flags}");
     }
 }
@@ -48,21 +48,21 @@ fn a_deployment_rounds_its_surge_up_and_its_unavailable_pods_down() {
 #[test]
 fn a_statefulset_replaces_its_highest_ordinals_first() {
     assert_eq!(
-        listed(&commands(2, "", "--as statefulset --min-ready 5s")),
+        format_commands(&commands(2, "", "--as statefulset --min-ready 5s")),
         "0 close c-2, 10 restart c-2, 15 close c-1, 25 restart c-1"
     );
     assert!(
-        listed(&commands(3, "", "--as statefulset --unavailable 40%")).starts_with("0 close c-3, 0 close c-2, 10 ")
+        format_commands(&commands(3, "", "--as statefulset --unavailable 40%")).starts_with("0 close c-3, 0 close c-2, 10 ")
     );
 }
 
 #[test]
 fn the_grace_period_ends_in_a_kill_that_only_a_statefulset_waits_for() {
     assert_eq!(
-        listed(&commands(2, "", "--kill --grace 25s")),
+        format_commands(&commands(2, "", "--kill --grace 25s")),
         "10 clone c-2 c-2-v2, 20 clone c-1 c-1-v2, 35 crash c-2, 45 crash c-1"
     );
-    assert_eq!(listed(&commands(1, "busy c-1 2m", "--as statefulset")), "0 close c-1, 30 crash c-1, 40 restart c-1");
+    assert_eq!(format_commands(&commands(1, "busy c-1 2m", "--as statefulset")), "0 close c-1, 30 crash c-1, 40 restart c-1");
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn a_strategy_that_kubernetes_rejects_is_an_error() {
 
 #[test]
 fn static_membership_needs_stable_names() {
-    let results = ask(
+    let results = run_experiment(
         question("rolling-deploy").unwrap(),
         "rollout=deployment,statefulset strategy=static consumers=3 partitions=6 rate=10",
     );

@@ -1,20 +1,20 @@
 //! Compares scaled runs with full ones.
 
-use super::advice::{ask, configured};
+use super::advice::{run_experiment, plan_with_settings};
 use kafka_terrarium::base::reports::{Measure, QUESTIONS};
 use kafka_terrarium::explore::experiment::{measure, plan, question};
 use kafka_terrarium::script::Script;
 use kafka_terrarium::session::Session;
 
-const COMPARED: [Measure; 4] = [Measure::PeakLag, Measure::CatchUp, Measure::UnownedMax, Measure::UnownedTotal];
+const COMPARED_MEASURES: [Measure; 4] = [Measure::PeakLag, Measure::CatchUp, Measure::UnownedMax, Measure::UnownedTotal];
 
 /// Checks that the averages of the first seeds agree within 5%.
 fn assert_agrees(name: &str, settings: &str, seeds: u64) {
-    let experiment = configured(question(name).unwrap(), &format!("scale=1,auto {settings}")).unwrap();
+    let experiment = plan_with_settings(question(name).unwrap(), &format!("scale=1,auto {settings}")).unwrap();
     assert!(experiment.assumptions[0].starts_with("The traffic is scaled."), "{settings}");
     let [full, scaled] = [0, 1].map(|variant| {
         let runs = Vec::from_iter((1..=seeds).map(|seed| measure(&experiment.variant_script(variant), seed).unwrap()));
-        COMPARED.map(|it| runs.iter().map(|run| run.metrics.total(it)).sum::<u64>() / seeds)
+        COMPARED_MEASURES.map(|it| runs.iter().map(|run| run.metrics.total(it)).sum::<u64>() / seeds)
     });
     assert!(
         full.iter().zip(scaled).all(|(full, scaled)| *full > 0 && full.abs_diff(scaled) * 20 <= *full),
@@ -35,7 +35,7 @@ fn a_scaled_backlog_agrees_with_the_full_one() {
 #[test]
 fn a_scaled_run_has_the_same_metrics_on_the_stage() {
     let experiment =
-        configured(question("rolling-deploy").unwrap(), "rate=2000 work=1 consumers=3 rollout=deployment").unwrap();
+        plan_with_settings(question("rolling-deploy").unwrap(), "rate=2000 work=1 consumers=3 rollout=deployment").unwrap();
     let script = experiment.variant_script(5);
     let mut session = Session::start(&script, 2).unwrap();
     while !session.run_lines(1_000) {
@@ -47,9 +47,9 @@ fn a_scaled_run_has_the_same_metrics_on_the_stage() {
 #[test]
 fn production_traffic_is_accepted_or_gets_the_largest_rate_that_fits() {
     for (name, _) in QUESTIONS.iter().filter(|(name, _)| *name != "broker-roll") {
-        configured(question(name).unwrap(), "rate=100000").unwrap();
+        plan_with_settings(question(name).unwrap(), "rate=100000").unwrap();
     }
-    let scale_out = |rate: &str| configured(question("scale-out").unwrap(), &format!("max.poll.records=2 rate={rate}"));
+    let scale_out = |rate: &str| plan_with_settings(question("scale-out").unwrap(), &format!("max.poll.records=2 rate={rate}"));
     let message = scale_out("100000").unwrap_err().message;
     let (reason, rate) = message.split_once("The largest rate that fits is ").unwrap();
     assert!(reason.contains("max.poll.records limits the scale factor to 2"), "{reason}");
@@ -66,7 +66,7 @@ expect acked(p) > 1170000 and acked(p) <= 1201000";
 #[test]
 fn a_metric_that_does_not_scale_is_marked_and_names_no_winner() {
     let script = question("scale-out").unwrap().replace("--report catch-up", "--report end-to-end-p50");
-    let results = ask(&script, "added=0,9 scale=10 work=20 length=10 delay=0");
+    let results = run_experiment(&script, "added=0,9 scale=10 work=20 length=10 delay=0");
     assert_eq!(results.winners(), [0; 0]);
     assert!(results.plain_finding()[0].contains("scaled traffic distorts"));
     let is_marked = |measure| results.column_heading(measure).contains("distorted by scaling");
@@ -101,14 +101,14 @@ fn a_name_that_resembles_a_setting_does_not_prevent_scaling() {
 fn a_short_poll_interval_evicts_consumers_at_any_scale() {
     for scale in [1, 5] {
         let settings = format!("max.poll.interval.ms=1500,300000 scale={scale} lag=5000 delay=0 length=30");
-        let results = ask(question("scale-out").unwrap(), &settings);
+        let results = run_experiment(question("scale-out").unwrap(), &settings);
         assert_eq!([0, 1].map(|variant| results.spread(variant, Measure::Evictions).unwrap().min > 0), [true, false]);
     }
 }
 
 #[test]
 fn acks_0_is_offered_but_never_called_safe() {
-    let results = ask(question("producer-durability").unwrap(), "acks=0,1,all rate=10");
+    let results = run_experiment(question("producer-durability").unwrap(), "acks=0,1,all rate=10");
     assert_eq!(results.winners(), [2]);
     assert!([results.plain_finding(), results.notes()].concat().join(" ").contains("lost records aren’t counted"));
 }

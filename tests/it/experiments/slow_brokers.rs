@@ -15,16 +15,16 @@ run 10s
 reset metrics
 ";
 
-fn passes(lines: &str) -> String {
-    let ran = terrarium(&["run", "-"], &format!("{CLUSTER}{lines}\n"));
-    assert_eq!(ran.status, 0, "{}{}", ran.out, ran.err);
-    ran.out
+fn assert_passes(lines: &str) -> String {
+    let result = terrarium(&["run", "-"], &format!("{CLUSTER}{lines}\n"));
+    assert_eq!(result.status, 0, "{}{}", result.out, result.err);
+    result.out
 }
 
 #[test]
 fn a_slow_disk_delays_writes_long_before_the_isr_changes() {
-    passes("slow disk broker 3 x200\nrun 30s\nexpect metric(produce-p50) > 25ms and metric(produce-p50) < 60ms");
-    passes(
+    assert_passes("slow disk broker 3 x200\nrun 30s\nexpect metric(produce-p50) > 25ms and metric(produce-p50) < 60ms");
+    assert_passes(
         "slow disk broker 3 x5000\nrun 50s
 expect metric(produce-p99) > 25s and metric(produce-p99) < 45s and isr-shrinks() = 0 and follower-lag() = 0",
     );
@@ -34,7 +34,7 @@ expect metric(produce-p99) > 25s and metric(produce-p99) < 45s and isr-shrinks()
 
 #[test]
 fn a_very_slow_broker_keeps_leading_while_its_isrs_flap() {
-    passes(
+    assert_passes(
         "slow disk broker 3 x30000\nrun until under-min-isr() > 0 within 100s\nrun until time() > 111s within 100s
 expect leader(orders-2) = 3 and epoch(orders-2) = 0 and isr-shrinks() > 6 and isr-expansions() > 2
 slow disk broker 3 x1\nrun 3s\nexpect under-replicated() = 0",
@@ -51,7 +51,7 @@ fn a_throttle_protects_producers_except_during_its_bursts() {
             "metric(produce-p50) < 20ms and metric(produce-max) > 2500ms and metric(produce-max) < 4500ms and time() > 60s",
         ),
     ] {
-        passes(&format!(
+        assert_passes(&format!(
             r#"kafka-topics.sh --create --topic bulk --replica-assignment 1,1,1,1 --config min.insync.replicas=1
 backlog bulk 200000
 limit bandwidth brokers 10Mbit
@@ -76,16 +76,16 @@ run 10s\nclose b\nrun 10s\nstop broker 3\nrun 5s";
     let mut session = Session::start(script, 1).unwrap();
     while !session.run_lines(1_000) {}
     assert_eq!(session.stopped(), None);
-    let all = operator_metrics(session.world()).metrics;
-    let at = |second: usize, name: &str, source: &str| {
-        let metric = all.iter().find(|it| it.name == name).unwrap();
+    let metrics = operator_metrics(session.world()).metrics;
+    let value_at = |second: usize, name: &str, source: &str| {
+        let metric = metrics.iter().find(|it| it.name == name).unwrap();
         metric.sources.iter().find(|it| it.0 == source).unwrap().1[second]
     };
-    let bytes = at(17, "bytes-in", "broker 1").unwrap();
+    let bytes = value_at(17, "bytes-in", "broker 1").unwrap();
     assert!((10_000..11_500).contains(&bytes), "{bytes}");
-    assert_eq!(at(17, "bytes-out", "broker 1"), Some(bytes));
-    assert_eq!(["broker 1", "broker 2", "broker 3"].map(|it| at(24, "under-min-isr", it)), [Some(1), Some(0), None]);
-    assert_eq!(at(24, "group-lag", "group fast"), Some(0));
-    assert!((95..105).contains(&at(24, "group-lag", "group stopped").unwrap()));
-    assert!(passes("metrics").contains("name=UnderMinIsrPartitionCount"));
+    assert_eq!(value_at(17, "bytes-out", "broker 1"), Some(bytes));
+    assert_eq!(["broker 1", "broker 2", "broker 3"].map(|it| value_at(24, "under-min-isr", it)), [Some(1), Some(0), None]);
+    assert_eq!(value_at(24, "group-lag", "group fast"), Some(0));
+    assert!((95..105).contains(&value_at(24, "group-lag", "group stopped").unwrap()));
+    assert!(assert_passes("metrics").contains("name=UnderMinIsrPartitionCount"));
 }

@@ -4,7 +4,7 @@ use kafka_terrarium::base::{Rng, SimTime};
 use kafka_terrarium::script::{Breakpoint, Breakpoints, Hit, Line};
 use kafka_terrarium::session::Session;
 
-const SET_UP: &str = "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1
+const SETUP: &str = "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic t --replica-assignment 1:2,2:1
 kafka-topics.sh --create --topic alone --replica-assignment 1
 producer p --topic t --compression-type gzip
@@ -19,19 +19,19 @@ at 30s start broker 1
 ";
 const END: SimTime = SimTime(40_000_000);
 
-fn watched(text: &str) -> (Vec<Hit>, Session) {
-    let (mut session, mut hits) = (Session::start(SET_UP, 1).expect("a script"), Vec::new());
+fn run_with_breakpoint(text: &str) -> (Vec<Hit>, Session) {
+    let (mut session, mut hits) = (Session::start(SETUP, 1).expect("a script"), Vec::new());
     let mut breakpoints = Breakpoints::default();
     breakpoints.set(vec![Breakpoint::parse(text).expect(text)], session.world());
     while !session.advance_within(END, 1) {
-        hits.extend(breakpoints.look(&session.take_trace(), session.world()));
+        hits.extend(breakpoints.check(&session.take_trace(), session.world()));
     }
     (hits, session)
 }
 
 #[test]
 fn each_kind_of_breakpoint_triggers_without_changing_the_run() {
-    let mut unwatched = Session::start(SET_UP, 1).expect("a script");
+    let mut unwatched = Session::start(SETUP, 1).expect("a script");
     unwatched.advance_to(END);
     for (text, expected) in [
         ("isr shrinks t-1", &["The ISR of t-1 shrank from {2,1} to {2}."][..]),
@@ -48,9 +48,9 @@ fn each_kind_of_breakpoint_triggers_without_changing_the_run() {
         ("isr(t-0) = {1,2}", &["isr(t-0) is {1,2}.", "isr(t-0) is {2,1}."]),
         ("leader(t-9) = none", &[]),
     ] {
-        let (hits, session) = watched(text);
-        let fits = hits.iter().zip(expected).all(|(hit, words)| hit.sentence.contains(words));
-        assert!(fits && hits.len() == expected.len(), "{text}: {hits:#?}");
+        let (hits, session) = run_with_breakpoint(text);
+        let is_match = hits.iter().zip(expected).all(|(hit, phrase)| hit.sentence.contains(phrase));
+        assert!(is_match && hits.len() == expected.len(), "{text}: {hits:#?}");
         assert_eq!(session.to_save(), unwatched.to_save());
         assert_eq!(postcard::from_bytes(&postcard::to_stdvec(&hits).expect("bytes")), Ok(hits));
     }
@@ -58,33 +58,33 @@ fn each_kind_of_breakpoint_triggers_without_changing_the_run() {
 
 #[test]
 fn a_script_stops_where_run_until_would() {
-    let ran = |lines: &str| {
-        let mut session = Session::start(&format!("{SET_UP}{lines}"), 1).expect("a script");
+    let run = |lines: &str| {
+        let mut session = Session::start(&format!("{SETUP}{lines}"), 1).expect("a script");
         session.run_lines(u64::MAX);
         let last = session.outputs().iter().rev().find_map(|output| output.printed());
         ((session.world().now(), session.world().trace_hash()), last.unwrap_or_default())
     };
-    let (place, printed) = ran("break when leader changes t\nrun 10m");
-    assert_eq!(place, ran("run until leader(t-0) = 2").0);
+    let (position, printed) = run("break when leader changes t\nrun 10m");
+    assert_eq!(position, run("run until leader(t-0) = 2").0);
     assert_eq!(
         printed,
-        format!("run 10m\nStopped at {}: The leader of t-0 changed from broker 1 to broker 2.\n", place.0)
+        format!("run 10m\nStopped at {}: The leader of t-0 changed from broker 1 to broker 2.\n", position.0)
     );
-    assert_eq!(ran("break when leader changes\nbreak remove 1\nrun 30s").0, ran("run 30s").0);
+    assert_eq!(run("break when leader changes\nbreak remove 1\nrun 30s").0, run("run 30s").0);
 }
 
 #[test]
 fn random_breakpoints_round_trip_or_are_rejected() {
     let words = "isr shrinks|leader changes|group rebalances|law breaks|key|is read|t-0|'a b'|\"|lost()|> 0|(|é|#|\\|\n|\
                  not|laws hold|acked-lost|when|remove|all|0|<<E|lost(topic|)";
-    let (words, mut rng, mut read) = (words.split('|').collect::<Vec<_>>(), Rng::stream(1, "breakpoints"), 0);
+    let (words, mut rng, mut parsed_count) = (words.split('|').collect::<Vec<_>>(), Rng::stream(1, "breakpoints"), 0);
     for _ in 0..20_000 {
         let text: Vec<&str> = (0..rng.below(5)).map(|_| words[rng.below(words.len() as u64) as usize]).collect();
         let _ = Line::parse(&format!("break {}", text.join(" ")));
         if let Ok(breakpoint) = Breakpoint::parse(&text.join(" ")) {
             assert_eq!(Breakpoint::parse(&breakpoint.to_string()), Ok(breakpoint), "{text:?}");
-            read += 1;
+            parsed_count += 1;
         }
     }
-    assert!(read > 500, "{read}");
+    assert!(parsed_count > 500, "{parsed_count}");
 }

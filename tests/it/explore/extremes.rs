@@ -8,39 +8,39 @@ use kafka_terrarium::view::{ConfigCatalog, Owner};
 
 /// Enough turns for the whole script. Some values cause retries without any backoff, as in Kafka, and those runs are
 /// cut short.
-const TURNS: usize = 10_000;
+const MAX_TURNS: usize = 10_000;
 
 /// Flags for the cluster, the topic, the producer, and the consumer.
 type Flags<'a> = [&'a str; 4];
 
 /// The longest string that Kafka's protocol can carry.
-const LONGEST: usize = 32_767;
+const MAX_STRING_LEN: usize = 32_767;
 
-/// A string of exactly [`LONGEST`] bytes is valid, but a member ID or an error message that's built from it isn't. The last
+/// A string of exactly [`MAX_STRING_LEN`] bytes is valid, but a member ID or an error message that's built from it isn't. The last
 /// string also exceeds the widest column that `format!` can pad.
-fn strings() -> Vec<String> {
-    vec![String::new(), ",:é/,".into(), "x".repeat(LONGEST), "x".repeat(70_000)]
+fn extreme_strings() -> Vec<String> {
+    vec![String::new(), ",:é/,".into(), "x".repeat(MAX_STRING_LEN), "x".repeat(70_000)]
 }
 
-fn extremes(kind: ConfigType, valid: Valid) -> Vec<String> {
+fn extreme_values(kind: ConfigType, valid: Valid) -> Vec<String> {
     let largest = match kind {
         ConfigType::Short => i16::MAX.into(),
         ConfigType::Int => i32::MAX.into(),
         ConfigType::Long => i64::MAX,
         ConfigType::Double => 1,
         ConfigType::Boolean => return Vec::new(),
-        ConfigType::String | ConfigType::List | ConfigType::Class | ConfigType::Password => return strings(),
+        ConfigType::String | ConfigType::List | ConfigType::Class | ConfigType::Password => return extreme_strings(),
     };
     let numbers = match valid {
-        Valid::AtLeast(least) => vec![least, largest],
-        Valid::Between(least, most) => vec![least, most],
+        Valid::AtLeast(min) => vec![min, largest],
+        Valid::Between(min, max) => vec![min, max],
         _ => vec![-1, 0, largest],
     };
     numbers.iter().map(i64::to_string).collect()
 }
 
 /// Runs a cluster with these flags. Returns `false` if they're rejected.
-fn runs([cluster, topic, producer, consumer]: Flags<'_>) -> bool {
+fn try_run_with_flags([cluster, topic, producer, consumer]: Flags<'_>) -> bool {
     let text = format!(
         "cluster --brokers 3 --controllers combined --set offsets.topic.num.partitions=1 \
          --set transaction.state.log.num.partitions=1 {cluster}\n\
@@ -53,20 +53,20 @@ fn runs([cluster, topic, producer, consumer]: Flags<'_>) -> bool {
     );
     // If the engine panics, this output identifies the flags.
     println!("{:.100}", format!("{cluster}{topic}{producer}{consumer}"));
-    runs_script(&text)
+    try_run_script(&text)
 }
 
 /// Runs a script. Returns `false` if it doesn't parse.
-fn runs_script(text: &str) -> bool {
+fn try_run_script(text: &str) -> bool {
     let Ok(script) = Script::parse(text) else { return false };
     let mut runner = Runner::new(script, 1);
     let mut halfway = SimTime::ZERO;
-    for turn in 0..TURNS {
+    for turn in 0..MAX_TURNS {
         if runner.is_done() {
             return true;
         }
         runner.turn(SimTime(u64::MAX));
-        halfway = if turn == TURNS / 2 { runner.world().now() } else { halfway };
+        halfway = if turn == MAX_TURNS / 2 { runner.world().now() } else { halfway };
     }
     assert!(runner.world().now() > halfway, "the clock stands still");
     true
@@ -74,21 +74,21 @@ fn runs_script(text: &str) -> bool {
 
 #[test]
 fn brokers_run_with_any_value_that_kafka_accepts() {
-    let keys = config_defs::broker_configs().iter().filter(|key| config_defs::is_built_for_brokers(key.name));
+    let keys = config_defs::broker_configs().iter().filter(|key| config_defs::is_simulated_broker_config(key.name));
     let flags =
-        keys.flat_map(|key| extremes(key.kind, key.valid).into_iter().map(|it| format!("--set {}={it}", key.name)));
-    let ran = flags.filter(|flag| runs([flag, "", "", ""])).count();
-    assert!(ran > 200, "{ran}");
+        keys.flat_map(|key| extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--set {}={it}", key.name)));
+    let accepted = flags.filter(|flag| try_run_with_flags([flag, "", "", ""])).count();
+    assert!(accepted > 200, "{accepted}");
 }
 
 #[test]
 fn topics_run_with_any_value_that_kafka_accepts() {
-    let keys = config_defs::topic_configs().iter().filter(|key| config_defs::is_built_for_topics(key.name));
+    let keys = config_defs::topic_configs().iter().filter(|key| config_defs::is_simulated_topic_config(key.name));
     let flags =
-        keys.flat_map(|key| extremes(key.kind, key.valid).into_iter().map(|it| format!("--config {}={it}", key.name)));
-    let ran =
-        flags.filter(|flag| runs(["", &format!("{flag} --config cleanup.policy=compact,delete"), "", ""])).count();
-    assert!(ran > 30, "{ran}");
+        keys.flat_map(|key| extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--config {}={it}", key.name)));
+    let accepted =
+        flags.filter(|flag| try_run_with_flags(["", &format!("{flag} --config cleanup.policy=compact,delete"), "", ""])).count();
+    assert!(accepted > 30, "{accepted}");
 }
 
 #[test]
@@ -102,16 +102,16 @@ fn clients_run_with_any_value_that_kafka_accepts() {
                     "Long" => ConfigType::Long,
                     _ => ConfigType::String,
                 };
-                extremes(kind, Valid::Any).into_iter().map(move |value| format!("{}={value}", config.name))
+                extreme_values(kind, Valid::Any).into_iter().map(move |value| format!("{}={value}", config.name))
             },
         )
     };
     let producers =
-        values(Owner::Producer("p".into())).filter(|it| runs(["", "", &format!("--producer-property {it}"), ""]));
+        values(Owner::Producer("p".into())).filter(|it| try_run_with_flags(["", "", &format!("--producer-property {it}"), ""]));
     let consumers =
-        values(Owner::Consumer("c".into())).filter(|it| runs(["", "", "", &format!("--consumer-property {it}")]));
-    let ran = (producers.count(), consumers.count());
-    assert!(ran.0 > 20 && ran.1 > 20, "{ran:?}");
+        values(Owner::Consumer("c".into())).filter(|it| try_run_with_flags(["", "", "", &format!("--consumer-property {it}")]));
+    let accepted = (producers.count(), consumers.count());
+    assert!(accepted.0 > 20 && accepted.1 > 20, "{accepted:?}");
 }
 
 /// Commands with a user-supplied string, written as `{}`, that ends up in a request, a response, or a record.
@@ -150,9 +150,9 @@ const COMMANDS: &[&str] = &[
 #[test]
 fn commands_run_with_any_string() {
     for command in COMMANDS {
-        let runs_with = |value: &&String| {
+        let try_run_with = |value: &&String| {
             println!("{command} with {} bytes", value.len());
-            runs_script(&format!(
+            try_run_script(&format!(
                 "cluster --brokers 1 --controllers combined --set offsets.topic.num.partitions=1 \
                  --set transaction.state.log.num.partitions=1 --set group.initial.rebalance.delay.ms=0 \
                  --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
@@ -161,7 +161,7 @@ fn commands_run_with_any_string() {
                 command.replace("{}", value)
             ))
         };
-        assert!(strings().iter().filter(runs_with).count() > 0, "{command} never parses");
+        assert!(extreme_strings().iter().filter(try_run_with).count() > 0, "{command} never parses");
     }
 }
 
@@ -176,8 +176,8 @@ fn client_configs_that_are_too_long_for_a_request_are_rejected() {
     ];
     for (config, line) in lines {
         let parse = |length| Script::parse(&format!("{line}{}\n", "x".repeat(length))).map(drop);
-        assert!(parse(LONGEST).is_ok(), "{line}");
-        let error = parse(LONGEST + 1).expect_err(line).to_string();
+        assert!(parse(MAX_STRING_LEN).is_ok(), "{line}");
+        let error = parse(MAX_STRING_LEN + 1).expect_err(line).to_string();
         let expected =
             format!("invalid {config}: the value is 32768 bytes long, but Kafka's protocol allows at most 32767");
         assert!(error.ends_with(&expected), "{error}");

@@ -5,12 +5,12 @@
 mod breakpoints;
 mod extremes;
 mod search;
-mod sick;
+mod incidents;
 
 use kafka_terrarium::explore::{Finding, explore};
 use kafka_terrarium::script::{Runner, Script};
 
-fn explored(seed: u64) -> (Finding, String) {
+fn explore_seed(seed: u64) -> (Finding, String) {
     let mut script = String::new();
     let finding = explore(seed, &mut script);
     (finding, script)
@@ -19,7 +19,7 @@ fn explored(seed: u64) -> (Finding, String) {
 #[test]
 fn sample_seeds_have_no_problems() {
     for seed in 1..=6 {
-        let (finding, script) = explored(seed);
+        let (finding, script) = explore_seed(seed);
         assert_eq!(finding.problems, [""; 0], "seed {seed}:\n{script}");
         assert!(finding.messages > 500 && script.lines().count() > 10, "{finding:?}\n{script}");
     }
@@ -30,7 +30,7 @@ fn sample_seeds_have_no_problems() {
 #[test]
 fn seeds_that_used_to_panic_pass() {
     for seed in [592, 5549] {
-        assert_eq!(explored(seed).0.problems, [""; 0], "seed {seed}");
+        assert_eq!(explore_seed(seed).0.problems, [""; 0], "seed {seed}");
     }
 }
 
@@ -41,14 +41,14 @@ fn seeds_that_used_to_panic_pass() {
 #[test]
 fn seeds_that_used_to_be_false_positives_pass() {
     for seed in [49, 421, 544, 9694, 1_000_948] {
-        assert_eq!(explored(seed).0.problems, [""; 0], "seed {seed}");
+        assert_eq!(explore_seed(seed).0.problems, [""; 0], "seed {seed}");
     }
 }
 
 /// With seed 620, members join a share group while its offsets are being deleted, and both changes commit together.
 #[test]
 fn a_share_group_that_starts_during_an_offset_deletion_gets_its_state() {
-    let (finding, script) = explored(620);
+    let (finding, script) = explore_seed(620);
     assert_eq!(finding.problems, [""; 0]);
     assert!(script.contains("kafka-share-groups.sh --delete-offsets"), "{script}");
 }
@@ -57,7 +57,7 @@ fn a_share_group_that_starts_during_an_offset_deletion_gets_its_state() {
 /// restarted.
 #[test]
 fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
-    let (finding, script) = explored(1895);
+    let (finding, script) = explore_seed(1895);
     assert_eq!(finding.problems, [""; 0]);
     assert_eq!((script.matches("restart copier k0").count(), script.matches("restart copier k1").count()), (1, 0));
 }
@@ -66,7 +66,7 @@ fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
 /// restarted.
 #[test]
 fn a_copier_that_stays_out_of_sequence_is_restarted() {
-    let (finding, script) = explored(9266);
+    let (finding, script) = explore_seed(9266);
     assert_eq!(finding.problems, [""; 0]);
     assert_eq!(script.matches("restart copier k0").count(), 1, "{script}");
 }
@@ -77,7 +77,7 @@ fn a_copier_that_stays_out_of_sequence_is_restarted() {
 #[test]
 fn seeds_that_used_to_fail_on_zookeeper_pass() {
     for seed in [36, 8946, 9756] {
-        let (finding, script) = explored(seed);
+        let (finding, script) = explore_seed(seed);
         assert!(script.contains("--zookeeper"), "{script}");
         assert_eq!(finding.problems, [""; 0], "seed {seed}");
     }
@@ -85,15 +85,15 @@ fn seeds_that_used_to_fail_on_zookeeper_pass() {
 
 #[test]
 fn the_seed_determines_the_history() {
-    let (finding, script) = explored(3);
-    assert_eq!((finding.clone(), script), explored(3));
-    assert_ne!(finding.trace_hash, explored(4).0.trace_hash);
+    let (finding, script) = explore_seed(3);
+    assert_eq!((finding.clone(), script), explore_seed(3));
+    assert_ne!(finding.trace_hash, explore_seed(4).0.trace_hash);
 }
 
 #[test]
 fn a_history_can_be_reproduced_from_its_script() {
     for seed in [1, 2, 3] {
-        let (finding, script) = explored(seed);
+        let (finding, script) = explore_seed(seed);
         let mut runner = Runner::new(Script::parse(&script).expect("a script"), seed);
         runner.finish();
         assert_eq!(runner.stopped(), None);

@@ -14,7 +14,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 /// A timeout that only a hang would exceed.
-const PATIENCE: Duration = Duration::from_secs(20);
+const IO_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Client {
     pub(crate) stream: TcpStream,
@@ -25,8 +25,8 @@ pub(crate) struct Client {
 impl Client {
     pub(crate) fn connect(address: &str) -> Self {
         let stream = TcpStream::connect(address).expect("somebody listens");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
-        stream.set_write_timeout(Some(PATIENCE)).expect("a timeout");
+        stream.set_read_timeout(Some(IO_TIMEOUT)).expect("a timeout");
+        stream.set_write_timeout(Some(IO_TIMEOUT)).expect("a timeout");
         Self { stream, id: "test", correlation_id: 0 }
     }
 
@@ -47,7 +47,7 @@ impl Client {
         let mut length = [0; 4];
         match self.stream.read_exact(&mut length) {
             Ok(()) => {}
-            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => panic!("nothing came in {PATIENCE:?}"),
+            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => panic!("nothing came in {IO_TIMEOUT:?}"),
             Err(_) => return None,
         }
         let mut frame = vec![0; u32::from_be_bytes(length) as usize];
@@ -55,7 +55,7 @@ impl Client {
         Some(frame.into())
     }
 
-    pub(crate) fn ask(&mut self, api: ApiKey, version: i16, body: RequestKind) -> ResponseKind {
+    pub(crate) fn request(&mut self, api: ApiKey, version: i16, body: RequestKind) -> ResponseKind {
         self.send(api, version, body);
         let frame = self.receive().expect("an answer");
         let response = Response::decode(&frame, api, version).expect("a response");
@@ -64,8 +64,8 @@ impl Client {
     }
 
     pub(crate) fn metadata(&mut self) -> MetadataResponse {
-        let ResponseKind::Metadata(answer) = self.ask(ApiKey::Metadata, 9, all_topics()) else { panic!("Metadata") };
-        answer
+        let ResponseKind::Metadata(response) = self.request(ApiKey::Metadata, 9, all_topics()) else { panic!("Metadata") };
+        response
     }
 
     /// Requests a topic's metadata with auto-creation allowed. Returns the error code and each partition's replica
@@ -74,15 +74,15 @@ impl Client {
         let topic = MetadataRequestTopic::default().with_name(Some(TopicName(StrBytes::from_static_str(name))));
         let body = MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(true);
         let body = RequestKind::Metadata(body);
-        let ResponseKind::Metadata(answer) = self.ask(ApiKey::Metadata, 9, body) else { panic!("Metadata") };
-        let partitions = answer.topics[0].partitions.iter().map(|partition| partition.replica_nodes.len());
-        (answer.topics[0].error_code, partitions.collect())
+        let ResponseKind::Metadata(response) = self.request(ApiKey::Metadata, 9, body) else { panic!("Metadata") };
+        let partitions = response.topics[0].partitions.iter().map(|partition| partition.replica_nodes.len());
+        (response.topics[0].error_code, partitions.collect())
     }
 
     /// Writes a record to `orders-0` and returns its offset.
     pub(crate) fn produce(&mut self, value: &str) -> i64 {
-        let ResponseKind::Produce(answer) = self.ask(ApiKey::Produce, 9, produce(value, -1)) else { panic!("Produce") };
-        let ProduceResponse { responses, .. } = answer;
+        let ResponseKind::Produce(response) = self.request(ApiKey::Produce, 9, produce(value, -1)) else { panic!("Produce") };
+        let ProduceResponse { responses, .. } = response;
         let partition = &responses[0].partition_responses[0];
         assert_eq!(partition.error_code, 0);
         partition.base_offset
@@ -91,8 +91,8 @@ impl Client {
     /// Fetches the values in `orders-0` starting at `offset`, waiting up to `max_wait_ms` if there are none.
     pub(crate) fn fetch(&mut self, offset: i64, max_wait_ms: i32) -> Vec<String> {
         let body = fetch(offset, max_wait_ms);
-        let ResponseKind::Fetch(answer) = self.ask(ApiKey::Fetch, 11, body) else { panic!("Fetch") };
-        values(&answer)
+        let ResponseKind::Fetch(response) = self.request(ApiKey::Fetch, 11, body) else { panic!("Fetch") };
+        values(&response)
     }
 }
 
@@ -124,8 +124,8 @@ pub(crate) fn fetch(offset: i64, max_wait_ms: i32) -> RequestKind {
     RequestKind::Fetch(request.with_topics(vec![topic]))
 }
 
-pub(crate) fn values(answer: &FetchResponse) -> Vec<String> {
-    let partition = &answer.responses[0].partitions[0];
+pub(crate) fn values(response: &FetchResponse) -> Vec<String> {
+    let partition = &response.responses[0].partitions[0];
     assert_eq!(partition.error_code, 0);
     let batches = records::split(partition.records.clone().unwrap_or_default()).expect("batches");
     let records = batches.iter().flat_map(|(_, batch)| records::decode(batch).expect("records"));

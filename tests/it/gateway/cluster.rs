@@ -10,10 +10,10 @@ use std::io::{ErrorKind, Read as _};
 use std::net::TcpStream;
 use std::time::Duration;
 
-const THREE: &str = "cluster --brokers 3\nkafka-topics.sh --create --topic orders --replication-factor 3\n";
+const THREE_BROKERS: &str = "cluster --brokers 3\nkafka-topics.sh --create --topic orders --replication-factor 3\n";
 
 fn cluster() -> Gateway {
-    Gateway::start(GatewaySpec { record: true, ..GatewaySpec::new(THREE) }).expect("free ports")
+    Gateway::start(GatewaySpec { record: true, ..GatewaySpec::new(THREE_BROKERS) }).expect("free ports")
 }
 
 fn address(gateway: &Gateway, id: i32) -> String {
@@ -30,14 +30,14 @@ fn leader(gateway: &Gateway) -> i32 {
     shown.expect("a value").to_string().parse().expect("a broker's id")
 }
 
-fn known(metadata: &MetadataResponse) -> Vec<(i32, String)> {
-    let mut all: Vec<_> = metadata.brokers.iter().map(|b| (b.node_id.0, format!("{}:{}", &*b.host, b.port))).collect();
-    all.sort();
-    all
+fn advertised_brokers(metadata: &MetadataResponse) -> Vec<(i32, String)> {
+    let mut brokers: Vec<_> = metadata.brokers.iter().map(|b| (b.node_id.0, format!("{}:{}", &*b.host, b.port))).collect();
+    brokers.sort();
+    brokers
 }
 
 /// Stops the gateway, and checks that the run succeeded and that its recording replays.
-fn ends_well(gateway: Gateway) {
+fn stop_and_verify(gateway: Gateway) {
     let stopped = gateway.stop().expect("it ran well");
     assert!(stopped.summary.is_good(), "{}", stopped.summary);
     let session = Session::from_save(&stopped.save.expect("a record")).expect("the same history");
@@ -47,10 +47,10 @@ fn ends_well(gateway: Gateway) {
 #[test]
 fn every_broker_has_a_port_and_advertises_the_others() {
     let gateway = cluster();
-    let all: Vec<(i32, String)> = (1..=3).map(|id| (id, address(&gateway, id))).collect();
-    assert_eq!(gateway.ready().bootstrap, all.iter().map(|(_, a)| a.clone()).collect::<Vec<_>>().join(","));
+    let brokers: Vec<(i32, String)> = (1..=3).map(|id| (id, address(&gateway, id))).collect();
+    assert_eq!(gateway.ready().bootstrap, brokers.iter().map(|(_, a)| a.clone()).collect::<Vec<_>>().join(","));
     for id in 1..=3 {
-        assert_eq!(known(&connect(&gateway, id).metadata()), all);
+        assert_eq!(advertised_brokers(&connect(&gateway, id).metadata()), brokers);
     }
     let leader = leader(&gateway);
     let mut client = connect(&gateway, leader);
@@ -58,7 +58,7 @@ fn every_broker_has_a_port_and_advertises_the_others() {
         assert_eq!(client.produce("on three brokers"), n);
     }
     assert_eq!(client.fetch(0, 0).len(), 20);
-    ends_well(gateway);
+    stop_and_verify(gateway);
 }
 
 #[test]
@@ -70,8 +70,8 @@ fn brokers_use_the_configs_from_the_script() {
     assert_eq!(client.topic("asked-for"), (UNKNOWN_TOPIC_OR_PARTITION, vec![]), "it is only being created");
     gateway.command("run 1s").expect("time passes");
     assert_eq!(client.topic("asked-for"), (0, vec![2; 4]));
-    let never = "cluster --brokers 3 --set auto.create.topics.enable=false\n";
-    let gateway = Gateway::start(GatewaySpec::new(never)).expect("free ports");
+    let no_auto_create = "cluster --brokers 3 --set auto.create.topics.enable=false\n";
+    let gateway = Gateway::start(GatewaySpec::new(no_auto_create)).expect("free ports");
     let mut client = connect(&gateway, 1);
     for _ in 0..2 {
         assert_eq!(client.topic("asked-for"), (UNKNOWN_TOPIC_OR_PARTITION, vec![]));
@@ -100,8 +100,8 @@ fn a_client_sees_a_leader_crash_and_recovers() {
     gateway.command(&format!("start broker {first}")).expect("it is down");
     gateway.command("run until isr(orders-0) = {1,2,3} within 60s").expect("it comes back");
     gateway.command("run 1s").expect("its socket server starts once it is not fenced any more");
-    assert_eq!(known(&connect(&gateway, first).metadata()).len(), 3);
-    ends_well(gateway);
+    assert_eq!(advertised_brokers(&connect(&gateway, first).metadata()).len(), 3);
+    stop_and_verify(gateway);
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn a_stopping_broker_hands_over_leadership_first() {
     let refused = TcpStream::connect(address(&gateway, first)).map_err(|error| error.kind());
     assert_eq!(refused.err(), Some(ErrorKind::ConnectionRefused));
     assert_eq!(connect(&gateway, second).fetch(0, 0), ["before"]);
-    ends_well(gateway);
+    stop_and_verify(gateway);
 }
 
 #[test]
@@ -134,13 +134,13 @@ fn a_paused_broker_responds_when_it_resumes() {
     gateway.command("run 1s").expect("time passes");
     for client in [&mut client, &mut late] {
         client.stream.set_read_timeout(Some(Duration::from_millis(5))).expect("a timeout");
-        let nothing = client.stream.read(&mut [0; 1]).map_err(|error| error.kind());
-        assert_eq!(nothing, Err(ErrorKind::WouldBlock));
+        let result = client.stream.read(&mut [0; 1]).map_err(|error| error.kind());
+        assert_eq!(result, Err(ErrorKind::WouldBlock));
         client.stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a timeout");
     }
     gateway.command(&format!("resume broker {first}")).expect("it is paused");
     assert!(client.receive().is_some() && late.receive().is_some());
-    ends_well(gateway);
+    stop_and_verify(gateway);
 }
 
 #[test]
@@ -159,8 +159,8 @@ fn a_rebooted_machine_resets_the_connections_that_it_does_not_know() {
     gateway.command("run 30s").expect("time passes");
     idle.send(ApiKey::Metadata, 9, all_topics());
     assert_eq!([idle.receive(), waiting.receive(), unaccepted.receive()], [None, None, None]);
-    assert_eq!(known(&connect(&gateway, 1).metadata()).len(), 3);
-    ends_well(gateway);
+    assert_eq!(advertised_brokers(&connect(&gateway, 1).metadata()).len(), 3);
+    stop_and_verify(gateway);
 }
 
 #[test]
@@ -174,9 +174,9 @@ fn a_machine_without_power_never_responds() {
     for client in [&mut before, &mut after] {
         client.send(ApiKey::Metadata, 9, all_topics());
         client.stream.set_read_timeout(Some(Duration::from_millis(50))).expect("a timeout");
-        let nothing = client.stream.read(&mut [0; 1]).map_err(|error| error.kind());
-        assert_eq!(nothing, Err(ErrorKind::WouldBlock), "neither an answer nor an end");
+        let result = client.stream.read(&mut [0; 1]).map_err(|error| error.kind());
+        assert_eq!(result, Err(ErrorKind::WouldBlock), "neither an answer nor an end");
     }
     gateway.command("run until epoch(orders-0) > 0 within 30s").expect("a new leader");
-    ends_well(gateway);
+    stop_and_verify(gateway);
 }

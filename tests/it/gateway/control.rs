@@ -21,15 +21,15 @@ impl Control {
         self.lines.get_mut().write_all(text.as_bytes()).expect("it takes commands");
     }
 
-    fn answer(&mut self) -> Value {
+    fn response(&mut self) -> Value {
         let mut line = String::new();
         self.lines.read_line(&mut line).expect("a line");
         serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line:?}"))
     }
 
-    fn ask(&mut self, command: &str) -> Value {
+    fn request(&mut self, command: &str) -> Value {
         self.send(&format!("{command}\n"));
-        self.answer()
+        self.response()
     }
 }
 
@@ -44,32 +44,32 @@ fn gateway() -> (Gateway, SocketAddr) {
 fn every_command_gets_one_response() {
     let (gateway, address) = gateway();
     let mut control = Control::connect(address);
-    let t = |answer: &Value| answer["ok"]["t"].as_f64().unwrap_or_else(|| panic!("{answer}"));
-    let shown = control.ask("show leader(orders-0)");
-    assert_eq!(shown, json!({ "ok": { "t": t(&shown), "value": 1 } }));
-    assert_eq!(control.ask("show isr(orders-0)")["ok"]["value"], json!([1]));
-    let listed = control.ask("kafka-topics.sh --list");
+    let time_of = |response: &Value| response["ok"]["t"].as_f64().unwrap_or_else(|| panic!("{response}"));
+    let shown = control.request("show leader(orders-0)");
+    assert_eq!(shown, json!({ "ok": { "t": time_of(&shown), "value": 1 } }));
+    assert_eq!(control.request("show isr(orders-0)")["ok"]["value"], json!([1]));
+    let listed = control.request("kafka-topics.sh --list");
     assert_eq!((&listed["ok"]["out"], &listed["ok"]["exit"]), (&json!("orders\n"), &json!(0)));
-    let failed = control.ask("kafka-topics.sh --create --topic orders");
+    let failed = control.request("kafka-topics.sh --create --topic orders");
     assert_eq!(failed["ok"]["exit"], 1, "{failed}");
-    let before = t(&control.ask("show time()"));
-    let jumped = control.ask("run 9s");
+    let before = time_of(&control.request("show time()"));
+    let jumped = control.request("run 9s");
     let micros = |seconds: f64| (seconds * 1e6).round() as i64;
-    assert!(micros(t(&jumped)) >= micros(before) + 9_000_000, "{jumped}");
-    assert!(control.ask("status")["ok"]["out"].as_str().is_some_and(|text| text.contains("orders-0 · leader 1")));
-    assert_eq!(control.ask("expect leader(orders-0) = 1")["ok"].as_object().map(|ok| ok.len()), Some(1));
-    assert!(control.ask("run until time() > 20s within 60s")["ok"].is_object());
+    assert!(micros(time_of(&jumped)) >= micros(before) + 9_000_000, "{jumped}");
+    assert!(control.request("status")["ok"]["out"].as_str().is_some_and(|text| text.contains("orders-0 · leader 1")));
+    assert_eq!(control.request("expect leader(orders-0) = 1")["ok"].as_object().map(|ok| ok.len()), Some(1));
+    assert!(control.request("run until time() > 20s within 60s")["ok"].is_object());
     let (message, column) = ("expected leader(orders-0) = 2, but leader(orders-0) is 1", 1);
     let error = json!({ "error": { "message": message, "column": column } });
-    assert_eq!(control.ask("expect leader(orders-0) = 2"), error);
-    assert_eq!(control.ask("  shwo time()")["error"]["column"], 3);
+    assert_eq!(control.request("expect leader(orders-0) = 2"), error);
+    assert_eq!(control.request("  shwo time()")["error"]["column"], 3);
     // Commands that would move the simulation back in time are rejected.
-    let back = control.ask("at 1s status");
+    let in_past = control.request("at 1s status");
     assert!(
-        back["error"]["message"].as_str().is_some_and(|m| m.starts_with("cannot schedule a command in the past")),
-        "{back}"
+        in_past["error"]["message"].as_str().is_some_and(|m| m.starts_with("cannot schedule a command in the past")),
+        "{in_past}"
     );
-    let again = control.ask("cluster --brokers 1");
+    let again = control.request("cluster --brokers 1");
     assert!(
         again["error"]["message"].as_str().is_some_and(|m| m.contains("while the simulation is running")),
         "{again}"
@@ -86,7 +86,7 @@ fn every_command_works_while_a_client_is_connected() {
     let gateway = Gateway::start(GatewaySpec { control, ..GatewaySpec::new(script) }).expect("free ports");
     let mut control = Control::connect(gateway.ready().control.expect("a control port"));
     let mut client = super::Client::connect(&format!("127.0.0.1:{}", gateway.ready().brokers[0].port));
-    let done = "producer p --topic orders --rate 5/s|consumer c --topic orders --group g|producer m --topic orders|\
+    let commands = "producer p --topic orders --rate 5/s|consumer c --topic orders --group g|producer m --topic orders|\
         consumer d --topic orders --manual|run 1s|send m key=a value=hello|poll d|commit c|pause consumer c|\
         resume consumer c|pause broker 2|resume broker 2|cut broker 1 broker 2|heal|cut broker 1 broker 2 --one-way|\
         heal broker 1 broker 2|slow link broker 1 broker 2 --latency 30ms|reset broker 1 broker 2|\
@@ -95,24 +95,24 @@ fn every_command_works_while_a_client_is_connected() {
         power-loss broker 2|start broker 2|crash controller 101|start controller 101|run 20s|crash producer p|\
         close c|at 1000s status|status|show time()|expect lost() = 0|expect laws hold|kafka-topics.sh --list|\
         expect output matches \"orders\"";
-    for command in done.split('|') {
-        let answer = control.ask(command);
-        assert!(answer["ok"]["t"].is_f64(), "{command}: {answer}");
+    for command in commands.split('|') {
+        let response = control.request(command);
+        assert!(response["ok"]["t"].is_f64(), "{command}: {response}");
         assert!(
             client.metadata().topics.iter().any(|topic| topic.name.as_ref().is_some_and(|name| &**name == "orders"))
         );
     }
-    let refused = [
+    let rejected = [
         ("drop 1", "message 1 is not in flight"),
         ("delay 1 2s", "message 1 is not in flight"),
         ("broker 4", "cannot add a broker to a running gateway: it only has ports for the brokers in its setup lines"),
         ("start broker 1", "broker 1 is already running"),
         ("heal broker 1 broker 9", "there is no broker 9 (known brokers: 1, 2, 3)"),
     ];
-    for (command, message) in refused {
-        assert_eq!(control.ask(command)["error"]["message"], message, "{command}");
+    for (command, message) in rejected {
+        assert_eq!(control.request(command)["error"]["message"], message, "{command}");
     }
-    assert!(control.ask("expect error \"no broker 9\"")["ok"].is_object());
+    assert!(control.request("expect error \"no broker 9\"")["ok"].is_object());
     assert!(gateway.stop().expect("it ran well").summary.is_good());
 }
 
@@ -122,16 +122,16 @@ fn responses_arrive_in_command_order() {
     let mut control = Control::connect(address);
     // A tool takes time to run, and later commands wait for it. Blank lines and comments also get responses.
     control.send("kafka-topics.sh --list\n\n# nothing\r\nshow leader(orders-0)\r\nrun \\\n  1s\nsta");
-    assert_eq!(control.answer()["ok"]["out"], "orders\n");
-    assert!(control.answer()["ok"].is_object());
-    assert!(control.answer()["ok"].is_object());
-    assert_eq!(control.answer()["ok"]["value"], 1);
-    assert!(control.answer()["ok"].is_object());
+    assert_eq!(control.response()["ok"]["out"], "orders\n");
+    assert!(control.response()["ok"].is_object());
+    assert!(control.response()["ok"].is_object());
+    assert_eq!(control.response()["ok"]["value"], 1);
+    assert!(control.response()["ok"].is_object());
     control.send("tus\n");
-    assert!(control.answer()["ok"]["out"].is_string());
+    assert!(control.response()["ok"]["out"].is_string());
     control.send("show leader(orders-0)");
     control.lines.get_ref().shutdown(std::net::Shutdown::Write).expect("it was open");
-    assert_eq!(control.answer()["ok"]["value"], 1, "the last line needs no end");
+    assert_eq!(control.response()["ok"]["value"], 1, "the last line needs no end");
 }
 
 #[test]
@@ -143,8 +143,8 @@ fn concurrent_control_connections_work_while_clients_are_served() {
                 let mut control = Control::connect(address);
                 for round in 0..25 {
                     let topic = format!("t-{n}-{round}");
-                    let made = control.ask(&format!("kafka-topics.sh --create --topic {topic}"));
-                    assert_eq!(made["ok"]["out"], format!("Created topic {topic}.\n"));
+                    let created = control.request(&format!("kafka-topics.sh --create --topic {topic}"));
+                    assert_eq!(created["ok"]["out"], format!("Created topic {topic}.\n"));
                 }
             });
         }
@@ -162,28 +162,28 @@ fn faults_affect_external_clients() {
     let mut control = Control::connect(address);
     let mut client = connect(&gateway);
     client.metadata();
-    assert!(control.ask("slow link outside broker 1 --latency 40ms")["ok"].is_object());
+    assert!(control.request("slow link outside broker 1 --latency 40ms")["ok"].is_object());
     let before = gateway.command("show time()").expect("an answer").time;
     client.metadata();
     let after = gateway.command("show time()").expect("an answer").time;
     assert!(after.since(before).as_millis() >= 80, "there and back: {before} to {after}");
-    assert!(control.ask("heal")["ok"].is_object());
+    assert!(control.request("heal")["ok"].is_object());
     client.metadata();
-    assert!(control.ask("cut outside broker 1 --one-way")["ok"].is_object());
+    assert!(control.request("cut outside broker 1 --one-way")["ok"].is_object());
     client.send(kafka_terrarium::wire::ApiKey::Metadata, 9, super::all_topics());
-    assert!(control.ask("run 5s")["ok"].is_object());
-    assert!(control.ask("heal outside broker 1")["ok"].is_object());
+    assert!(control.request("run 5s")["ok"].is_object());
+    assert!(control.request("heal outside broker 1")["ok"].is_object());
     assert!(client.receive().is_some(), "it was late, not lost");
-    assert!(control.ask("reset outside broker 1")["ok"].is_object());
+    assert!(control.request("reset outside broker 1")["ok"].is_object());
     assert_eq!(client.receive(), None);
-    let refused = control.ask("crash outside");
-    assert!(refused["error"]["message"].as_str().is_some_and(|m| m.contains("not a simulated process")), "{refused}");
+    let rejected = control.request("crash outside");
+    assert!(rejected["error"]["message"].as_str().is_some_and(|m| m.contains("not a simulated process")), "{rejected}");
 }
 
 #[test]
 fn quit_stops_the_gateway() {
     let (gateway, address) = gateway();
-    assert!(Control::connect(address).ask("quit")["ok"].is_object());
+    assert!(Control::connect(address).request("quit")["ok"].is_object());
     gateway.wait().expect("it ran well");
 }
 
@@ -193,14 +193,14 @@ fn an_oversized_command_is_rejected() {
     let mut control = Control::connect(address);
     control.send(&"x".repeat(1 << 20));
     control.send("yyyyyyyyyyyyy");
-    assert_eq!(control.answer()["error"]["message"], "the command is too long: it exceeds the maximum script size");
+    assert_eq!(control.response()["error"]["message"], "the command is too long: it exceeds the maximum script size");
 }
 
 #[test]
 fn http_requests_close_the_connection_and_run_nothing() {
     let (_gateway, address) = gateway();
     let body = "\nkafka-topics.sh --create --topic from-a-page\n";
-    let heads = [
+    let headers = [
         "POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: text/plain\r\n\r\n",
         "POST /?q=\"<<END HTTP/1.0\r\n\r\n",
         "OPTIONS * HTTP/1.1\r\n\r\n",
@@ -209,25 +209,25 @@ fn http_requests_close_the_connection_and_run_nothing() {
         "host: 127.0.0.1\r\n\r\n",
         "\x16\x03\x01\x02\x00\n",
     ];
-    for head in heads {
+    for header in headers {
         let mut control = Control::connect(address);
-        control.send(&format!("{head}{body}"));
+        control.send(&format!("{header}{body}"));
         let mut line = String::new();
         match control.lines.read_line(&mut line) {
-            Ok(_) => assert_eq!(line, "", "{head:?}"),
-            Err(error) => assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset, "{head:?}"),
+            Ok(_) => assert_eq!(line, "", "{header:?}"),
+            Err(error) => assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset, "{header:?}"),
         }
     }
-    assert_eq!(Control::connect(address).ask("kafka-topics.sh --list")["ok"]["out"], "orders\n");
+    assert_eq!(Control::connect(address).request("kafka-topics.sh --list")["ok"]["out"], "orders\n");
 }
 
 #[test]
 fn a_command_can_carry_http_text_as_data() {
     let (_gateway, address) = gateway();
     let mut control = Control::connect(address);
-    let written = control.ask("kafka-console-producer.sh --topic orders <<END\nGET / HTTP/1.1\nHost: shop\nEND");
+    let written = control.request("kafka-console-producer.sh --topic orders <<END\nGET / HTTP/1.1\nHost: shop\nEND");
     assert_eq!(written["ok"]["exit"], 0, "{written}");
-    assert_eq!(control.ask("show leo(orders-0)")["ok"]["value"], 2);
+    assert_eq!(control.request("show leo(orders-0)")["ok"]["value"], 2);
 }
 
 #[test]
@@ -235,9 +235,9 @@ fn a_long_heredoc_does_not_block_other_clients() {
     let (_gateway, address) = gateway();
     let (mut control, mut other) = (Control::connect(address), Control::connect(address));
     control.send(&format!("wc -l <<END\n{}", "a\n".repeat(400_000)));
-    assert_eq!(other.ask("show leader(orders-0)")["ok"]["value"], 1);
-    assert_eq!(control.ask("END")["ok"]["out"], "400000\n");
-    assert_eq!(control.ask("echo a \\\r\n  b\r")["ok"]["out"], "a b\n");
+    assert_eq!(other.request("show leader(orders-0)")["ok"]["value"], 1);
+    assert_eq!(control.request("END")["ok"]["out"], "400000\n");
+    assert_eq!(control.request("echo a \\\r\n  b\r")["ok"]["out"], "a b\n");
 }
 
 #[test]
@@ -246,15 +246,15 @@ fn a_heredoc_that_never_ends_gets_an_error() {
     let mut control = Control::connect(address);
     control.send("cat <<END\na");
     control.lines.get_ref().shutdown(std::net::Shutdown::Write).expect("it is open");
-    assert_eq!(control.answer()["error"]["message"], "missing end of `<<END`: add a line that contains only `END`");
+    assert_eq!(control.response()["error"]["message"], "missing end of `<<END`: add a line that contains only `END`");
 }
 
 #[test]
 fn docker_stop_responds_once_the_broker_is_down() {
     let (_gateway, address) = gateway();
     let mut control = Control::connect(address);
-    let answer = control.ask("stream bash -c 'echo stopping; docker stop kafka'");
-    let answer = if answer["printed"].is_null() { answer } else { control.answer() };
-    assert_eq!(answer["ok"]["err"], "Broker 1 stopped.\n", "{answer}");
-    assert_eq!(control.ask("docker start kafka")["ok"]["err"], "Broker 1 started.\n");
+    let response = control.request("stream bash -c 'echo stopping; docker stop kafka'");
+    let response = if response["printed"].is_null() { response } else { control.response() };
+    assert_eq!(response["ok"]["err"], "Broker 1 stopped.\n", "{response}");
+    assert_eq!(control.request("docker start kafka")["ok"]["err"], "Broker 1 started.\n");
 }

@@ -45,22 +45,22 @@ pub(super) fn stop(gateway: Gateway) -> (Summary, Vec<String>) {
     for event in session.take_trace() {
         history.read(&event);
     }
-    let kinds = history.judge(session.world()).kinds;
+    let kinds = history.analyze(session.world()).kinds;
     (stopped.summary, kinds.iter().map(|kind| format!("{}: {}", kind.name, kind.count)).collect())
 }
 
 /// Returns a request with one record for each letter.
 fn batch(letters: &str, timestamp_ms: i64, stamp: ProducerStamp) -> RequestKind {
     let record = |letter: char| Record { timestamp_ms, value: Some(letter.to_string().into()), ..Record::default() };
-    let all: Vec<Record> = letters.chars().map(record).collect();
+    let batch_records: Vec<Record> = letters.chars().map(record).collect();
     let RequestKind::Produce(mut request) = produce("", -1) else { panic!("Produce") };
     request.topic_data[0].partition_data[0].records =
-        Some(records::build_with(all.iter(), Compression::None, 0, stamp));
+        Some(records::build_with(batch_records.iter(), Compression::None, 0, stamp));
     RequestKind::Produce(request)
 }
 
 fn write(client: &mut Client, letters: &str, timestamp_ms: i64) {
-    client.ask(ApiKey::Produce, 9, batch(letters, timestamp_ms, ProducerStamp::NONE));
+    client.request(ApiKey::Produce, 9, batch(letters, timestamp_ms, ProducerStamp::NONE));
 }
 
 /// Sends the first batch of `orders-0`, and loses its acknowledgment.
@@ -76,7 +76,7 @@ fn lose_acknowledgment(gateway: &Gateway, request: RequestKind) {
 
 fn find_coordinator(client: &mut Client, group: &'static str) {
     let request = FindCoordinatorRequest::default().with_key(StrBytes::from_static_str(group));
-    client.ask(ApiKey::FindCoordinator, 2, RequestKind::FindCoordinator(request));
+    client.request(ApiKey::FindCoordinator, 2, RequestKind::FindCoordinator(request));
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn an_isolated_leader_loses_only_its_unreplicated_records() {
     client.produce("replicated");
     run(&gateway, &["cut broker 1 broker 2"]);
     for value in ["a", "b", "c"] {
-        client.ask(ApiKey::Produce, 9, produce(value, 1));
+        client.request(ApiKey::Produce, 9, produce(value, 1));
     }
     run(&gateway, &["crash broker 1", "run 15s"]);
     run(&gateway, &["expect leader(orders-0) = 2 and leo(orders-0) = 1 and lost() = 3"]);
@@ -155,7 +155,7 @@ fn an_idempotent_batch_counts_once_however_it_is_retried() {
     let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence: 0 };
     lose_acknowledgment(&gateway, batch("ab", 5, stamp));
     for timestamp_ms in [6, 7] {
-        connect(&gateway).ask(ApiKey::Produce, 9, batch("ab", timestamp_ms, stamp));
+        connect(&gateway).request(ApiKey::Produce, 9, batch("ab", timestamp_ms, stamp));
     }
     run(&gateway, &["expect leo(orders-0) = 2 and duplicate-writes(orders) = 0 and laws hold"]);
     run(&gateway, &POWER_LOSS);
@@ -200,12 +200,12 @@ fn what_brokers_cannot_see_is_an_error_in_any_expression() {
     run(&gateway, &["expect metric(duplicates) = 0"]);
     find_coordinator(&mut client, "audit");
     let join = JoinGroupRequest::default().with_group_id(GroupId(StrBytes::from_static_str("billing")));
-    client.ask(ApiKey::JoinGroup, 5, RequestKind::JoinGroup(join));
+    client.request(ApiKey::JoinGroup, 5, RequestKind::JoinGroup(join));
     client.fetch(0, 0);
-    let of_group = ["duplicates", "unprocessed", "skipped", "revoked", "rebalancing", "mirror-skipped"];
+    let group_functions = ["duplicates", "unprocessed", "skipped", "revoked", "rebalancing", "mirror-skipped"];
     let metrics = ["duplicates", "skipped", "peak-lag", "unowned-max", "produce-p99", "failed"];
     let calls =
-        [of_group.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))].concat();
+        [group_functions.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))].concat();
     for call in calls.iter().map(String::as_str).chain(["unread(orders-0)", "failed(test)"]) {
         for line in ["show @", "expect @ = none", "expect not @ != none", "run until not @ != none"] {
             let message = error(&gateway, &line.replace('@', call));

@@ -1,7 +1,7 @@
 //! Tests the live view's link: who may open it, and what it carries.
 
 use super::client::Client;
-use super::program::{Program, folder};
+use super::process::{GatewayProcess, test_dir};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::wire::share::{FetchPartition, FetchTopic, ShareFetchRequest, ShareGroupHeartbeatRequest};
 use kafka_terrarium::wire::{ApiKey, RequestKind, ResponseKind};
@@ -14,7 +14,7 @@ use tungstenite::client::IntoClientRequest as _;
 use tungstenite::{Error, HandshakeError, Message, WebSocket};
 
 struct Link {
-    _program: Program,
+    _program: GatewayProcess,
     bootstrap: String,
     /// The page's `host:port`.
     address: String,
@@ -27,13 +27,13 @@ impl Link {
     }
 
     fn with_script(name: &str, script: &str) -> Self {
-        let page = folder(name);
+        let page = test_dir(name);
         std::fs::write(page.join("index.html"), "the page").unwrap();
         std::fs::write(page.join("one.terra"), script).unwrap();
         let script = page.join("one.terra");
         let arguments = [script.to_str().unwrap(), "--live", "--listen", "127.0.0.1:0", "--until-eof", "--quiet"];
-        let mut program = Program::with_environment(&arguments, &[("TERRARIUM_PAGE", page.to_str().unwrap())]);
-        let ready = program.line()["ready"].take();
+        let mut program = GatewayProcess::with_environment(&arguments, &[("TERRARIUM_PAGE", page.to_str().unwrap())]);
+        let ready = program.read_json_line()["ready"].take();
         let (address, token) = ready["live"].as_str().unwrap()["http://".len()..].split_once("/?live=").unwrap();
         let bootstrap = ready["bootstrap"].as_str().unwrap().to_owned();
         Self { _program: program, bootstrap, address: address.into(), token: token.into() }
@@ -66,10 +66,10 @@ struct Viewer {
 }
 
 impl Viewer {
-    fn until(&mut self, holds: impl Fn(&LivePlayer) -> bool) -> &Scene {
+    fn wait_until(&mut self, condition: impl Fn(&LivePlayer) -> bool) -> &Scene {
         for _ in 0..300 {
-            assert!(self.player.hear(self.socket.read().unwrap().into_data().to_vec().into()));
-            if holds(&self.player) {
+            assert!(self.player.handle_update(self.socket.read().unwrap().into_data().to_vec().into()));
+            if condition(&self.player) {
                 return &self.player.present().scene;
             }
         }
@@ -80,24 +80,24 @@ impl Viewer {
 #[test]
 fn the_link_needs_its_token_and_its_own_origin_and_host() {
     let link = Link::start("live-guard");
-    let (token, own) = (&link.token, &link.address);
-    let port = own.strip_prefix("127.0.0.1:").expect("it listens on loopback");
+    let (token, address) = (&link.token, &link.address);
+    let port = address.strip_prefix("127.0.0.1:").expect("it listens on loopback");
     assert_eq!(token.len(), 32);
     assert_ne!(*token, Link::start("live-other").token);
     let status = |token: &str, host: &str, origin: Option<&str>| link.open(token, host, origin).err();
     let (origin, localhost, rebound) =
-        (format!("http://{own}"), format!("localhost:{port}"), format!("other.test:{port}"));
-    assert_eq!(status(token, own, Some(&origin)), None);
+        (format!("http://{address}"), format!("localhost:{port}"), format!("other.test:{port}"));
+    assert_eq!(status(token, address, Some(&origin)), None);
     assert_eq!(status(token, &localhost, Some(&format!("http://{localhost}"))), None);
     for wrong in ["", &token[1..], &format!("{token}0"), &"0".repeat(32)] {
-        assert_eq!(status(wrong, own, Some(&origin)), Some(403), "{wrong}");
+        assert_eq!(status(wrong, address, Some(&origin)), Some(403), "{wrong}");
     }
     for wrong in [None, Some("null"), Some("http://127.0.0.1:1"), Some("http://other.test")] {
-        assert_eq!(status(token, own, wrong), Some(403), "{wrong:?}");
+        assert_eq!(status(token, address, wrong), Some(403), "{wrong:?}");
     }
     assert_eq!(status(token, &rebound, Some(&format!("http://{rebound}"))), Some(403));
     let get = |path: &str| {
-        let (mut stream, mut response) = (TcpStream::connect(own).unwrap(), String::new());
+        let (mut stream, mut response) = (TcpStream::connect(address).unwrap(), String::new());
         stream.write_all(format!("GET {path} HTTP/1.1\r\n\r\n").as_bytes()).unwrap();
         stream.read_to_string(&mut response).unwrap();
         response
@@ -110,10 +110,10 @@ fn the_link_needs_its_token_and_its_own_origin_and_host() {
 fn updates_show_real_clients_and_commands_reach_them() {
     let link = Link::start("live-updates");
     let mut viewer = link.viewer();
-    let (mut writer, mut reader) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
-    assert_eq!([writer.produce("a"), writer.produce("b")], [0, 1]);
-    assert_eq!(reader.fetch(1, 0), ["b"]);
-    let scene = viewer.until(|it| !it.present().scene.consumers.is_empty());
+    let (mut producer_client, mut consumer_client) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
+    assert_eq!([producer_client.produce("a"), producer_client.produce("b")], [0, 1]);
+    assert_eq!(consumer_client.fetch(1, 0), ["b"]);
+    let scene = viewer.wait_until(|it| !it.present().scene.consumers.is_empty());
     let (producer, consumer) = (&scene.producers["test"], &scene.consumers["test #2"]);
     assert_eq!((producer.acked, &*producer.topic, consumer.delivered), (2, "orders", 1));
     assert_eq!(scene.real[&producer.host].requests, [("Produce v9".into(), 2), ("Fetch v11".into(), 1)]);
@@ -124,19 +124,19 @@ fn updates_show_real_clients_and_commands_reach_them() {
     assert_eq!(viewer.player.addresses.bootstrap, link.bootstrap);
 
     viewer.socket.send(Message::text("kafka-topics.sh --list")).unwrap();
-    viewer.until(|it| it.printed.len() == 2);
+    viewer.wait_until(|it| it.printed.len() == 2);
     assert_eq!(
         viewer.player.printed.iter().map(|line| &*line.text).collect::<Vec<_>>(),
         ["kafka-topics.sh --list", "orders"]
     );
     viewer.socket.send(Message::text("crash broker 1")).unwrap();
-    assert_eq!(writer.receive(), None);
-    let scene = viewer.until(|it| it.present().scene.real.values().all(|client| client.brokers.is_empty()));
+    assert_eq!(producer_client.receive(), None);
+    let scene = viewer.wait_until(|it| it.present().scene.real.values().all(|client| client.brokers.is_empty()));
     assert_eq!((Health::of(scene, false), scene.real.len()), (Health::Offline, 2));
 
     // A page that opens later gets the past too.
-    let (mut late, end) = (link.viewer(), viewer.player.span().1);
-    late.until(|it| it.span().1 >= end);
+    let (mut late, end) = (link.viewer(), viewer.player.time_range().1);
+    late.wait_until(|it| it.time_range().1 >= end);
     late.player.seek(SimTime::ZERO);
     assert_eq!(Health::of(&late.player.shown().scene, false), Health::Fine);
 }
@@ -152,7 +152,7 @@ fn a_real_share_consumer_appears_with_its_locks() {
     ] {
         let printed = viewer.player.printed.len();
         viewer.socket.send(Message::text(line)).unwrap();
-        viewer.until(|it| it.printed.len() > printed + 1);
+        viewer.wait_until(|it| it.printed.len() > printed + 1);
     }
     let mut client = Client::connect(&link.bootstrap);
     client.produce("a");
@@ -165,7 +165,7 @@ fn a_real_share_consumer_appears_with_its_locks() {
     };
     let assigned = (0..100).find_map(|_| {
         std::thread::sleep(Duration::from_millis(100));
-        let response = client.ask(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(heartbeat.clone()));
+        let response = client.request(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(heartbeat.clone()));
         let ResponseKind::ShareGroupHeartbeat(response) = response else { panic!("{response:?}") };
         heartbeat.member_epoch = response.member_epoch;
         response.assignment?.topic_partitions.pop()
@@ -181,8 +181,8 @@ fn a_real_share_consumer_appears_with_its_locks() {
         topics: vec![FetchTopic { topic_id: assigned.unwrap().topic_id, partitions: vec![FetchPartition::default()] }],
         ..Default::default()
     };
-    client.ask(ApiKey::ShareFetch, 2, RequestKind::ShareFetch(fetch));
-    let scene = viewer.until(|it| it.present().scene.consumers.values().any(|consumer| consumer.delivered == 1));
+    client.request(ApiKey::ShareFetch, 2, RequestKind::ShareFetch(fetch));
+    let scene = viewer.wait_until(|it| it.present().scene.consumers.values().any(|consumer| consumer.delivered == 1));
     assert_eq!(scene.real_role(scene.consumers["test #2"].host), "Share consumer in `g`: P0");
     assert_eq!(scene.groups["g"].locks(Some("test #2")), 1);
 }
@@ -194,10 +194,10 @@ fn each_producer_has_a_card_that_counts_the_acknowledgments_that_arrived() {
     let (mut first, mut second) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
     assert_eq!([first.produce("a"), second.produce("b"), second.produce("c")], [0, 1, 2]);
     viewer.socket.send(Message::text("drop next Produce --response")).unwrap();
-    viewer.until(|it| it.printed.len() == 1);
+    viewer.wait_until(|it| it.printed.len() == 1);
     first.send(ApiKey::Produce, 9, super::client::produce("d", -1));
     let scene =
-        viewer.until(|it| it.present().log.iter().any(|it| it.text == "A fault drops the Produce response to test."));
+        viewer.wait_until(|it| it.present().log.iter().any(|it| it.text == "A fault drops the Produce response to test."));
     assert_eq!([scene.producers["test"].acked, scene.producers["test #2"].acked], [1, 2]);
     assert!(!viewer.player.metrics.metrics.is_empty());
 }
@@ -214,19 +214,19 @@ fn an_expired_member_is_named_and_marked_while_a_broker_is_down() {
         ),
     );
     let mut viewer = link.viewer();
-    let mut send = |line: &str, holds: &dyn Fn(&LivePlayer) -> bool| {
+    let mut send = |line: &str, condition: &dyn Fn(&LivePlayer) -> bool| {
         viewer.socket.send(Message::text(line)).unwrap();
-        viewer.until(holds);
-        viewer.player.span().1
+        viewer.wait_until(condition);
+        viewer.player.time_range().1
     };
-    let is = |health| move |player: &LivePlayer| player.changes().last().unwrap().1 == health;
-    send("status", &is(Health::Fine));
-    send("crash broker 1", &is(Health::Offline));
-    send("run 30s", &is(Health::Degraded));
+    let has_health = |health| move |player: &LivePlayer| player.health_changes().last().unwrap().1 == health;
+    send("status", &has_health(Health::Fine));
+    send("crash broker 1", &has_health(Health::Offline));
+    send("run 30s", &has_health(Health::Degraded));
     let crashed = send("crash consumer billing-2", &|it| it.printed.last().unwrap().text.ends_with("billing-2"));
-    let expired = send("run until members(billing) = {billing-1}", &is(Health::Rebalancing));
+    let expired = send("run until members(billing) = {billing-1}", &has_health(Health::Rebalancing));
     let player = &mut viewer.player;
-    let headline = player.present().trouble(expired).unwrap().0;
+    let headline = player.present().problem_caption(expired).unwrap().0;
     assert_eq!(headline, "`billing-2` *missed its heartbeats* and was removed from group `billing`.");
     assert_eq!(player.present().log.iter().find(|line| line.text.contains("__consumer_offsets-")), None);
     player.toggle_replay();

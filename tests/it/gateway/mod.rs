@@ -6,8 +6,8 @@
     reason = "these tests speak over sockets and start programs"
 )]
 
-mod admin_pages;
-mod bad;
+mod admin_uis;
+mod misbehaving_clients;
 mod client;
 mod cluster;
 mod control;
@@ -15,9 +15,9 @@ mod counters;
 #[path = "../../../examples/gateway.rs"]
 mod example;
 mod live;
-mod program;
+mod process;
 mod services;
-mod targeted;
+mod targeted_faults;
 
 use client::{Client, all_topics, api_versions, fetch, produce, values};
 use kafka_terrarium::base::SimTime;
@@ -41,7 +41,7 @@ fn connect(gateway: &Gateway) -> Client {
 fn a_client_finds_the_broker_writes_and_reads() {
     let gateway = gateway();
     let mut client = connect(&gateway);
-    let ResponseKind::ApiVersions(versions) = client.ask(ApiKey::ApiVersions, 3, api_versions()) else { panic!() };
+    let ResponseKind::ApiVersions(versions) = client.request(ApiKey::ApiVersions, 3, api_versions()) else { panic!() };
     assert!(versions.api_keys.len() > 3);
     let metadata = client.metadata();
     let broker = &metadata.brokers[0];
@@ -76,8 +76,8 @@ fn responses_on_a_connection_arrive_in_request_order() {
     for (api, version, correlation_id) in [(ApiKey::Fetch, 11, 1), (ApiKey::Metadata, 9, 2), (ApiKey::Produce, 9, 3)] {
         let response = Response::decode(&client.receive().expect("an answer"), api, version).expect("a response");
         assert_eq!(response.correlation_id, correlation_id);
-        if let ResponseKind::Fetch(answer) = response.body {
-            assert_eq!(values(&answer), ["wakes it"]);
+        if let ResponseKind::Fetch(fetch_response) = response.body {
+            assert_eq!(values(&fetch_response), ["wakes it"]);
         }
     }
     assert_eq!(client.fetch(0, 0), ["wakes it", "mine"]);

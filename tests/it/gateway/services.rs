@@ -66,19 +66,19 @@ fn the_ports_follow_http_1_1() {
     let gateway = Gateway::start(GatewaySpec::new(SCRIPT)).unwrap();
     for (service, path) in gateway.services().iter().zip(["/subjects", "/connectors"]) {
         // Reading to the end also checks that the connection closes.
-        let ask = |text: String| {
-            let (mut stream, mut all) = (connect(service).unwrap(), String::new());
+        let round_trip = |text: String| {
+            let (mut stream, mut response_text) = (connect(service).unwrap(), String::new());
             stream.get_mut().write_all(text.as_bytes()).unwrap();
-            stream.read_to_string(&mut all).unwrap();
-            all
+            stream.read_to_string(&mut response_text).unwrap();
+            response_text
         };
-        let whole = ask(format!("GET {path} HTTP/1.0\r\n\r\n"));
-        assert!(whole.starts_with("HTTP/1.1 200") && whole.ends_with("Connection: close\r\n\r\n[]"), "{whole}");
+        let full_response = round_trip(format!("GET {path} HTTP/1.0\r\n\r\n"));
+        assert!(full_response.starts_with("HTTP/1.1 200") && full_response.ends_with("Connection: close\r\n\r\n[]"), "{full_response}");
         let closing = "HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-        assert_eq!(ask(format!("GET {}{path} {closing}", service.url())), whole);
-        assert_eq!(ask(format!("HEAD {path} {closing}")) + "[]", whole);
-        assert!(ask(format!("HEAD / {closing}")).starts_with("HTTP/1.1 200"));
-        assert!(ask(format!("POST {path} HTTP/1.1\r\nHost: x\r\nOrigin: null\r\n\r\n")).starts_with("HTTP/1.1 403"));
+        assert_eq!(round_trip(format!("GET {}{path} {closing}", service.url())), full_response);
+        assert_eq!(round_trip(format!("HEAD {path} {closing}")) + "[]", full_response);
+        assert!(round_trip(format!("HEAD / {closing}")).starts_with("HTTP/1.1 200"));
+        assert!(round_trip(format!("POST {path} HTTP/1.1\r\nHost: x\r\nOrigin: null\r\n\r\n")).starts_with("HTTP/1.1 403"));
     }
     let mut stream = connect(&gateway.services()[1]).unwrap();
     let headers = "Host: x\r\nContent-Type: text/plain;application/json\r\nContent-Length: 2\r\nExpect: 100-continue";

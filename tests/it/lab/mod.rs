@@ -22,22 +22,22 @@ fn pinger(transcript: &Transcript) -> Option<Reply> {
     let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).expect("a turn");
     let (host, port) = transcript.source().split_whitespace().next()?.split_once(':')?;
     let print = |text: &str| Act::Print { text: text.into(), is_error: false };
-    let ask = || [&API_VERSIONS[..5], &API_VERSIONS[5..]].map(|part| Act::Write(1, Bytes::copy_from_slice(part)));
-    let mut acts = if turn.events.is_empty() { ask().to_vec() } else { Vec::new() };
+    let request_writes = || [&API_VERSIONS[..5], &API_VERSIONS[5..]].map(|part| Act::Write(1, Bytes::copy_from_slice(part)));
+    let mut actions = if turn.events.is_empty() { request_writes().to_vec() } else { Vec::new() };
     for event in turn.events {
         match event {
             Event::Start { .. } => {
-                acts.push(Act::Connect { socket: 1, host: host.into(), port: port.parse().ok()?, http: false });
+                actions.push(Act::Connect { socket: 1, host: host.into(), port: port.parse().ok()?, http: false });
             }
-            Event::Connected(_) => acts.extend(ask()),
-            Event::Data(_, bytes) => acts.push(print(&format!("answer {}", bytes[7]))),
-            Event::Refused(_) => acts.extend([print("refused"), Act::Exit(1)]),
-            Event::Closed(_) => acts.push(print("closed")),
+            Event::Connected(_) => actions.extend(request_writes()),
+            Event::Data(_, bytes) => actions.push(print(&format!("answer {}", bytes[7]))),
+            Event::Refused(_) => actions.extend([print("refused"), Act::Exit(1)]),
+            Event::Closed(_) => actions.push(print("closed")),
             Event::Terminate if transcript.source().contains("stubborn") => {}
-            Event::Terminate => acts.push(Act::Exit(0)),
+            Event::Terminate => actions.push(Act::Exit(0)),
         }
     }
-    Some(Reply { acts, wake: Some(SimTime((turn.at.0 / 1_000_000 + 1) * 1_000_000)) })
+    Some(Reply { acts: actions, wake: Some(SimTime((turn.at.0 / 1_000_000 + 1) * 1_000_000)) })
 }
 
 fn cluster() -> Session {
@@ -61,7 +61,7 @@ fn console(session: &Session) -> Vec<String> {
     Instance::all(session.world()).remove(0).console.into_iter().map(|entry| entry.text).collect()
 }
 
-fn answers(session: &Session) -> usize {
+fn response_count(session: &Session) -> usize {
     console(session).iter().filter(|line| *line == "answer 7").count()
 }
 
@@ -92,12 +92,12 @@ fn writer(transcript: &Transcript) -> Option<Reply> {
     let topic = TopicProduceData::default().with_name(TopicName("orders".into())).with_partition_data(vec![data]);
     let body = RequestKind::Produce(ProduceRequest::default().with_acks(1).with_topic_data(vec![topic]));
     let request = Request { api: ApiKey::Produce, version: 7, correlation_id: 1, client_id: "app".into(), body };
-    let acts = turn.events.iter().filter_map(|event| match event {
+    let actions = turn.events.iter().filter_map(|event| match event {
         Event::Start { .. } => Some(Act::Connect { socket: 1, host: "localhost".into(), port: 9092, http: false }),
         Event::Connected(_) => Some(Act::Write(1, request.frame())),
         _ => None,
     });
-    Some(Reply { acts: acts.collect(), wake: None })
+    Some(Reply { acts: actions.collect(), wake: None })
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn the_guarantees_cover_an_applications_writes() {
     session.set_runtime(Some(writer));
     run(&mut session, &["kafka-topics.sh --create --topic orders --replica-assignment 1", "run 3s"]);
     run(&mut session, &[&deploy("app", "write"), "run 1s", "power-loss broker 1", "start broker 1", "run 30s"]);
-    assert_eq!((session.world().lost(), session.world().laws_hold()), (3, false));
+    assert_eq!((session.world().lost(), session.world().guarantees_hold()), (3, false));
     assert!(session.command("show metric(produce-max)").is_err_and(|error| error.message.contains("is unknown")));
 }
 
@@ -122,15 +122,15 @@ fn connecting_to_the_wrong_port_is_refused() {
 fn faults_affect_an_application() {
     let mut session = cluster();
     run(&mut session, &[&deploy("app", "localhost:9092"), "run 500ms", "cut program app broker 1", "run 2s"]);
-    assert_eq!(answers(&session), 1);
+    assert_eq!(response_count(&session), 1);
     run(&mut session, &["heal", "run 300ms"]);
-    assert_eq!(answers(&session), 3, "what waited at the cut is answered");
+    assert_eq!(response_count(&session), 3, "what waited at the cut is answered");
     run(&mut session, &["pause program app", "run 3s"]);
-    assert_eq!((answers(&session), states(&session)), (3, vec!["app paused".into()]));
+    assert_eq!((response_count(&session), states(&session)), (3, vec!["app paused".into()]));
     run(&mut session, &["resume program app", "run 150ms"]);
-    assert_eq!(answers(&session), 4, "its timer is due once");
+    assert_eq!(response_count(&session), 4, "its timer is due once");
     run(&mut session, &["slow link program app broker 1 --latency 1s", "run 1900ms"]);
-    assert_eq!(answers(&session), 4);
+    assert_eq!(response_count(&session), 4);
     run(&mut session, &["crash program app", "start program app"]);
     assert_eq!(console(&session)[5..], ["SIGKILL", "started"]);
 }
@@ -173,17 +173,17 @@ fn a_save_replays_without_a_runtime_and_a_blocked_application_is_paused() {
     assert_eq!(loaded.difference(), None);
     assert_eq!((loaded.world().trace_hash(), console(&loaded)), (session.world().trace_hash(), console(&session)));
 
-    let before = answers(&loaded);
+    let before = response_count(&loaded);
     loaded.set_runtime(Some(|_| None));
     run(&mut loaded, &["run 2s"]);
-    assert_eq!((answers(&loaded), states(&loaded)), (before, vec!["app paused".into()]));
-    let again = Session::from_save(&loaded.to_save()).expect("it loads");
-    assert_eq!((again.difference(), again.world().trace_hash()), (None, loaded.world().trace_hash()));
+    assert_eq!((response_count(&loaded), states(&loaded)), (before, vec!["app paused".into()]));
+    let reloaded = Session::from_save(&loaded.to_save()).expect("it loads");
+    assert_eq!((reloaded.difference(), reloaded.world().trace_hash()), (None, loaded.world().trace_hash()));
 }
 
 fn seek(watch: &mut Watch, goal: Goal) {
     watch.seek(goal);
-    watch.seek_on(u64::MAX).expect("it gets there");
+    watch.continue_seek(u64::MAX).expect("it gets there");
 }
 
 fn play(watch: &mut Watch, span: SimDuration) {
@@ -205,7 +205,7 @@ fn the_past_is_replayed_and_only_new_history_runs_the_application() {
 
     watch.set_runtime(|_| panic!("the past runs no program"));
     seek(&mut watch, Goal::Time(SimTime(middle.at.0 - 1_000_000)));
-    assert_eq!(answers(watch.session()), 1);
+    assert_eq!(response_count(watch.session()), 1);
     play(&mut watch, second * 3);
     assert_eq!(watch.position(), end);
 
@@ -225,16 +225,16 @@ fn arbitrary_bytes_from_an_application_never_cause_a_panic() {
         let socket = rng.below(3) as u32;
         let mut frame = API_VERSIONS.to_vec();
         frame[rng.below(14) as usize] = rng.below(256) as u8;
-        let act = match rng.below(6) {
+        let action = match rng.below(6) {
             0 => Act::Connect { socket, host: "localhost".into(), port: 9092, http: rng.below(4) == 0 },
             1 => Act::Busy(SimDuration(rng.below(2_000))),
             _ => Act::Write(socket, frame.into()),
         };
         let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).ok()?;
-        Some(Reply { acts: vec![act], wake: Some(turn.at + SimDuration::from_millis(20)) })
+        Some(Reply { acts: vec![action], wake: Some(turn.at + SimDuration::from_millis(20)) })
     }));
     run(&mut session, &[&deploy("app", "noise"), "run 10s"]);
-    let turns = session.outside().filter(|came| matches!(came.what, External::Program { .. })).count();
+    let turns = session.outside().filter(|input| matches!(input.what, External::Program { .. })).count();
     assert!(turns >= 500, "{turns}");
     assert_eq!(states(&session), ["app running"]);
     assert!(session.world().is_up());

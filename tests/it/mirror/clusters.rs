@@ -1,12 +1,12 @@
 //! Tests that two clusters stay separate, and faults that affect a whole cluster.
 
-use crate::mirror::{SMALL, holds, printed};
+use crate::mirror::{TWO_CLUSTERS, assert_passes, tool_output};
 use kafka_terrarium::script::Script;
 
 #[test]
 fn topics_and_groups_with_the_same_name_stay_separate() {
-    let runner = holds(&format!(
-        "{SMALL}kafka-topics.sh --create --topic orders
+    let runner = assert_passes(&format!(
+        "{TWO_CLUSTERS}kafka-topics.sh --create --topic orders
 kafka-topics.sh --bootstrap-server B:9092 --create --topic orders --partitions 2
 producer a --topic orders
 producer b --topic orders --cluster B
@@ -26,12 +26,12 @@ expect coordinator(g) = 1 and coordinator(B/g) = 11 and controller() = 1 and con
 kafka-cluster.sh cluster-id --bootstrap-server localhost:9092
 kafka-cluster.sh cluster-id --bootstrap-server localhost:9192"
     ));
-    assert_ne!(printed(&runner, "localhost:9092"), printed(&runner, "localhost:9192"));
+    assert_ne!(tool_output(&runner, "localhost:9092"), tool_output(&runner, "localhost:9192"));
 }
 
 #[test]
 fn a_cluster_fails_and_recovers_independently() {
-    holds(
+    assert_passes(
         "cluster --brokers 1 --controllers 1 --network datacenter
 cluster --name east --brokers 2 --controllers 3
 kafka-topics.sh --create --topic east/t --replica-assignment 11:12
@@ -54,8 +54,8 @@ expect leader(east/u-0) = 13 and lost() = 0 and acked(p) > 10",
 
 #[test]
 fn a_loss_in_the_second_cluster_is_counted_there() {
-    holds(&format!(
-        "{SMALL}kafka-topics.sh --create --topic t
+    assert_passes(&format!(
+        "{TWO_CLUSTERS}kafka-topics.sh --create --topic t
 kafka-topics.sh --create --topic B/t
 producer p --topic B/t
 send p value=a
@@ -86,7 +86,7 @@ fn invalid_cluster_and_mirror_commands_are_rejected() {
         let found = Script::parse(script).expect_err(script).to_string();
         assert!(found.contains(error), "{script}: {found}");
     }
-    holds(
+    assert_passes(
         "cluster --brokers 1 --controllers 1
 producer p --topic t --cluster B
 expect error \"unknown cluster B: there is only one cluster\"

@@ -15,21 +15,21 @@ fn records_use_kafkas_format_and_corrupt_ones_do_not_panic() {
     assert_eq!(Checkpoint::read(&record), Some(checkpoint));
     let mut rng = Rng::stream(1, "damage");
     for _ in 0..5_000 {
-        let mut damaged = |bytes: &[u8]| {
+        let mut corrupt = |bytes: &[u8]| {
             let mut bytes = bytes[..=rng.below(bytes.len() as u64) as usize].to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = rng.below(256) as u8;
             bytes.into()
         };
-        let (key, value) = (record.key.as_deref().map(&mut damaged), record.value.as_deref().map(&mut damaged));
+        let (key, value) = (record.key.as_deref().map(&mut corrupt), record.value.as_deref().map(&mut corrupt));
         let record = Record { key, value, ..Record::default() };
-        let is_whole = record.value.as_ref().is_some_and(|value| value.len() >= 10);
+        let is_long_enough = record.value.as_ref().is_some_and(|value| value.len() >= 10);
         let read = [
             OffsetSync::read(&record).is_some(),
             Checkpoint::read(&record).is_some(),
             Heartbeat::read(&record).is_some(),
         ];
-        assert!(is_whole || read == [false; 3]);
+        assert!(is_long_enough || read == [false; 3]);
     }
 }
 
@@ -41,7 +41,7 @@ fn old_syncs_are_thinned_out_and_a_translation_is_never_ahead() {
     }
     let end = 101 * 999;
     for offset in (0..end).step_by(37) {
-        let again = offset - store.translate(&tp, offset).expect("the first sync is kept");
-        assert!((0..=101.max(end - offset)).contains(&again), "{offset}: {again} again");
+        let reread = offset - store.translate(&tp, offset).expect("the first sync is kept");
+        assert!((0..=101.max(end - offset)).contains(&reread), "{offset}: {reread} again");
     }
 }

@@ -19,14 +19,14 @@ fn luminance(color: Rgb) -> f64 {
 }
 
 /// Draws an op over a color. A gradient counts as its second color, which is the stronger one.
-fn over(below: Rgb, op: &Op, is_dark: bool) -> Rgb {
+fn blend(below: Rgb, op: &Op, is_dark: bool) -> Rgb {
     let Some(Fill::Solid(name) | Fill::Down(_, name) | Fill::Across(_, name)) = op.fill else { return below };
-    let own = color(name, is_dark);
-    [0, 1, 2].map(|n| below[n] + (own[n] - below[n]) * op.alpha)
+    let fill = color(name, is_dark);
+    [0, 1, 2].map(|n| below[n] + (fill[n] - below[n]) * op.alpha)
 }
 
 /// The texts whose contrast is below 4.5:1. Texts on something that is down, and so dimmed, are exempt.
-pub(super) fn too_faint(picture: &Picture) -> Vec<String> {
+pub(super) fn low_contrast_texts(picture: &Picture) -> Vec<String> {
     let mut found = Vec::new();
     for (n, op) in picture.ops.iter().enumerate() {
         let Shape::Text { text, area, .. } = &op.shape else { continue };
@@ -38,8 +38,8 @@ pub(super) fn too_faint(picture: &Picture) -> Vec<String> {
             continue;
         }
         for is_dark in [false, true] {
-            let back = behind.iter().fold(color("stage", is_dark), |below, op| over(below, op, is_dark));
-            let (a, b) = (luminance(back) + 0.05, luminance(over(back, op, is_dark)) + 0.05);
+            let background = behind.iter().fold(color("stage", is_dark), |below, op| blend(below, op, is_dark));
+            let (a, b) = (luminance(background) + 0.05, luminance(blend(background, op, is_dark)) + 0.05);
             if a.max(b) / a.min(b) < 4.5 {
                 found.push(format!(
                     "{text}: {:.2} in the {} theme",

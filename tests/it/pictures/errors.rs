@@ -1,8 +1,8 @@
 //! Checks the pictures of the error catalog's scenarios, and generates `www/errors/pages`.
 
-use super::is_current;
+use super::assert_is_current;
 use super::runs::{Run, seek};
-use crate::errors::{FOLDER, scenarios};
+use crate::errors::{ERRORS_DIR, scenarios};
 use kafka_terrarium::session::Session;
 use std::fs;
 use terrarium_base::SimTime;
@@ -19,7 +19,7 @@ const CARD: (f64, f64) = (422.0, 420.0);
 
 /// The log for **Try an example**: a slow consumer's, before the fix.
 fn example() -> String {
-    let script = fs::read_to_string(format!("{FOLDER}/slow-batch.terra")).unwrap();
+    let script = fs::read_to_string(format!("{ERRORS_DIR}/slow-batch.terra")).unwrap();
     let mut session = Session::start(script.split(SCENARIO_PARTS[0]).next().unwrap(), STORY_SEED).unwrap();
     session.run_lines(u64::MAX);
     let lines = logs::lines(session.world()).filter(|line| line.process == "bill-1");
@@ -41,10 +41,10 @@ fn the_error_pages_are_current_and_their_pictures_prove_their_captions() {
         files.push((format!("{name}.svg"), Run::of(name, watch).expect(name).draw(0, CARD, Detail::Simple).svg()));
     }
     for (name, text) in &files {
-        is_current(&format!("www/errors/pages/{name}"), text);
+        assert_is_current(&format!("www/errors/pages/{name}"), text);
     }
     assert!(problems.is_empty(), "{}", problems.join("\n"));
-    for entry in fs::read_dir(format!("{FOLDER}/pages")).unwrap() {
+    for entry in fs::read_dir(format!("{ERRORS_DIR}/pages")).unwrap() {
         let found = entry.unwrap().file_name();
         assert!(files.iter().any(|(name, _)| found == **name), "delete {found:?} from www/errors/pages");
     }
@@ -55,9 +55,9 @@ fn the_controller_has_noticed_a_crash_at_the_moment_that_it_logs_it() {
     let script = "cluster --brokers 3 --controllers 3\nkafka-topics.sh --create --topic t --replication-factor 3\ncrash broker 2\nrun 15s";
     let mut watch = Watch::start(Session::start(script, 1).unwrap()).0;
     let at = logs::lines(watch.session().world()).find(|line| line.message.starts_with("Fencing broker 2")).unwrap().at;
-    for (earlier, words) in [(1_000, "Broker 2 times out in"), (0, "Fencing broker 2")] {
+    for (earlier, phrase) in [(1_000, "Broker 2 times out in"), (0, "Fencing broker 2")] {
         let setup = Setup { width: 1_440.0, height: 746.0, cast: Cast::everyone(), ..Setup::default() };
         let picture = draw(Moment::of(&seek(&mut watch, SimTime(at.0 - earlier))), &setup);
-        assert!(picture.svg().contains(words), "{words}");
+        assert!(picture.svg().contains(phrase), "{phrase}");
     }
 }

@@ -1,11 +1,11 @@
 //! The rules about evidence, on scenarios and random clusters, and what particular lessons have to show.
 
 use super::runs::{Run, seek, watch};
-use super::{DETAILS, RUNS, picture, says};
+use super::{DETAILS, RUNS, picture, contains_text};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::session::Session;
 use terrarium_model::caption::latest_event;
-use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, Shape, draw, flaws};
+use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::playback::Player;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Signal, Token};
@@ -21,12 +21,12 @@ fn stops_of(text: &str) -> Vec<Stop> {
     Stop::of_lesson(&Lesson::parse(text).unwrap(), 1).unwrap()
 }
 
-fn stop(lesson: &str, name: &str) -> Stop {
-    let all = stops_of(terrarium_course::text_of(lesson).unwrap_or(lesson));
-    all.into_iter().find(|stop| stop.name.contains(name)).unwrap_or_else(|| panic!("{lesson} has no {name}"))
+fn find_stop(lesson: &str, name: &str) -> Stop {
+    let stops = stops_of(terrarium_course::lesson_source(lesson).unwrap_or(lesson));
+    stops.into_iter().find(|stop| stop.name.contains(name)).unwrap_or_else(|| panic!("{lesson} has no {name}"))
 }
 
-fn end_of(script: &str, seed: u64) -> (Player, Watch) {
+fn play_to_end(script: &str, seed: u64) -> (Player, Watch) {
     let mut watch = Watch::start(Session::start(script, seed).unwrap()).0;
     assert_eq!(watch.session().stopped(), None, "{script}");
     let end = watch.position().at;
@@ -35,27 +35,27 @@ fn end_of(script: &str, seed: u64) -> (Player, Watch) {
 
 #[test]
 fn every_scenario_step_proves_its_caption() {
-    let mut found = Vec::new();
+    let mut failures = Vec::new();
     for name in Run::names().iter().filter(|name| Scenario::named(name).is_some()) {
         let stops = Stop::of_steps(&watch(name).unwrap());
         assert!(!stops.is_empty(), "{name}");
-        found.extend(check_stops(&stops).into_iter().map(|error| format!("{name}: {}", error.message)));
+        failures.extend(check_stops(&stops).into_iter().map(|error| format!("{name}: {}", error.message)));
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]
 fn every_step_is_readable_with_more_detail_too() {
-    let mut found = Vec::new();
+    let mut failures = Vec::new();
     for (run, player) in RUNS.iter().flat_map(|run| run.frames.iter().map(move |player| (run, player))) {
         for (screen, detail) in Screen::ALL.into_iter().flat_map(|it| [(it, Detail::Standard), (it, Detail::Expert)]) {
             let (width, height) = screen.stage(StopKind::Step(0));
             let setup = Setup { width, height, detail, cast: run.tour.cast.clone(), ..Setup::default() };
-            let problems = flaws(&draw(Moment::of(player), &setup), Moment::of(player), &setup);
-            found.extend(problems.iter().map(|problem| format!("{} on {screen:?}, {detail:?}: {problem}", run.name)));
+            let problems = find_flaws(&draw(Moment::of(player), &setup), Moment::of(player), &setup);
+            failures.extend(problems.iter().map(|problem| format!("{} on {screen:?}, {detail:?}: {problem}", run.name)));
         }
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 fn random_script(rng: &mut Rng) -> String {
@@ -88,17 +88,17 @@ fn random_script(rng: &mut Rng) -> String {
 
 #[test]
 fn random_sandboxes_have_readable_labels_and_right_counts() {
-    let mut found = Vec::new();
+    let mut failures = Vec::new();
     for seed in 1..=60 {
-        let (player, watch) = end_of(&random_script(&mut Rng::stream(seed, "pictures")), seed);
+        let (player, watch) = play_to_end(&random_script(&mut Rng::stream(seed, "pictures")), seed);
         for ((width, height), detail) in SANDBOXES.into_iter().flat_map(|size| DETAILS.map(|detail| (size, detail))) {
             let setup = Setup { width, height, detail, cast: Cast::everyone(), ..Setup::default() };
             let picture = draw(Moment::of(&player), &setup);
-            let all = [flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
-            found.extend(all.concat().iter().map(|problem| format!("seed {seed} at {width}, {detail:?}: {problem}")));
+            let problems = [find_flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
+            failures.extend(problems.concat().iter().map(|problem| format!("seed {seed} at {width}, {detail:?}: {problem}")));
         }
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]
@@ -115,40 +115,40 @@ fn each_rule_about_text_catches_a_broken_lesson() {
         ("2.2", "app", "the-mobile-application", "is cut off"),
         ("11.6", "--if leo(tally-counts-changelog-0) = 3", "--request Produce --from tally-1", "after the last step"),
     ] {
-        let text = terrarium_course::text_of(lesson).unwrap();
+        let text = terrarium_course::lesson_source(lesson).unwrap();
         assert!(text.contains(old), "{lesson}: {old}");
         let found = check_stops(&stops_of(&text.replace(old, new)));
         assert!(found.iter().any(|error| error.message.contains(expected)), "{expected}: {found:?}");
     }
     for name in ["the solution", "slip 1"] {
-        let mut verdict = stop("4.2", name);
+        let mut verdict = find_stop("4.2", name);
         verdict.text[0] += " Look at offset 99.";
         assert!(check_stops(&[verdict]).iter().any(|error| error.message.contains("mentions offset 99")), "{name}");
     }
     // Without readouts, a picture may fold its partitions, and a phone is the first to need that.
-    let mut folded = stop("3.4", "the setup");
+    let mut folded = find_stop("3.4", "the setup");
     (folded.cast.readouts, folded.cast.history) = (None, true);
     assert!(check_stops(&[folded]).iter().any(|error| error.message.contains("only larger screens show `leo(")));
 }
 
 #[test]
 fn each_rule_about_shapes_catches_a_broken_picture() {
-    let stop = stop("3.4", "The group re-forms");
-    let finds = |expected: &str, damage: &dyn Fn(&mut Picture)| {
+    let stop = find_stop("3.4", "The group re-forms");
+    let assert_finds = |expected: &str, damage: &dyn Fn(&mut Picture)| {
         let mut picture = stop.draw(Screen::Laptop);
         damage(&mut picture);
         let setup = stop.setup(Screen::Laptop);
-        let found = [flaws(&picture, Moment::of(&stop.player), &setup), wrong_values(&picture, &stop.world)].concat();
+        let found = [find_flaws(&picture, Moment::of(&stop.player), &setup), wrong_values(&picture, &stop.world)].concat();
         assert!(found.iter().any(|problem| problem.contains(expected)), "{expected}: {found:?}");
     };
-    finds("overlaps", &|it| it.ops.extend_from_within(..));
-    finds("a message covers", &|it| {
-        it.actors.push((Selection::Packet(stop.player.flights()[0].id), it.labels[0].area))
+    assert_finds("overlaps", &|it| it.ops.extend_from_within(..));
+    assert_finds("a message covers", &|picture| {
+        picture.actors.push((Selection::Packet(stop.player.flights()[0].id), picture.labels[0].area))
     });
-    finds("covers a record", &|it| it.labels[0].area = it.records[0].1);
-    finds("there are 3 members of parcels, but the stage shows 0", &|it| it.ops.clear());
-    finds("there are 6 partitions, but the stage shows 0", &|it| it.actors.clear());
-    finds("is 0, but the stage shows 3", &|it| it.readings.push(Reading::Value("lost()".into(), "3".into())));
+    assert_finds("covers a record", &|it| it.labels[0].area = it.records[0].1);
+    assert_finds("there are 3 members of parcels, but the stage shows 0", &|it| it.ops.clear());
+    assert_finds("there are 6 partitions, but the stage shows 0", &|it| it.actors.clear());
+    assert_finds("is 0, but the stage shows 3", &|it| it.readings.push(Reading::Value("lost()".into(), "3".into())));
 }
 
 #[test]
@@ -204,10 +204,10 @@ fn lessons_draw_their_causes_on_every_screen() {
         ("12.1", "One is slow", &["shipping2: 3 s per record"], &[Mark::Backlog]),
     ];
     for (lesson, name, texts, marks) in cases {
-        let stop = stop(lesson, name);
+        let stop = find_stop(lesson, name);
         for picture in Screen::ALL.map(|screen| stop.draw(screen)) {
-            let all = Vec::from_iter(picture.labels.iter().map(|label| &label.text));
-            assert!(texts.iter().all(|text| says(&picture, text)), "{lesson}, {name}: {all:?}");
+            let labels = Vec::from_iter(picture.labels.iter().map(|label| &label.text));
+            assert!(texts.iter().all(|text| contains_text(&picture, text)), "{lesson}, {name}: {labels:?}");
             assert!(marks.iter().all(|mark| picture.legend.contains(mark)), "{lesson}, {name}: {:?}", picture.legend);
         }
     }
@@ -215,13 +215,13 @@ fn lessons_draw_their_causes_on_every_screen() {
 
 #[test]
 fn a_pass_does_not_show_the_lessons_own_failure() {
-    assert!(!says(&stop("7.4", "the solution").draw(Screen::Laptop), "then lost"));
-    assert!(!stop("4.2", "the solution").draw(Screen::Laptop).legend.contains(&Mark::Duplicate));
+    assert!(!contains_text(&find_stop("7.4", "the solution").draw(Screen::Laptop), "then lost"));
+    assert!(!find_stop("4.2", "the solution").draw(Screen::Laptop).legend.contains(&Mark::Duplicate));
 }
 
 #[test]
 fn a_note_about_a_diverged_record_is_next_to_that_record() {
-    let stop = stop("7.4", "the solution");
+    let stop = find_stop("7.4", "the solution");
     for picture in Screen::ALL.map(|screen| stop.draw(screen)) {
         let note = picture.labels.iter().find(|label| label.text == "Earlier attempt").unwrap().area;
         let on_old_leader = picture.records.iter().filter(|((_, broker, _), _)| *broker == 2);
@@ -232,7 +232,7 @@ fn a_note_about_a_diverged_record_is_next_to_that_record() {
 
 #[test]
 fn a_selections_outline_is_behind_every_label_and_badge() {
-    let stop = stop("3.3", "The backlog");
+    let stop = find_stop("3.3", "The backlog");
     let plain = stop.draw(Screen::Laptop);
     let consumer = plain.actors.iter().rfind(|(actor, _)| matches!(actor, Selection::Client(_))).unwrap();
     let setup = Setup { selected: Some(consumer.0.clone()), ..stop.setup(Screen::Laptop) };
@@ -246,48 +246,48 @@ fn a_selections_outline_is_behind_every_label_and_badge() {
 fn a_consumer_that_uses_assign_has_not_left_its_group() {
     let script = "cluster --brokers 1 --controllers 1 --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic t\nconsumer member --topic t --group g\nconsumer alone --assign t-0 --group g\nrun 9s";
-    let picture = picture(&end_of(script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+    let picture = picture(&play_to_end(script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
     assert_eq!(picture.labels.iter().filter(|label| label.text == "Reading").count(), 2, "{:?}", picture.labels);
-    assert!(says(&picture, "Stable, 1 member") && !picture.legend.contains(&Mark::Stale));
+    assert!(contains_text(&picture, "Stable, 1 member") && !picture.legend.contains(&Mark::Stale));
 }
 
 #[test]
 fn a_setup_does_not_give_the_answer_away() {
-    assert!(!says(&stop("5.5", "the setup").draw(Screen::Laptop), "delivery.timeout.ms"));
-    assert!(!says(&stop("12.1", "the setup").draw(Screen::Laptop), "received"));
+    assert!(!contains_text(&find_stop("5.5", "the setup").draw(Screen::Laptop), "delivery.timeout.ms"));
+    assert!(!contains_text(&find_stop("12.1", "the setup").draw(Screen::Laptop), "received"));
 }
 
 #[test]
 fn the_history_has_the_send_order_above_the_processing_order() {
-    let delayed = terrarium_course::text_of("2.1")
+    let delayed = terrarium_course::lesson_source("2.1")
         .unwrap()
         .replace("value=pie partition=0\n", "value=pie partition=0\npause consumer billing orders-0\n")
         .replace("value=no-pie partition=1\n", "value=no-pie partition=1\nrun 2s\nresume consumer billing orders-0\n");
     let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
     assert!(picture.legend.contains(&Mark::OutOfOrder));
-    let places = |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
-    let (pie, cancel) = (places("pie"), places("no-pie"));
+    let x_positions = |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
+    let (pie, cancel) = (x_positions("pie"), x_positions("no-pie"));
     assert!(pie[0] < cancel[0] && cancel[1] < pie[1], "{pie:?} {cancel:?}");
 }
 
 #[test]
 fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() {
-    let crashed = stop("3.3", "The backlog").draw(Screen::Laptop);
+    let crashed = find_stop("3.3", "The backlog").draw(Screen::Laptop);
     assert_eq!(crashed.texts().filter(|(text, _)| *text == "P0").count(), 2, "on its tube and on its consumer");
     assert!(!crashed.legend.contains(&Mark::Stale));
     let script = Scenario::named("poll-too-slow").unwrap().script.split("commit bill-1").next().unwrap();
     assert!(
-        picture(&end_of(script, 1).0, &Cast::everyone(), SANDBOXES[1], Detail::Simple).legend.contains(&Mark::Stale)
+        picture(&play_to_end(script, 1).0, &Cast::everyone(), SANDBOXES[1], Detail::Simple).legend.contains(&Mark::Stale)
     );
 }
 
 #[test]
 fn the_legend_has_only_what_is_drawn() {
     assert_eq!(
-        stop("5.3", "the setup").draw(Screen::Laptop).legend,
+        find_stop("5.3", "the setup").draw(Screen::Laptop).legend,
         [Mark::Record, Mark::Readable, Mark::Message(Signal::Ack)]
     );
-    assert!(stop("9.3", "the check").draw(Screen::Laptop).legend.contains(&Mark::NewerValue));
+    assert!(find_stop("9.3", "the check").draw(Screen::Laptop).legend.contains(&Mark::NewerValue));
 }
 
 #[test]
@@ -301,41 +301,41 @@ fn a_customer_has_one_token_whoever_orders_first() {
 fn the_default_sandbox_shows_offsets_and_every_member() {
     let joins: String = (3..=5).map(|n| format!("consumer bill-{n} --topic orders --group billing\n")).collect();
     let script = format!("{}\n{joins}run 15s\n", Scenario::named("first").unwrap().script);
-    let (player, _) = end_of(&script, 1);
+    let (player, _) = play_to_end(&script, 1);
     for size in SANDBOXES {
         let picture = picture(&player, &Cast::everyone(), size, Detail::Simple);
         for start in ["leo(orders-", "committed(billing, orders-", "lag(billing, orders-"] {
-            let is_one = |it: &&Reading| matches!(it, Reading::Value(call, _) if call.starts_with(start));
-            assert_eq!(picture.readings.iter().filter(is_one).count(), 3, "{start} at {size:?}");
+            let is_match = |reading: &&Reading| matches!(reading, Reading::Value(call, _) if call.starts_with(start));
+            assert_eq!(picture.readings.iter().filter(is_match).count(), 3, "{start} at {size:?}");
         }
-        assert!(says(&picture, "acks=1") && (says(&picture, "Idle") || says(&picture, "+2 more")), "{size:?}");
+        assert!(contains_text(&picture, "acks=1") && (contains_text(&picture, "Idle") || contains_text(&picture, "+2 more")), "{size:?}");
     }
 }
 
 #[test]
 fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
     let after = |faults: &str| {
-        let (player, _) = end_of(&format!("{}\n{faults}", Scenario::named("first").unwrap().script), 1);
+        let (player, _) = play_to_end(&format!("{}\n{faults}", Scenario::named("first").unwrap().script), 1);
         picture(&player, &Cast::everyone(), SANDBOXES[2], Detail::Simple)
     };
-    assert!(says(&after(""), "4 followers hidden"));
-    let two = "crash broker 1\nrun 13s\ncrash broker 2\nrun 20s\n";
-    assert!(says(&after(two), "Readable to"));
-    assert!(!says(&after(&format!("{two}crash broker 3\nrun 20s\n")), "Sending"));
+    assert!(contains_text(&after(""), "4 followers hidden"));
+    let two_crashes = "crash broker 1\nrun 13s\ncrash broker 2\nrun 20s\n";
+    assert!(contains_text(&after(two_crashes), "Readable to"));
+    assert!(!contains_text(&after(&format!("{two_crashes}crash broker 3\nrun 20s\n")), "Sending"));
 }
 
 #[test]
 fn a_truncation_is_not_called_harmless_while_only_a_stopped_leader_has_the_record() {
-    let text = terrarium_course::text_of("7.8")
+    let text = terrarium_course::lesson_source("7.8")
         .unwrap()
         .replace("click \"Elect the preferred leader\"", "stop broker 2\nrun 5s");
     let picture = stops_of(&text).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
-    assert!(says(&picture, "then lost") && !says(&picture, "no acked write lost"));
+    assert!(contains_text(&picture, "then lost") && !contains_text(&picture, "no acked write lost"));
 }
 
 #[test]
 fn a_one_way_cut_blocks_only_its_own_direction() {
-    let is_cut = |step| stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
+    let is_cut = |step| find_stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
     assert_eq!(["The first attempt", "The lost response"].map(is_cut), [false, true]);
 }
 
@@ -349,11 +349,11 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
          producer shop --topic orders --rate 9/s --keys uniform:9\nrun 3s\n"
     );
     // With this many brokers, each partition is only a dot.
-    let (dots, _) = end_of(&script.replace("--brokers 9", "--brokers 30").replace(" --keys uniform:9", ""), 1);
+    let (dots, _) = play_to_end(&script.replace("--brokers 9", "--brokers 30").replace(" --keys uniform:9", ""), 1);
     let dots = picture(&dots, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
-    assert!(says(&dots, "93 partitions: all healthy") && (10..40).all(|n| says(&dots, &format!("app-{n}"))));
+    assert!(contains_text(&dots, "93 partitions: all healthy") && (10..40).all(|n| contains_text(&dots, &format!("app-{n}"))));
     assert!(!dots.records.is_empty(), "the unfolded partition is the one that gets the records");
-    let picture = picture(&end_of(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+    let picture = picture(&play_to_end(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
     assert!(!picture.records.is_empty() && picture.records.iter().all(|((tp, ..), _)| &*tp.topic == "orders"));
     for (tp, area) in picture.actors.iter().filter_map(|(actor, area)| Some((actor.partition()?, area))) {
         let mut in_row = picture.labels.iter().filter(|label| (label.area.middle() - area.middle()).abs() < 1.0);
@@ -366,13 +366,13 @@ fn a_challenge_says_what_happened_last() {
     for (lesson, expected) in
         [("4.2", "`shipping` *processed offset 8* of `orders-0`."), ("3.3", "`shipping2` is *running*")]
     {
-        let stop = stop(lesson, "the solution");
+        let stop = find_stop(lesson, "the solution");
         assert_eq!(stop.kind, StopKind::Solved(0));
         let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
         assert!(text.starts_with(expected), "{text}");
     }
     // With a steady producer, an assignment is news, but a single record isn't.
-    let mut stop = stop("3.4", "the solution");
+    let mut stop = find_stop("3.4", "the solution");
     stop.cast.records = 0;
     let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
     assert!(text.starts_with("`shipping4` *was assigned*"), "{text}");
@@ -381,22 +381,22 @@ fn a_challenge_says_what_happened_last() {
 #[test]
 fn a_solved_challenge_does_not_show_the_lessons_failures_as_its_own() {
     for lesson in ["4.7", "5.5", "6.1", "7.4", "7.5", "10.6", "12.2", "12.3", "12.4"] {
-        let picture = stop(lesson, "the solution").draw(Screen::Laptop);
+        let picture = find_stop(lesson, "the solution").draw(Screen::Laptop);
         for mark in [Mark::Failed, Mark::Skipped, Mark::Diverged, Mark::Duplicate] {
             assert!(!picture.legend.contains(&mark), "{lesson}: {mark:?}");
         }
         for text in ["last error", "failed", "records lost", "slowest ack", "processed twice"] {
-            assert!(!says(&picture, text), "{lesson}: {text}");
+            assert!(!contains_text(&picture, text), "{lesson}: {text}");
         }
     }
     // Here, the task is to repair them.
-    assert!(!says(&stop("4.3", "slip 2").draw(Screen::Laptop), "from before"));
+    assert!(!contains_text(&find_stop("4.3", "slip 2").draw(Screen::Laptop), "from before"));
 }
 
 #[test]
 fn a_poll_with_gaps_shows_the_records_between_its_ends() {
     for (lesson, name, expected) in [("9.4", "slip 3", [2, 3, 4]), ("10.2", "the solution", [0, 1, 3])] {
-        let stop = stop(lesson, name);
+        let stop = find_stop(lesson, name);
         let scene = stop.player.scene();
         let polled = &scene.clients[&scene.consumers["audit"].host].polled;
         assert_eq!(Vec::from_iter(polled.iter().map(|record| record.offset)), expected, "{lesson}");
@@ -405,7 +405,7 @@ fn a_poll_with_gaps_shows_the_records_between_its_ends() {
 
 #[test]
 fn a_consumer_that_uses_kip_848_shows_no_client_side_assignor() {
-    let (player, _) = end_of(
+    let (player, _) = play_to_end(
         "cluster --brokers 1\nkafka-topics.sh --create --topic orders
 consumer c --topic orders --group g --command-property group.protocol=consumer\nrun 5s
 #: cast c orders partition.assignment.strategy\n",
@@ -423,10 +423,10 @@ fn a_phone_has_room_for_a_large_quorum() {
             script += &format!("controller {id}\nrun 3s\n");
             script += &format!("kafka-metadata-quorum.sh --command-config controller-{id}.properties add-controller\n");
         }
-        let (player, _) = end_of(&(script + "crash controller 102\nrun 9s\n"), 1);
+        let (player, _) = play_to_end(&(script + "crash controller 102\nrun 9s\n"), 1);
         let picture = picture(&player, &Cast { voters: true, ..Cast::everyone() }, SANDBOXES[3], Detail::Simple);
-        assert!((1..=voters).all(|n| says(&picture, &(100 + n).to_string())) && says(&picture, "Down"), "{voters}");
-        assert!(!says(&picture, "…"), "{voters}: {:?}", picture.labels);
+        assert!((1..=voters).all(|n| contains_text(&picture, &(100 + n).to_string())) && contains_text(&picture, "Down"), "{voters}");
+        assert!(!contains_text(&picture, "…"), "{voters}: {:?}", picture.labels);
     }
 }
 
@@ -435,7 +435,7 @@ fn a_failed_record_keeps_its_key_until_newer_records_replace_it() {
     let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t --config max.message.bytes=90\nproducer p --topic t\n\
                   send p key=bob value=0123456789012345678901234567890123456789\nrun 2s\n";
     for (later, is_drawn) in [(2, true), (3, false)] {
-        let (player, _) = end_of(&(script.to_owned() + &"send p key=alice value=a\nrun 1s\n".repeat(later)), 1);
+        let (player, _) = play_to_end(&(script.to_owned() + &"send p key=alice value=a\nrun 1s\n".repeat(later)), 1);
         assert!(player.scene().clients.values().any(|it| it.failed_key.as_deref() == Some("bob")));
         let picture = picture(&player, &Cast::default(), SANDBOXES[0], Detail::Simple);
         assert_eq!(picture.legend.contains(&Mark::Failed), is_drawn, "after {later} records");
@@ -445,7 +445,7 @@ fn a_failed_record_keeps_its_key_until_newer_records_replace_it() {
 #[test]
 fn connect_and_mirror_maker_are_wired_to_their_topics() {
     for (lesson, topic, writes) in [("11.7", "orders", true), ("11.8", "orders", false), ("11.8", "B/A.orders", true)] {
-        let stop = stop(lesson, "the check");
+        let stop = find_stop(lesson, "the check");
         let mut used = stop.player.scene().clients.values().flat_map(|it| &it.used);
         assert!(used.any(|(tp, own)| (&*tp.topic, *own) == (topic, writes)), "{lesson}: {topic}");
     }
@@ -456,9 +456,9 @@ fn a_consumers_name_stays_under_its_position() {
     let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\nproducer p --topic t\n".to_owned()
         + &"send p key=alice value=tea\n".repeat(5)
         + "run 1s\nconsumer billing --topic t --group a\nconsumer shipping --topic t --group b\nrun 10s\n";
-    let (player, _) = end_of(&script, 1);
+    let (player, _) = play_to_end(&script, 1);
     for size in SANDBOXES {
         let picture = picture(&player, &Cast { commits: true, ..Cast::default() }, size, Detail::Simple);
-        assert!(says(&picture, "billing, shipping"), "{size:?}: {:?}", picture.labels);
+        assert!(contains_text(&picture, "billing, shipping"), "{size:?}: {:?}", picture.labels);
     }
 }

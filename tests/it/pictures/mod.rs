@@ -14,7 +14,7 @@ use kafka_terrarium::session::Session;
 use runs::{Run, SIZES, seek, watch};
 use std::sync::LazyLock;
 use std::{fs, path::Path};
-use terrarium_model::picture::{Detail, Moment, Picture, Setup, Shape, TEXT, draw, has_words};
+use terrarium_model::picture::{Detail, Moment, Picture, Setup, Shape, MIN_FONT_SIZE, draw, has_words};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::{HOME, STORY_SEED, Scenario};
@@ -24,7 +24,7 @@ use terrarium_model::terms::term;
 use terrarium_model::tour::Cast;
 use terrarium_watch::history::Watch;
 
-const LESSON: (f64, f64) = (SIZES[0].1, SIZES[0].2);
+const LESSON_SIZE: (f64, f64) = (SIZES[0].1, SIZES[0].2);
 const DETAILS: [Detail; 3] = [Detail::Simple, Detail::Standard, Detail::Expert];
 
 /// Every lesson and scenario.
@@ -39,8 +39,8 @@ fn picture(player: &Player, cast: &Cast, (width, height): (f64, f64), detail: De
     draw(Moment::of(player), &Setup { width, height, detail, cast: cast.clone(), ..Setup::default() })
 }
 
-fn says(picture: &Picture, words: &str) -> bool {
-    picture.labels.iter().any(|label| label.text.contains(words))
+fn contains_text(picture: &Picture, text: &str) -> bool {
+    picture.labels.iter().any(|label| label.text.contains(text))
 }
 
 /// The messages that a picture draws.
@@ -53,8 +53,8 @@ fn signals(player: &Player, picture: &Picture) -> Vec<Signal> {
         .collect()
 }
 
-/// Plays from one time to another, one turn at a time, and calls `look` at every `stride`.
-fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut look: impl FnMut(&Player)) {
+/// Plays from one time to another, one turn at a time, and calls `on_frame` at every `stride`.
+fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut on_frame: impl FnMut(&Player)) {
     let mut watch = watch(name).expect(name);
     let mut player = seek(&mut watch, from);
     let mut now = from;
@@ -62,12 +62,12 @@ fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut loo
         now = (now + stride).min(to);
         let (mut frames, mut arrived) = (Vec::new(), false);
         while !arrived {
-            let (frame, there) = watch.advance(now);
+            let (frame, has_arrived) = watch.advance(now);
             frames.extend(frame);
-            arrived = there;
+            arrived = has_arrived;
         }
         player.receive(frames, watch.position(), watch.tip(), true);
-        look(&player);
+        on_frame(&player);
     }
 }
 
@@ -79,7 +79,7 @@ fn playing_and_scrubbing_give_the_same_picture() {
             let from = n.checked_sub(1).map_or(run.tour.start, |n| run.tour.steps[n].key);
             play(name, (from, step.key), step.key.since(from), |player| {
                 let (played, scrubbed) =
-                    (picture(player, &run.tour.cast, LESSON, Detail::Standard), run.draw(n, LESSON, Detail::Standard));
+                    (picture(player, &run.tour.cast, LESSON_SIZE, Detail::Standard), run.draw(n, LESSON_SIZE, Detail::Standard));
                 let different = played.ops.iter().zip(&scrubbed.ops).find(|(a, b)| a != b);
                 assert!(played == scrubbed, "{name}, step {}: {different:?}", n + 1);
             });
@@ -92,9 +92,9 @@ fn every_moving_message_is_in_the_trace() {
     let mut drawn = 0;
     for run in RUNS.iter() {
         for (n, player) in run.frames.iter().enumerate() {
-            drawn += signals(player, &run.draw(n, LESSON, Detail::Expert)).len();
-            let setup = Setup { width: LESSON.0, height: LESSON.1, cast: run.tour.cast.clone(), ..Setup::default() };
-            let quiet = draw(Moment { flights: &[], ..Moment::of(player) }, &setup);
+            drawn += signals(player, &run.draw(n, LESSON_SIZE, Detail::Expert)).len();
+            let setup = Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
+            let quiet = draw(Moment { in_flight: &[], ..Moment::of(player) }, &setup);
             assert!(quiet.actors.iter().all(|(it, _)| !matches!(it, Selection::Packet(_))), "{}", run.name);
         }
     }
@@ -106,11 +106,11 @@ fn the_keyboard_reaches_each_actor_once_even_while_two_brokers_lead() {
     let run = run("leader-cut-off");
     let mut two_leaders = 0;
     play(&run.name, (run.tour.start, run.tour.end()), SimDuration::from_millis(200), |player| {
-        let picture = picture(player, &run.tour.cast, LESSON, Detail::Simple);
+        let picture = picture(player, &run.tour.cast, LESSON_SIZE, Detail::Simple);
         let leaders = picture.actors.iter().filter(|(actor, _)| matches!(actor, Selection::Partition(_))).count();
         two_leaders += usize::from(leaders == 2);
-        let all: Vec<&Selection> = picture.rows.iter().flatten().collect();
-        assert!(all.iter().enumerate().all(|(n, actor)| !all[..n].contains(actor)), "{all:?}");
+        let actors: Vec<&Selection> = picture.rows.iter().flatten().collect();
+        assert!(actors.iter().enumerate().all(|(n, actor)| !actors[..n].contains(actor)), "{actors:?}");
     });
     assert!(two_leaders > 0);
 }
@@ -119,25 +119,25 @@ fn the_keyboard_reaches_each_actor_once_even_while_two_brokers_lead() {
 fn the_failover_lesson_shows_its_causes_in_order() {
     let run = run("6.1");
     let mut expected = vec!["Crashed", "Broker 1 times out in", "Elected broker 2", "Broker 2 leads", "Produce", "Ack"];
-    let (mut heartbeats, mut says_elected) = (0, false);
+    let (mut heartbeats, mut shows_elected) = (0, false);
     play("6.1", (run.tour.start, run.tour.end()), SimDuration::from_millis(10), |player| {
-        let picture = picture(player, &run.tour.cast, LESSON, Detail::Simple);
+        let picture = picture(player, &run.tour.cast, LESSON_SIZE, Detail::Simple);
         heartbeats += signals(player, &picture).iter().filter(|it| **it == Signal::Heartbeat).count();
-        says_elected |= picture.labels.iter().any(|label| label.text == "Elected");
-        if expected.first().is_some_and(|words| says(&picture, words)) {
+        shows_elected |= picture.labels.iter().any(|label| label.text == "Elected");
+        if expected.first().is_some_and(|words| contains_text(&picture, words)) {
             expected.remove(0);
         }
     });
     assert_eq!(expected, [""; 0]);
     assert!(heartbeats > 0);
-    assert!(says_elected, "a new leader that hasn't heard about its election isn't called a follower");
+    assert!(shows_elected, "a new leader that hasn't heard about its election isn't called a follower");
 }
 
 #[test]
 fn the_group_lesson_shows_the_group_its_coordinator_and_each_record() {
     let run = run("3.1");
-    let last = run.draw(run.frames.len() - 1, LESSON, Detail::Simple);
-    assert!(says(&last, "Group: shop") && says(&last, "Group coordinator"), "{:?}", last.labels);
+    let last = run.draw(run.frames.len() - 1, LESSON_SIZE, Detail::Simple);
+    assert!(contains_text(&last, "Group: shop") && contains_text(&last, "Group coordinator"), "{:?}", last.labels);
     let written: i64 = run
         .frames
         .last()
@@ -154,20 +154,20 @@ fn the_group_lesson_shows_the_group_its_coordinator_and_each_record() {
 
 #[test]
 fn the_duplicates_and_lost_write_lessons_end_on_their_point() {
-    for (name, words) in [("4.2", "1 duplicate"), ("7.4", "Acknowledged, then lost")] {
+    for (name, text) in [("4.2", "1 duplicate"), ("7.4", "Acknowledged, then lost")] {
         for (_, width, height) in SIZES {
             let last = run(name).draw(run(name).frames.len() - 1, (width, height), Detail::Simple);
-            assert!(says(&last, words), "{name} at {width}: {:?}", last.labels);
+            assert!(contains_text(&last, text), "{name} at {width}: {:?}", last.labels);
         }
     }
 }
 
 /// The fewest and the most partitions that are plugged into consumers during a tour.
-fn plugged_in(name: &str) -> (usize, usize) {
+fn assigned_partition_range(name: &str) -> (usize, usize) {
     let (run, mut counts) = (run(name), Vec::new());
     play(name, (run.tour.start, run.tour.end()), SimDuration::from_millis(10), |player| {
-        let setup = Setup { width: LESSON.0, height: LESSON.1, cast: run.tour.cast.clone(), ..Setup::default() };
-        let picture = draw(Moment { flights: &[], ..Moment::of(player) }, &setup);
+        let setup = Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
+        let picture = draw(Moment { in_flight: &[], ..Moment::of(player) }, &setup);
         let cards = || picture.actors.iter().filter(|(it, _)| matches!(it, Selection::Client(_))).map(|(_, area)| area);
         let is_port = |shape: &Shape| match shape {
             Shape::Text { text, area, .. } => {
@@ -181,40 +181,40 @@ fn plugged_in(name: &str) -> (usize, usize) {
 }
 
 #[test]
-fn an_eager_rebalance_unplugs_every_partition_and_the_others_only_those_that_move() {
-    assert_eq!(plugged_in("3.4"), (0, 6));
-    assert_eq!(plugged_in("group-eager").0, 0);
+fn an_eager_rebalance_revokes_every_partition_and_the_others_only_those_that_move() {
+    assert_eq!(assigned_partition_range("3.4"), (0, 6));
+    assert_eq!(assigned_partition_range("group-eager").0, 0);
     for name in ["group-cooperative", "group-consumer-protocol"] {
-        let (fewest, all) = plugged_in(name);
-        assert_eq!(fewest, all - all / 3, "{name}: a third consumer takes a third of the partitions");
+        let (fewest, most) = assigned_partition_range(name);
+        assert_eq!(fewest, most - most / 3, "{name}: a third consumer takes a third of the partitions");
     }
 }
 
-fn check_labels(picture: &Picture, detail: Detail, what: &str) {
-    assert_eq!(picture.dropped, [""; 0], "{what}");
-    let words = picture.labels.iter().filter(|label| label.is_prose).count();
-    assert!(words <= detail.most_words(), "{what}: {words} labels");
+fn check_labels(picture: &Picture, detail: Detail, context: &str) {
+    assert_eq!(picture.dropped, [""; 0], "{context}");
+    let prose_labels = picture.labels.iter().filter(|label| label.is_prose).count();
+    assert!(prose_labels <= detail.max_labels(), "{context}: {prose_labels} labels");
     for (n, label) in picture.labels.iter().enumerate() {
         let area = label.area;
         assert!(
             area.x >= 0.0 && area.y >= 0.0 && area.right() <= picture.width && area.bottom() <= picture.height + 0.01,
-            "{what}: {label:?}"
+            "{context}: {label:?}"
         );
-        assert!(picture.labels[..n].iter().all(|other| !other.area.overlaps(&area)), "{what}: {label:?}");
-        assert!(label.term.is_none_or(|name| term(name).is_some()), "{what}: {label:?}");
+        assert!(picture.labels[..n].iter().all(|other| !other.area.overlaps(&area)), "{context}: {label:?}");
+        assert!(label.term.is_none_or(|name| term(name).is_some()), "{context}: {label:?}");
     }
-    assert!(picture.ops.iter().all(|op| !matches!(&op.shape, Shape::Text { font, .. } if font.size < TEXT)), "{what}");
+    assert!(picture.ops.iter().all(|op| !matches!(&op.shape, Shape::Text { font, .. } if font.size < MIN_FONT_SIZE)), "{context}");
 }
 
 fn check_run(run: &Run) {
     for (n, (layout, width, height)) in (0..run.frames.len()).flat_map(|n| SIZES.map(|size| (n, size))) {
         for detail in DETAILS {
-            let (picture, what) =
+            let (picture, context) =
                 (run.draw(n, (width, height), detail), format!("{}, step {}, {layout}, {detail:?}", run.name, n + 1));
-            check_labels(&picture, detail, &what);
+            check_labels(&picture, detail, &context);
             let used = picture.ops.iter().map(|op| op.bounds()).reduce(|all, next| all.around(&next)).unwrap();
-            assert!(used.w >= width * 0.85 && used.h >= height * 0.85, "{what}: {used:?}");
-            assert!(detail > Detail::Simple || picture.height == height, "{what} needs a height of {}", picture.height);
+            assert!(used.w >= width * 0.85 && used.h >= height * 0.85, "{context}: {used:?}");
+            assert!(detail > Detail::Simple || picture.height == height, "{context} needs a height of {}", picture.height);
         }
     }
 }
@@ -229,7 +229,7 @@ fn text_on_live_actors_has_enough_contrast_in_both_themes() {
     for run in RUNS.iter() {
         for n in 0..run.frames.len() {
             for detail in DETAILS {
-                assert_eq!(contrast::too_faint(&run.draw(n, LESSON, detail)), [""; 0], "{}, step {}", run.name, n + 1);
+                assert_eq!(contrast::low_contrast_texts(&run.draw(n, LESSON_SIZE, detail)), [""; 0], "{}, step {}", run.name, n + 1);
             }
         }
     }
@@ -246,7 +246,7 @@ fn a_large_cluster_folds_until_it_fits_and_keeps_every_broker() {
         check_labels(&picture, Detail::Simple, layout);
         assert_eq!(picture.height, height, "{layout}");
         assert!((1..=30).all(|id| picture.area_of(&Selection::Broker(id)).is_some()), "{layout}");
-        assert!(says(&picture, "90 partitions: all healthy"), "{layout}");
+        assert!(contains_text(&picture, "90 partitions: all healthy"), "{layout}");
     }
 }
 
@@ -255,9 +255,9 @@ fn a_picture_from_outside_gives_no_cause_away() {
     let run = run("6.1");
     let cast = Cast { from_outside: true, ..run.tour.cast.clone() };
     for (player, detail) in run.frames.iter().flat_map(|player| DETAILS.map(|detail| (player, detail))) {
-        let picture = picture(player, &cast, LESSON, detail);
+        let picture = picture(player, &cast, LESSON_SIZE, detail);
         assert!(
-            ["Crashed", "Leader", "Controller", "Offline", "ISR"].iter().all(|words| !says(&picture, words)),
+            ["Crashed", "Leader", "Controller", "Offline", "ISR"].iter().all(|words| !contains_text(&picture, words)),
             "{:?}",
             picture.labels
         );
@@ -289,7 +289,7 @@ fn the_home_pages_first_frame_is_current() {
     let cast = Cast::around(&Subject::Partition(TopicPartition::new("orders", 0)));
     let player = seek(&mut watch, end);
     for (name, size) in [("frame", (864.0, 514.0)), ("phone", (388.0, 374.0))] {
-        is_current(&format!("www/scenarios/hero/{name}.svg"), &picture(&player, &cast, size, Detail::Simple).svg());
+        assert_is_current(&format!("www/scenarios/hero/{name}.svg"), &picture(&player, &cast, size, Detail::Simple).svg());
     }
 }
 
@@ -302,12 +302,12 @@ fn the_gallery_thumbnails_are_current() {
             steps.iter().rposition(|step| step.tone == terrarium_model::scene::Tone::Bad).unwrap_or(steps.len() / 2);
         serde_json::to_string(&(&run.name, run.draw(step, (760.0, 400.0), Detail::Simple).thumbnail())).unwrap()
     };
-    let all: Vec<String> = RUNS.iter().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
-    is_current("www/thumbnails.json", &format!("[\n{}\n]\n", all.join(",\n")));
+    let thumbnails: Vec<String> = RUNS.iter().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
+    assert_is_current("www/thumbnails.json", &format!("[\n{}\n]\n", thumbnails.join(",\n")));
 }
 
 /// Compares a generated file with the one in the repository.
-fn is_current(name: &str, expected: &str) {
+fn assert_is_current(name: &str, expected: &str) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(&file, expected).unwrap();

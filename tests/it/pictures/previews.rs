@@ -2,7 +2,7 @@
 //!
 //! The files are stored so that building the page never has to run a lesson.
 
-use super::{RUNS, is_current, picture};
+use super::{RUNS, assert_is_current, picture};
 use serde_json::{Value, json};
 use std::fs;
 use terrarium_course::{CORE_PARTS, Path};
@@ -44,7 +44,7 @@ fn the_previews_are_current() {
     files.push(("paths.json".to_owned(), format!("{paths:#}\n")));
 
     for (name, text) in &files {
-        is_current(&format!("www/previews/{name}"), text);
+        assert_is_current(&format!("www/previews/{name}"), text);
     }
     for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/www/previews")).unwrap() {
         let found = entry.unwrap().file_name();

@@ -33,8 +33,8 @@ impl Run {
     }
 
     pub(crate) fn named(name: &str) -> Option<Self> {
-        let Some(text) = terrarium_course::text_of(name) else { return Self::of(name, watch(name)?) };
-        let started = Lesson::parse(text).ok()?.begin(1).ok()?;
+        let Some(text) = terrarium_course::lesson_source(name) else { return Self::of(name, watch(name)?) };
+        let started = Lesson::parse(text).ok()?.start(1).ok()?;
         let mut watch = started.watched.0;
         let player = seek(&mut watch, started.told.moments.bet);
         Some(Self { setup: Some((started.told, player)), ..Self::of(name, watch)? })
@@ -54,8 +54,8 @@ impl Run {
 
 /// A lesson or a scenario that has run to its end.
 pub(crate) fn watch(name: &str) -> Option<Watch> {
-    Some(match terrarium_course::text_of(name) {
-        Some(text) => Lesson::parse(text).ok()?.begin(1).ok()?.watched.0,
+    Some(match terrarium_course::lesson_source(name) {
+        Some(text) => Lesson::parse(text).ok()?.start(1).ok()?.watched.0,
         None => Watch::start(Session::start(SCENARIOS.iter().find(|it| it.name == name)?.script, STORY_SEED).ok()?).0,
     })
 }
@@ -66,7 +66,7 @@ pub(crate) fn seek(watch: &mut Watch, at: SimTime) -> Player {
     let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
     watch.seek(Goal::Time(at));
     while watch.is_seeking() {
-        watch.seek_on(1_000).into_iter().for_each(|sought| player.jump(sought));
+        watch.continue_seek(1_000).into_iter().for_each(|seek_result| player.jump(seek_result));
     }
     player
 }

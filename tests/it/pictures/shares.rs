@@ -1,7 +1,7 @@
 //! What the stage, the captions, and the inspector say about share groups.
 
 use super::runs::{Run, SIZES, seek};
-use super::{LESSON, check_labels, picture, play, says, signals};
+use super::{LESSON_SIZE, check_labels, picture, play, contains_text, signals};
 use kafka_terrarium::base::SimDuration;
 use kafka_terrarium::session::Session;
 use terrarium_model::inspector::sheet;
@@ -16,7 +16,7 @@ fn labels<'a>(picture: &'a Picture, term: &str) -> Vec<&'a str> {
     picture.labels.iter().filter(|label| label.term == Some(term)).map(|label| &*label.text).collect()
 }
 
-fn at_the_end(script: &str) -> Player {
+fn play_to_end(script: &str) -> Player {
     let mut watch = Watch::start(Session::start(script, 1).unwrap()).0;
     let end = watch.position().at;
     seek(&mut watch, end)
@@ -34,7 +34,7 @@ fn each_locked_record_shows_its_holder_its_timer_and_its_delivery_count() {
         assert_eq!(labels(&picture, "delivery count"), ["×1"; 4], "{layout}");
         let timers = picture.labels.iter().filter(|label| ["28 s", "29 s", "30 s"].contains(&&*label.text));
         assert_eq!(timers.count(), 4, "{layout}");
-        assert!(["Share group: parcels", "Start offset 0", "lag 6"].iter().all(|it| says(&picture, it)), "{layout}");
+        assert!(["Share group: parcels", "Start offset 0", "lag 6"].iter().all(|it| contains_text(&picture, it)), "{layout}");
     }
 }
 
@@ -44,9 +44,9 @@ fn a_poison_record_is_released_until_it_goes_to_the_dead_letter_queue() {
     let mut expected = vec!["Release", "×2", "×3", "×4", "×5", "Dead letter", "DLQ"];
     let mut seen = Vec::new();
     play("4.10", (run.tour.start, run.tour.end()), SimDuration::from_millis(20), |player| {
-        let picture = picture(player, &run.tour.cast, LESSON, Detail::Simple);
+        let picture = picture(player, &run.tour.cast, LESSON_SIZE, Detail::Simple);
         seen.extend(signals(player, &picture));
-        if expected.first().is_some_and(|words| says(&picture, words)) {
+        if expected.first().is_some_and(|words| contains_text(&picture, words)) {
             expected.remove(0);
         }
     });
@@ -66,15 +66,15 @@ fn a_lock_runs_down_and_the_inspector_says_who_holds_it() {
         let (holder, left) = row.unwrap()[2].split_once(", ").unwrap();
         (holder.to_owned(), left.trim_end_matches(" s left").parse::<u32>().unwrap(), row.unwrap()[1].clone())
     };
-    let (first, later, again) = (state(0), state(2), state(3));
+    let (first, later, redelivered) = (state(0), state(2), state(3));
     assert_eq!((&*first.0, &*first.2, &*later.0), ("acquired by worker-1", "1", "acquired by worker-1"));
-    assert!(later.1 < first.1 && again.1 == 15, "{first:?} {later:?} {again:?}");
-    assert!(again.0 != first.0 && again.2 == "2", "{again:?}");
+    assert!(later.1 < first.1 && redelivered.1 == 15, "{first:?} {later:?} {redelivered:?}");
+    assert!(redelivered.0 != first.0 && redelivered.2 == "2", "{redelivered:?}");
 }
 
 #[test]
-fn the_tube_stays_with_the_locks_of_a_group_that_lags() {
-    let player = at_the_end(
+fn the_log_bar_stays_with_the_locks_of_a_group_that_lags() {
+    let player = play_to_end(
         "cluster --brokers 3 --controllers 1 --set share.coordinator.state.topic.num.partitions=1
          kafka-topics.sh --create --topic orders --replication-factor 3
          consumer slow --count 2 --topic orders --group parcels --share --work 4s \

@@ -6,13 +6,13 @@
 //! `tests/recordings/gateway`.
 
 use super::{
-    Event, Flow, Rule, STORIES, Sequences, Story, compare, json_lines, recording, reduced, root, sequence, wire,
+    Event, Flow, Rule, RECORDED_SCENARIOS, Sequences, RecordedScenario, compare, json_lines, read_recording, reduce, root, sequence, wire,
 };
 use std::fs;
 use std::path::Path;
 
 /// The scenarios that are replayed at the gateway.
-const PLAYED: [&str; 10] = [
+const GATEWAY_SCENARIOS: [&str; 10] = [
     "first-record",
     "leader-crash",
     "leader-pause",
@@ -29,61 +29,61 @@ const PLAYED: [&str; 10] = [
 pub(crate) const RULES: &[Rule] = &[Rule {
     reason: "A broker that resumes, or learns late that it's no longer the leader, responds to requests left on a \
              connection that the client has closed. In the recording, those requests were lost with the connection.",
-    applies: |story, flow, token| {
+    applies: |scenario, flow, token| {
         let closed = [("leader-pause", "quick"), ("cut-broker-from-controllers", "all")];
-        closed.contains(&(story, &flow.client)) && token.text.starts_with("err=NOT_LEADER_OR_FOLLOWER")
+        closed.contains(&(scenario, &flow.client)) && token.text.starts_with("err=NOT_LEADER_OR_FOLLOWER")
     },
 }];
 
-const HEAD: &str = "\
+const HEADER: &str = "\
 # Real clients at the gateway, as `cargo xtask clients --recordings` played them; what clients see. Seconds of the world.
 # 'r' after the API's version = response. What says nothing new in its act is left out.
 
 ";
 
 /// Converts a run's wire log and act times into a recording.
-fn record(story: &Story, folder: &Path) {
-    let mut names = wire::Names::default();
+fn write_recording(scenario: &RecordedScenario, folder: &Path) {
+    let mut names = wire::TopicNames::default();
     let wire = json_lines(&folder.join("wire.jsonl"));
-    let events = wire.iter().filter_map(|line| wire::event(line, &mut names));
+    let events = wire.iter().filter_map(|line| wire::parse_event(line, &mut names));
     let events: Vec<Event> = events.filter(|event| !event.client.is_empty()).collect();
     let moment = |line: &serde_json::Value| {
         (line["t"].as_f64().expect("a time"), line["what"].as_str().expect("an act").to_owned())
     };
     let moments: Vec<(f64, String)> = json_lines(&folder.join("moments.jsonl")).iter().map(moment).collect();
-    let since = super::acts(story, &moments)[0] + story.since;
-    let text = HEAD.to_owned() + &sequence::condensed(&events, &moments, since);
-    fs::write(root().join(format!("tests/recordings/gateway/{}.txt", story.name)), text)
+    let since = super::act_start_times(scenario, &moments)[0] + scenario.since;
+    let text = HEADER.to_owned() + &sequence::format_condensed(&events, &moments, since);
+    fs::write(root().join(format!("tests/recordings/gateway/{}.txt", scenario.name)), text)
         .expect("the recording can be written");
 }
 
 /// Reads a recording and keeps only the flows that clients see.
-fn of_clients(story: &Story, path: &str) -> Sequences {
-    let (events, marks) = recording(path);
-    let mut all = reduced(story, events, &marks);
-    all.flows
-        .retain(|Flow { ends, client, .. }, _| ends.contains("client") && !client.is_empty() && client != "a tool");
-    all
+fn client_flows(scenario: &RecordedScenario, path: &str) -> Sequences {
+    let (events, marks) = read_recording(path);
+    let mut sequences = reduce(scenario, events, &marks);
+    sequences.flows
+        .retain(|Flow { endpoints: ends, client, .. }, _| ends.contains("client") && !client.is_empty() && client != "a tool");
+    sequences
 }
 
 #[test]
 fn real_clients_see_the_same_at_the_gateway_as_on_a_real_cluster() {
-    let mut wrong = String::new();
+    let mut mismatches = String::new();
     let mut used = std::collections::BTreeSet::new();
     let rules: Vec<Rule> = super::RULES.iter().chain(RULES).copied().collect();
-    for name in PLAYED {
-        let story = STORIES.iter().find(|story| story.name == name).expect("a story");
+    for name in GATEWAY_SCENARIOS {
+        let scenario = RECORDED_SCENARIOS.iter().find(|scenario| scenario.name == name).expect("a story");
         if let Some(runs) = std::env::var_os("UPDATE_STORIES") {
-            record(story, &Path::new(&runs).join(name));
+            write_recording(scenario, &Path::new(&runs).join(name));
         }
-        let theirs = of_clients(story, &format!("tests/recordings/{name}.txt"));
-        let ours = of_clients(story, &format!("tests/recordings/gateway/{name}.txt"));
-        let (differences, rules) = compare(story, &theirs, &ours, &rules);
+        let recorded = client_flows(scenario, &format!("tests/recordings/{name}.txt"));
+        let simulated = client_flows(scenario, &format!("tests/recordings/gateway/{name}.txt"));
+        let (differences, rules) = compare(scenario, &recorded, &simulated, &rules);
         used.extend(rules);
-        differences.iter().for_each(|difference| wrong += &format!("{name}: {difference}\n"));
+        differences.iter().for_each(|difference| mismatches += &format!("{name}: {difference}\n"));
     }
-    assert!(wrong.is_empty(), "\n{wrong}");
-    for (at, rule) in RULES.iter().enumerate() {
-        assert!(used.contains(&(at + super::RULES.len())), "a rule that matches nothing: {}", rule.reason);
+    assert!(mismatches.is_empty(), "\n{mismatches}");
+    for (index, rule) in RULES.iter().enumerate() {
+        assert!(used.contains(&(index + super::RULES.len())), "a rule that matches nothing: {}", rule.reason);
     }
 }

@@ -7,7 +7,7 @@
 
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a process is started, files are compared")]
 
-mod copy;
+mod copier;
 mod gateway;
 mod sequence;
 mod shares;
@@ -23,11 +23,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use wire::Event;
 
-/// A recorded scenario.
-struct Story {
+struct RecordedScenario {
     name: &'static str,
     /// The traffic that the recording omits.
-    without: &'static [OmittedTraffic],
+    omitted: &'static [OmittedTraffic],
     /// When the comparison starts, in seconds relative to the first act.
     since: f64,
     /// The recording marks and script commands that start an act. If this is empty, faults do.
@@ -62,50 +61,50 @@ enum OmittedTraffic {
 use OmittedTraffic::{Commits, Coordinators, Heartbeats, Isr, Metadata, Producer, Quorum, Reading, Replication};
 
 /// The traffic that the group recordings omit.
-const GROUPS: &[OmittedTraffic] = &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer];
+const OMITTED_FOR_GROUPS: &[OmittedTraffic] = &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer];
 
-const STORIES: [Story; 24] = [
-    Story {
+const RECORDED_SCENARIOS: [RecordedScenario; 24] = [
+    RecordedScenario {
         name: "first-record",
-        without: &[Quorum, Replication, Heartbeats],
-        since: PEACE,
+        omitted: &[Quorum, Replication, Heartbeats],
+        since: DEFAULT_START,
         acts: &["producer", "console", "consumer"],
         seed: 1,
     },
-    Story { name: "leader-crash", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "leader-pause", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "isr-shrink", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "unclean-election", without: &[Quorum, Metadata], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "controller-crash", without: &[], since: PEACE, acts: &[], seed: 11 },
-    Story { name: "controlled-shutdown", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "cut-broker-from-controllers", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story { name: "cut-follower-from-leader", without: &[Quorum], since: PEACE, acts: &[], seed: 1 },
-    Story {
+    RecordedScenario { name: "leader-crash", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "leader-pause", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "isr-shrink", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "unclean-election", omitted: &[Quorum, Metadata], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "controller-crash", omitted: &[], since: DEFAULT_START, acts: &[], seed: 11 },
+    RecordedScenario { name: "controlled-shutdown", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "cut-broker-from-controllers", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario { name: "cut-follower-from-leader", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario {
         name: "reassignment",
-        without: &[Quorum, Heartbeats],
-        since: PEACE,
+        omitted: &[Quorum, Heartbeats],
+        since: DEFAULT_START,
         acts: &["reassign t-0", "add a replica", "kafka-reassign-partitions.sh --execute"],
         seed: 3,
     },
-    Story {
+    RecordedScenario {
         name: "group-classic-eager",
-        without: GROUPS,
-        since: FORMED,
+        omitted: OMITTED_FOR_GROUPS,
+        since: GROUP_START,
         acts: &["c3 starts", "c4 starts", "SIGKILL", "c3 closes", "consumer c3", "consumer c4", "crash", "close c3"],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "group-cooperative",
-        without: GROUPS,
-        since: FORMED,
+        omitted: OMITTED_FOR_GROUPS,
+        since: GROUP_START,
         acts: &["c3 starts", "c4 starts", "SIGKILL", "c3 closes", "consumer c3", "consumer c4", "crash", "close c3"],
         seed: 1,
     },
-    Story { name: "poll-too-slow", without: GROUPS, since: FORMED, acts: &["c1 is busy", "busy c1"], seed: 1 },
-    Story {
+    RecordedScenario { name: "poll-too-slow", omitted: OMITTED_FOR_GROUPS, since: GROUP_START, acts: &["c1 is busy", "busy c1"], seed: 1 },
+    RecordedScenario {
         name: "static-member",
-        without: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
-        since: FORMED,
+        omitted: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
+        since: GROUP_START,
         acts: &[
             "c1 closes",
             "c1 starts",
@@ -118,23 +117,23 @@ const STORIES: [Story; 24] = [
         ],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "coordinator-crash",
-        without: &[Quorum, Replication, Heartbeats, Producer, Isr],
+        omitted: &[Quorum, Replication, Heartbeats, Producer, Isr],
         since: -3.0,
         acts: &["SIGKILL", "start 1", "crash", "start broker"],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "txn-commit-abort",
-        without: &[Quorum, Replication, Heartbeats, Isr],
+        omitted: &[Quorum, Replication, Heartbeats, Isr],
         since: 0.0,
         acts: &["tx: send a c1", "tx: commit", "tx: abort", "send tx value=c1", "commit tx", "abort tx"],
         seed: 2,
     },
-    Story {
+    RecordedScenario {
         name: "zombie-fenced",
-        without: &[Quorum, Replication, Heartbeats, Isr, Reading],
+        omitted: &[Quorum, Replication, Heartbeats, Isr, Reading],
         since: -1.2,
         acts: &[
             "new: init",
@@ -147,38 +146,38 @@ const STORIES: [Story; 24] = [
         ],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "group-848",
-        without: GROUPS,
-        since: FORMED,
+        omitted: OMITTED_FOR_GROUPS,
+        since: GROUP_START,
         acts: &["c3 starts", "c4 starts", "SIGKILL", "c3 closes", "consumer c3", "consumer c4", "crash", "close c3"],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "first-record-848",
-        without: &[Quorum, Replication, Heartbeats],
-        since: PEACE,
+        omitted: &[Quorum, Replication, Heartbeats],
+        since: DEFAULT_START,
         acts: &["console", "consumer console"],
         seed: 1,
     },
-    Story { name: "poll-too-slow-848", without: GROUPS, since: FORMED, acts: &["k1 busy", "busy k1"], seed: 1 },
-    Story {
+    RecordedScenario { name: "poll-too-slow-848", omitted: OMITTED_FOR_GROUPS, since: GROUP_START, acts: &["k1 busy", "busy k1"], seed: 1 },
+    RecordedScenario {
         name: "static-member-848",
-        without: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
-        since: PEACE,
+        omitted: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
+        since: DEFAULT_START,
         acts: &["KIP-848", "consumer k1", "close k1"],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "coordinator-crash-848",
-        without: &[Quorum, Replication, Heartbeats, Producer, Isr],
+        omitted: &[Quorum, Replication, Heartbeats, Producer, Isr],
         since: -3.0,
         acts: &["SIGKILL", "start 1", "crash", "start broker"],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "compaction",
-        without: &[Quorum, Replication, Heartbeats],
+        omitted: &[Quorum, Replication, Heartbeats],
         since: 0.0,
         acts: &[
             "first writes",
@@ -190,10 +189,10 @@ const STORIES: [Story; 24] = [
         ],
         seed: 1,
     },
-    Story {
+    RecordedScenario {
         name: "retention",
-        without: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Producer, Commits],
-        since: PEACE,
+        omitted: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Producer, Commits],
+        since: DEFAULT_START,
         acts: &["slow reader", "producer stops", "pause consumer slow", "resume consumer slow", "close prod"],
         seed: 1,
     },
@@ -213,9 +212,9 @@ const RULES: &[Rule] = &[
     },
     Rule {
         reason: "The choice of group or transaction coordinator is random, and so is which broker needs producer IDs.",
-        applies: |story, flow, token| match flow.api.as_str() {
-            "FindCoordinator" => story != "coordinator-crash" && token.text.contains("node "),
-            "AllocateProducerIds" => matches!(story, "txn-commit-abort" | "zombie-fenced"),
+        applies: |scenario, flow, token| match flow.api.as_str() {
+            "FindCoordinator" => scenario != "coordinator-crash" && token.text.contains("node "),
+            "AllocateProducerIds" => matches!(scenario, "txn-commit-abort" | "zombie-fenced"),
             _ => false,
         },
     },
@@ -224,7 +223,7 @@ const RULES: &[Rule] = &[
         applies: |_, flow, token| {
             let errors =
                 ["NOT_COORDINATOR", "NotCoordinator", "COORDINATOR_LOAD_IN_PROGRESS", "CoordinatorLoadInProgress"];
-            flow.ends.contains("coordinator") && errors.iter().any(|error| token.text.contains(error))
+            flow.endpoints.contains("coordinator") && errors.iter().any(|error| token.text.contains(error))
         },
     },
     Rule {
@@ -241,45 +240,45 @@ const RULES: &[Rule] = &[
     },
     Rule {
         reason: "In controlled-shutdown, two of the four recorded partitions are empty, because no key hashes to them.",
-        applies: |story, flow, token| story == "controlled-shutdown" && flow.api == "Fetch" && token.text == "/cle0",
+        applies: |scenario, flow, token| scenario == "controlled-shutdown" && flow.api == "Fetch" && token.text == "/cle0",
     },
     Rule {
         reason: "Whether a request is in flight to the old leader during a graceful leader change depends on timing.",
-        applies: |story, flow, token| {
-            let refused = token.text.starts_with("err=NOT_LEADER_OR_FOLLOWER");
-            story == "controlled-shutdown" && flow.api == "Produce" && refused
+        applies: |scenario, flow, token| {
+            let is_rejected = token.text.starts_with("err=NOT_LEADER_OR_FOLLOWER");
+            scenario == "controlled-shutdown" && flow.api == "Produce" && is_rejected
         },
     },
     Rule {
         reason: "In a graceful leader change, a follower may have fetched one more record than the new leader.",
-        applies: |story, _, token| {
-            matches!(story, "leader-crash" | "controlled-shutdown") && token.text.starts_with("DIVERGING")
+        applies: |scenario, _, token| {
+            matches!(scenario, "leader-crash" | "controlled-shutdown") && token.text.starts_with("DIVERGING")
         },
     },
     Rule {
         reason: "The txn-commit-abort recording lists at most three batches per response, so it omits the marker after \
                  them.",
-        applies: |story, _, token| story == "txn-commit-abort" && token.text.starts_with("ctlrecords"),
+        applies: |scenario, _, token| scenario == "txn-commit-abort" && token.text.starts_with("ctlrecords"),
     },
     Rule {
         reason: "While retention is deleting segments, the start and end offsets that a consumer gets depend on \
                  timing.",
-        applies: |story, flow, _| story == "retention" && flow.api == "ListOffsets" && flow.response,
+        applies: |scenario, flow, _| scenario == "retention" && flow.api == "ListOffsets" && flow.response,
     },
     Rule {
         reason: "The retention recording omits group members' heartbeats.",
-        applies: |story, flow, _| story == "retention" && flow.api == "Heartbeat",
+        applies: |scenario, flow, _| scenario == "retention" && flow.api == "Heartbeat",
     },
 ];
 
 /// When most recordings start, in seconds relative to the first act.
-const PEACE: f64 = -0.4;
+const DEFAULT_START: f64 = -0.4;
 
 /// When the group recordings start, which is after the group has formed.
-const FORMED: f64 = -5.05;
+const GROUP_START: f64 = -5.05;
 
 /// Faults less than this many seconds apart belong to the same act.
-const ONE_ACT: f64 = 1.0;
+const MIN_ACT_GAP: f64 = 1.0;
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -291,7 +290,7 @@ fn json_lines(path: &Path) -> Vec<serde_json::Value> {
 }
 
 /// Runs a scenario. Returns its messages, and its commands with their times.
-fn play(name: &str, seed: u64) -> (Vec<Event>, Vec<(f64, String)>) {
+fn run_scenario(name: &str, seed: u64) -> (Vec<Event>, Vec<(f64, String)>) {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR"));
     let (wire, trace) = (folder.join(format!("{name}.wire")), folder.join(format!("{name}.trace")));
     Command::new(env!("CARGO_BIN_EXE_terrarium"))
@@ -303,8 +302,8 @@ fn play(name: &str, seed: u64) -> (Vec<Event>, Vec<(f64, String)>) {
         .stderr(Stdio::null())
         .status()
         .expect("the program runs");
-    let mut names = wire::Names::default();
-    let events: Vec<Event> = json_lines(&wire).iter().filter_map(|line| wire::event(line, &mut names)).collect();
+    let mut names = wire::TopicNames::default();
+    let events: Vec<Event> = json_lines(&wire).iter().filter_map(|line| wire::parse_event(line, &mut names)).collect();
     let commanded = |line: &serde_json::Value| {
         let text = line["line"].as_str()?;
         Some((line["t"].as_f64()? / 1e6, text.to_string()))
@@ -314,15 +313,15 @@ fn play(name: &str, seed: u64) -> (Vec<Event>, Vec<(f64, String)>) {
 }
 
 /// Returns the start time of each act. An act starts with a fault or the end of one.
-fn acts(story: &Story, moments: &[(f64, String)]) -> Vec<f64> {
-    let verbs: Vec<&str> = match story.acts {
+fn act_start_times(scenario: &RecordedScenario, moments: &[(f64, String)]) -> Vec<f64> {
+    let verbs: Vec<&str> = match scenario.acts {
         [] => "crash pause resume stop start cut heal kafka-leader-election SIG elect one second".split(' ').collect(),
-        some => some.to_vec(),
+        listed => listed.to_vec(),
     };
     let mut acts: Vec<f64> = Vec::new();
-    for (at, what) in moments {
-        let is_fault = verbs.iter().any(|verb| what.starts_with(verb)) && !what.starts_with("started");
-        if is_fault && acts.last().is_none_or(|last| at - last > ONE_ACT) {
+    for (at, label) in moments {
+        let is_fault = verbs.iter().any(|verb| label.starts_with(verb)) && !label.starts_with("started");
+        if is_fault && acts.last().is_none_or(|last| at - last > MIN_ACT_GAP) {
             acts.push(*at);
         }
     }
@@ -330,15 +329,15 @@ fn acts(story: &Story, moments: &[(f64, String)]) -> Vec<f64> {
 }
 
 /// Returns whether the recording omits this message, such as tool traffic or version negotiation between nodes.
-fn is_left_out(story: &Story, event: &Event) -> bool {
-    let tool = event.client.starts_with("adminclient") && event.api != "ElectLeaders"
+fn is_omitted(scenario: &RecordedScenario, event: &Event) -> bool {
+    let is_tool = event.client.starts_with("adminclient") && event.api != "ElectLeaders"
         || event.client == "reassign-partitions-tool"
             && !matches!(event.api.as_str(), "AlterPartitionReassignments" | "IncrementalAlterConfigs");
-    let unseen = matches!(event.api.as_str(), "Envelope" | "ControllerRegistration" | "CreateTopics");
-    let negotiation = event.api == "ApiVersions" && event.client.is_empty();
-    let metadata_log = event.text.contains("@meta") || event.client.is_empty() && event.text.trim().is_empty();
-    let is = |unseen: &OmittedTraffic| match unseen {
-        Quorum => event.api == "BeginQuorumEpoch" || event.api == "Fetch" && metadata_log,
+    let is_unrecorded = matches!(event.api.as_str(), "Envelope" | "ControllerRegistration" | "CreateTopics");
+    let is_negotiation = event.api == "ApiVersions" && event.client.is_empty();
+    let is_metadata_log = event.text.contains("@meta") || event.client.is_empty() && event.text.trim().is_empty();
+    let is_of_kind = |traffic: &OmittedTraffic| match traffic {
+        Quorum => event.api == "BeginQuorumEpoch" || event.api == "Fetch" && is_metadata_log,
         Replication => event.api == "Fetch" && event.client.is_empty(),
         Heartbeats => event.api == "BrokerHeartbeat",
         Metadata => event.api == "Metadata",
@@ -348,68 +347,68 @@ fn is_left_out(story: &Story, event: &Event) -> bool {
         Commits => event.api == "OffsetCommit",
         Isr => event.api == "AlterPartition",
     };
-    tool || unseen || negotiation || story.without.iter().any(is)
+    is_tool || is_unrecorded || is_negotiation || scenario.omitted.iter().any(is_of_kind)
 }
 
-fn reduced(story: &Story, events: Vec<Event>, moments: &[(f64, String)]) -> Sequences {
-    let acts = acts(story, moments);
+fn reduce(scenario: &RecordedScenario, events: Vec<Event>, moments: &[(f64, String)]) -> Sequences {
+    let acts = act_start_times(scenario, moments);
     let zero = acts.first().copied().expect("a story has a fault");
     let shown: Vec<Event> = events
         .into_iter()
         .map(|event| Event { t: event.t - zero, ..event })
-        .filter(|event| !is_left_out(story, event))
+        .filter(|event| !is_omitted(scenario, event))
         .collect();
     let acts: Vec<f64> = acts.iter().map(|act| act - zero).collect();
-    sequence::sequences(&shown, &acts, story.since)
+    sequence::sequences(&shown, &acts, scenario.since)
 }
 
 /// A flow that differs between the recording and the simulation.
 struct Difference {
     flow: Flow,
     recorded: Vec<Token>,
-    ours: Vec<Token>,
+    simulated: Vec<Token>,
 }
 
 impl std::fmt::Display for Difference {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let say = |tokens: &[Token]| {
+        let format_tokens = |tokens: &[Token]| {
             tokens.iter().map(|token| format!("{}: {}", token.act, token.text)).collect::<Vec<_>>().join(" | ")
         };
-        write!(f, "{}\n    recorded  {}\n    ours      {}", self.flow, say(&self.recorded), say(&self.ours))
+        write!(f, "{}\n    recorded  {}\n    ours      {}", self.flow, format_tokens(&self.recorded), format_tokens(&self.simulated))
     }
 }
 
 /// Reads a recording of a real cluster, or of real clients using the gateway.
-fn recording(path: &str) -> (Vec<Event>, Vec<(f64, String)>) {
+fn read_recording(path: &str) -> (Vec<Event>, Vec<(f64, String)>) {
     let text = fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"));
-    sequence::recorded(&text)
+    sequence::parse_recording(&text)
 }
 
 /// Compares the recorded flows with ours, ignoring differences that a rule covers. Also tracks which rules were used.
 fn compare(
-    story: &Story,
+    scenario: &RecordedScenario,
     recorded: &Sequences,
-    ours: &Sequences,
+    simulated: &Sequences,
     rules: &[Rule],
 ) -> (Vec<Difference>, BTreeSet<usize>) {
     let (mut differences, mut used) = (Vec::new(), BTreeSet::new());
-    let flows: BTreeSet<&Flow> = recorded.flows.keys().chain(ours.flows.keys()).collect();
+    let flows: BTreeSet<&Flow> = recorded.flows.keys().chain(simulated.flows.keys()).collect();
     for flow in flows {
-        let (theirs, own) = (tokens(recorded, flow), tokens(ours, flow));
+        let (recorded_tokens, simulated_tokens) = (tokens(recorded, flow), tokens(simulated, flow));
         // Messages that already occur before the first fault are routine.
-        let peace: BTreeSet<&str> = theirs.iter().chain(own).filter(|t| t.act == 0).map(|t| &*t.text).collect();
-        let mut kept = |all: &[Token]| -> Vec<Token> {
+        let routine: BTreeSet<&str> = recorded_tokens.iter().chain(simulated_tokens).filter(|t| t.act == 0).map(|t| &*t.text).collect();
+        let mut significant = |candidates: &[Token]| -> Vec<Token> {
             let is_kept = |token: &&Token| {
-                let rules = rules.iter().enumerate().filter(|(_, rule)| (rule.applies)(story.name, flow, token));
-                let rules: Vec<usize> = rules.map(|(at, _)| at).collect();
+                let rules = rules.iter().enumerate().filter(|(_, rule)| (rule.applies)(scenario.name, flow, token));
+                let rules: Vec<usize> = rules.map(|(index, _)| index).collect();
                 used.extend(&rules);
-                rules.is_empty() && !peace.contains(&*token.text)
+                rules.is_empty() && !routine.contains(&*token.text)
             };
-            all.iter().filter(is_kept).cloned().collect()
+            candidates.iter().filter(is_kept).cloned().collect()
         };
-        let (theirs, own) = (kept(theirs), kept(own));
-        if theirs != own {
-            differences.push(Difference { flow: flow.clone(), recorded: theirs, ours: own });
+        let (recorded_tokens, simulated_tokens) = (significant(recorded_tokens), significant(simulated_tokens));
+        if recorded_tokens != simulated_tokens {
+            differences.push(Difference { flow: flow.clone(), recorded: recorded_tokens, simulated: simulated_tokens });
         }
     }
     (differences, used)
@@ -421,30 +420,30 @@ fn tokens<'a>(sequences: &'a Sequences, flow: &Flow) -> &'a [Token] {
 
 #[test]
 fn scenarios_match_their_recordings() {
-    let (mut wrong, mut used) = (String::new(), BTreeSet::new());
+    let (mut mismatches, mut used) = (String::new(), BTreeSet::new());
     // Set `STORY=group-848` to run only that scenario.
     let only = std::env::var("STORY").ok();
-    for story in STORIES.iter().filter(|story| only.as_deref().is_none_or(|name| name == story.name)) {
-        let (events, marks) = recording(&format!("tests/recordings/{}.txt", story.name));
-        let recorded = reduced(story, events, &marks);
-        let (events, commands) = play(story.name, story.seed);
-        let (differences, rules) = compare(story, &recorded, &reduced(story, events, &commands), RULES);
+    for scenario in RECORDED_SCENARIOS.iter().filter(|scenario| only.as_deref().is_none_or(|name| name == scenario.name)) {
+        let (events, marks) = read_recording(&format!("tests/recordings/{}.txt", scenario.name));
+        let recorded = reduce(scenario, events, &marks);
+        let (events, commands) = run_scenario(scenario.name, scenario.seed);
+        let (differences, rules) = compare(scenario, &recorded, &reduce(scenario, events, &commands), RULES);
         used.extend(rules);
         for difference in differences {
-            wrong += &format!("{}: {difference}\n", story.name);
+            mismatches += &format!("{}: {difference}\n", scenario.name);
         }
     }
-    assert!(wrong.is_empty(), "\n{wrong}");
-    for (at, rule) in RULES.iter().enumerate().filter(|_| only.is_none()) {
-        assert!(used.contains(&at), "a rule that matches nothing: {}", rule.reason);
+    assert!(mismatches.is_empty(), "\n{mismatches}");
+    for (index, rule) in RULES.iter().enumerate().filter(|_| only.is_none()) {
+        assert!(used.contains(&index), "a rule that matches nothing: {}", rule.reason);
     }
 }
 
 #[test]
 fn every_recorded_scenario_is_listed_in_the_docs() {
     let table = fs::read_to_string(root().join("docs/internals/recordings.md")).expect("the table");
-    let of_shares = shares::STORIES.map(|(name, _)| name);
-    for name in STORIES.iter().chain(&zookeeper::STORIES).map(|story| story.name).chain(of_shares) {
+    let share_scenarios = shares::RECORDED_SCENARIOS.map(|(name, _)| name);
+    for name in RECORDED_SCENARIOS.iter().chain(&zookeeper::RECORDED_SCENARIOS).map(|scenario| scenario.name).chain(share_scenarios) {
         let row = format!("| [{name}]");
         assert!(table.contains(&row), "docs/internals/recordings.md has no row `{row}`");
     }

@@ -1,7 +1,7 @@
 //! Compares simulated Streams instances with a recording of Kafka Streams: why they join and with what state, their
 //! assignments, which topics they create and purge, and that they never leave the group.
 
-use super::{recording, root};
+use super::{read_recording, root};
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::sim::TraceKind;
 use kafka_terrarium::streams::protocol::{AssignmentInfo, NEVER, SubscriptionInfo};
@@ -21,8 +21,8 @@ const NAMES: [(&str, &str); 6] =
 type InstanceMessages = BTreeMap<String, Vec<String>>;
 
 /// Records the deterministic part of a message in the recording's format.
-fn note(said: &mut InstanceMessages, instance: &str, api: &str, text: &str) {
-    let all = |pattern: &str, text: &str| {
+fn add_message(messages: &mut InstanceMessages, instance: &str, api: &str, text: &str) {
+    let find_all = |pattern: &str, text: &str| {
         let pattern = Regex::new(pattern).expect("a pattern");
         let mut found: Vec<&str> = pattern.find_iter(text).map(|found| found.as_str()).collect();
         found.sort_unstable();
@@ -32,18 +32,18 @@ fn note(said: &mut InstanceMessages, instance: &str, api: &str, text: &str) {
         // Whether a member joins before the coordinator is ready is random.
         "JoinGroup" if !text.contains("ownedGen") => return,
         // So is whether empty stores have been restored by then.
-        "JoinGroup" if text.contains("cached metadata") => all(r"ownedGen=\d+|reason='[^']*'", text),
+        "JoinGroup" if text.contains("cached metadata") => find_all(r"ownedGen=\d+|reason='[^']*'", text),
         "JoinGroup" => {
-            let (running, held) = (all(r"\d_\d: -2", text), all(r"\d_\d: ", text));
-            format!("{} runs [{running}] holds [{held}]", all(r"ownedGen=\d+|reason='[^']*'", text))
+            let (running, held) = (find_all(r"\d_\d: -2", text), find_all(r"\d_\d: ", text));
+            format!("{} runs [{running}] holds [{held}]", find_all(r"ownedGen=\d+|reason='[^']*'", text))
         }
-        "SyncGroup" => all(r"active=\[[^\]]*\]|\d_\d: \[[^\]]*\]|nextRebalance=\w+", text),
-        "CreateTopics" => all(r"\S+", text),
-        "DeleteRecords" => all(r"name=[\w-]+", text),
+        "SyncGroup" => find_all(r"active=\[[^\]]*\]|\d_\d: \[[^\]]*\]|nextRebalance=\w+", text),
+        "CreateTopics" => find_all(r"\S+", text),
+        "DeleteRecords" => find_all(r"name=[\w-]+", text),
         "LeaveGroup" => String::new(),
         _ => return,
     };
-    let (line, lines) = (format!("{api} {kept}"), said.entry(instance.into()).or_default());
+    let (line, lines) = (format!("{api} {kept}"), messages.entry(instance.into()).or_default());
     // The recording collapses repeated messages.
     if !lines.contains(&line) {
         lines.push(line);
@@ -51,18 +51,18 @@ fn note(said: &mut InstanceMessages, instance: &str, api: &str, text: &str) {
 }
 
 fn recorded() -> InstanceMessages {
-    let mut said = InstanceMessages::new();
-    for event in recording("tests/recordings/streams-word-count.txt").0 {
-        let Some((_, ours)) = NAMES.iter().find(|(theirs, _)| event.client.starts_with(theirs)) else { continue };
+    let mut messages = InstanceMessages::new();
+    for event in read_recording("tests/recordings/streams-word-count.txt").0 {
+        let Some((_, instance)) = NAMES.iter().find(|(recorded_name, _)| event.client.starts_with(recorded_name)) else { continue };
         if event.response == (event.api == "SyncGroup") {
-            note(&mut said, ours, &event.api, &event.text);
+            add_message(&mut messages, instance, &event.api, &event.text);
         }
     }
-    said
+    messages
 }
 
 /// Converts one of our messages to the recording's format.
-fn words(message: &Message) -> Option<(&'static str, String)> {
+fn format_message(message: &Message) -> Option<(&'static str, String)> {
     let list = |items: Vec<String>| items.join(", ");
     let request = match message {
         Message::Request(request) => &request.body,
@@ -98,25 +98,25 @@ fn words(message: &Message) -> Option<(&'static str, String)> {
     })
 }
 
-fn played() -> InstanceMessages {
+fn simulate() -> InstanceMessages {
     let text = std::fs::read_to_string(root().join("tests/golden/story-streams-word-count.terra")).expect("the story");
     let mut runner = Runner::new(Script::parse(&text).expect("a script"), SEED);
     runner.finish();
     assert!(runner.summary().is_good() && runner.stopped().is_none(), "{}", runner.summary());
-    let mut said = InstanceMessages::new();
+    let mut messages = InstanceMessages::new();
     for event in runner.world_mut().take_trace() {
         let TraceKind::Sent { packet, message } = &event.kind else { continue };
         let client = runner.world().host_name(if packet.response { packet.to } else { packet.from });
-        if let Some((instance, (api, text))) = client.strip_prefix("instance ").zip(words(message)) {
-            note(&mut said, instance, api, &text);
+        if let Some((instance, (api, text))) = client.strip_prefix("instance ").zip(format_message(message)) {
+            add_message(&mut messages, instance, api, &text);
         }
     }
-    said
+    messages
 }
 
 #[test]
 fn instances_send_the_same_messages_as_kafka_streams() {
-    let (recorded, ours) = (recorded(), played());
+    let (recorded, simulated) = (recorded(), simulate());
     assert_eq!(recorded.len(), NAMES.len());
-    assert!(ours == recorded, "recorded {recorded:#?}\nours {ours:#?}");
+    assert!(simulated == recorded, "recorded {recorded:#?}\nours {simulated:#?}");
 }

@@ -22,11 +22,11 @@ pub(crate) struct Event {
 
 /// Topic names by topic ID.
 #[derive(Default)]
-pub(crate) struct Names(BTreeMap<String, String>);
+pub(crate) struct TopicNames(BTreeMap<String, String>);
 
 const METADATA_TOPIC: &str = "00000000-0000-0000-0000-000000000001";
 
-impl Names {
+impl TopicNames {
     fn learn(&mut self, body: &Value) {
         for topic in items(&body["Topics"]) {
             if let (Some(name), Some(id)) = (topic["Name"].as_str(), topic["TopicId"].as_str()) {
@@ -48,7 +48,7 @@ impl Names {
 
 /// Parses a line of `terrarium run --wire`. Returns `None` for closed connections and for messages that aren't
 /// compared.
-pub(crate) fn event(line: &Value, names: &mut Names) -> Option<Event> {
+pub(crate) fn parse_event(line: &Value, names: &mut TopicNames) -> Option<Event> {
     let (api, body) = (line["api"].as_str()?, &line["body"]);
     let response = line["kind"] == "response";
     if matches!(api, "Metadata" | "CreateTopics") {
@@ -68,9 +68,9 @@ pub(crate) fn event(line: &Value, names: &mut Names) -> Option<Event> {
         response,
         client: if is_node { String::new() } else { client.into() },
         text: match response {
-            _ if api.contains("Share") => shares::text(api, response, body, names),
-            true => answer(api, body, names),
-            false => request(api, body, names),
+            _ if api.contains("Share") => shares::format_message(api, response, body, names),
+            true => format_response(api, body, names),
+            false => format_request(api, body, names),
         },
     })
 }
@@ -109,17 +109,17 @@ fn batches(records: &Value) -> String {
     text
 }
 
-/// Formats every partition of every topic as `NAME-INDEX`, followed by the output of `say`.
+/// Formats every partition of every topic as `NAME-INDEX`, followed by the output of `format_partition`.
 pub(crate) fn partitions(
     topics: &Value,
-    (of_topic, index): (&str, &str),
-    names: &Names,
-    say: impl Fn(&Value) -> String,
+    (partitions_field, index_field): (&str, &str),
+    names: &TopicNames,
+    format_partition: impl Fn(&Value) -> String,
 ) -> String {
     let mut words = Vec::new();
     for topic in items(topics) {
-        for partition in items(&topic[of_topic]) {
-            words.push(format!("{}-{}{}", names.topic(topic), int(&partition[index]), say(partition)));
+        for partition in items(&topic[partitions_field]) {
+            words.push(format!("{}-{}{}", names.topic(topic), int(&partition[index_field]), format_partition(partition)));
         }
     }
     words.join(" ")
@@ -134,14 +134,14 @@ fn flags(body: &Value, names: &[(&str, &str)]) -> String {
     set.join(" ")
 }
 
-fn request(api: &str, body: &Value, names: &Names) -> String {
+fn format_request(api: &str, body: &Value, names: &TopicNames) -> String {
     match api {
         "Produce" => {
-            let say = |p: &Value| batches(&p["Records"]);
+            let format_partition = |p: &Value| batches(&p["Records"]);
             format!(
                 "acks={} {}",
                 int(&body["Acks"]),
-                partitions(&body["TopicData"], ("PartitionData", "Index"), names, say)
+                partitions(&body["TopicData"], ("PartitionData", "Index"), names, format_partition)
             )
         }
         "Fetch" => fetch(body, names),
@@ -155,27 +155,27 @@ fn request(api: &str, body: &Value, names: &Names) -> String {
                 -1 => "latest".into(),
                 timestamp => timestamp.to_string(),
             };
-            let say = |p: &Value| format!("@ts{}{}", at(p), epoch("cle", &p["CurrentLeaderEpoch"]));
+            let format_partition = |p: &Value| format!("@ts{}{}", at(p), epoch("cle", &p["CurrentLeaderEpoch"]));
             let isolation = int(&body["IsolationLevel"]);
             format!(
                 "isolation={isolation} {}",
-                partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say)
+                partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
             )
         }
         "OffsetForLeaderEpoch" => {
-            let say = |p: &Value| format!(" epoch={} cle={}", int(&p["LeaderEpoch"]), int(&p["CurrentLeaderEpoch"]));
+            let format_partition = |p: &Value| format!(" epoch={} cle={}", int(&p["LeaderEpoch"]), int(&p["CurrentLeaderEpoch"]));
             let replica = int(&body["ReplicaId"]);
-            format!("replica={replica} {}", partitions(&body["Topics"], ("Partitions", "Partition"), names, say))
+            format!("replica={replica} {}", partitions(&body["Topics"], ("Partitions", "Partition"), names, format_partition))
         }
         "AlterPartition" => {
             let replica = |r: &Value| format!("{}(be{})", int(&r["BrokerId"]), int(&r["BrokerEpoch"]));
-            let say = |p: &Value| {
+            let format_partition = |p: &Value| {
                 let isr: Vec<String> = items(&p["NewIsrWithEpochs"]).map(replica).collect();
                 let (epoch, partition_epoch) = (int(&p["LeaderEpoch"]), int(&p["PartitionEpoch"]));
                 format!(" le={epoch} pe={partition_epoch} newIsr=[{}]", isr.join(" "))
             };
             let (broker, broker_epoch) = (int(&body["BrokerId"]), int(&body["BrokerEpoch"]));
-            let partitions = partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say);
+            let partitions = partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition);
             format!("broker={broker} be={broker_epoch} {partitions}")
         }
         "BrokerRegistration" => {
@@ -208,21 +208,21 @@ fn request(api: &str, body: &Value, names: &Names) -> String {
         }
         "AlterPartitionReassignments" => {
             let brokers = |p: &Value| ids(&p["Replicas"]).replace(',', "");
-            let say = |p: &Value| format!(" replicas={}", brokers(p));
-            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say)
+            let format_partition = |p: &Value| format!(" replicas={}", brokers(p));
+            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
         }
         "IncrementalAlterConfigs" => format!("resourceType={}", int(&body["Resources"][0]["ResourceType"])),
         "ElectLeaders" => format!("electionType={}", int(&body["ElectionType"])),
         "JoinGroup" | "SyncGroup" | "Heartbeat" | "LeaveGroup" | "OffsetCommit" | "OffsetFetch" | "FindCoordinator" => {
-            group_request(api, body, names)
+            format_group_request(api, body, names)
         }
         "ConsumerGroupHeartbeat" => consumer_heartbeat(body, names),
-        _ => transactions::request(api, body, names),
+        _ => transactions::format_request(api, body, names),
     }
 }
 
 /// Formats a ConsumerGroupHeartbeat request, which contains only the fields that changed.
-fn consumer_heartbeat(body: &Value, names: &Names) -> String {
+fn consumer_heartbeat(body: &Value, names: &TopicNames) -> String {
     let group = body["GroupId"].as_str().unwrap_or_default();
     let mut text = format!("group={group} member={} epoch={}", member(&body["MemberId"]), int(&body["MemberEpoch"]));
     text += &optional("instance", &body["InstanceId"]);
@@ -235,13 +235,13 @@ fn consumer_heartbeat(body: &Value, names: &Names) -> String {
         text += &format!(" topics=[{}]", topics.join(", "));
     }
     if body["TopicPartitions"].is_array() {
-        text += &format!(" owned=[{}]", of_topics(&body["TopicPartitions"], names));
+        text += &format!(" owned=[{}]", format_topics(&body["TopicPartitions"], names));
     }
     text
 }
 
 /// Formats topics and their partitions as `t[0, 1]`.
-fn of_topics(topics: &Value, names: &Names) -> String {
+fn format_topics(topics: &Value, names: &TopicNames) -> String {
     let topic = |topic: &Value| format!("{}{}", names.topic(topic), ids(&topic["Partitions"]));
     items(topics).map(topic).collect::<Vec<_>>().join(" ")
 }
@@ -270,11 +270,11 @@ fn owned(partitions: &Value) -> String {
             topics.entry(topic).or_default().push(index);
         }
     }
-    let all: Vec<String> = topics.iter().map(|(topic, all)| format!("{topic}[{}]", all.join(", "))).collect();
-    if all.is_empty() { "none".into() } else { all.join(" ") }
+    let entries: Vec<String> = topics.iter().map(|(topic, entries)| format!("{topic}[{}]", entries.join(", "))).collect();
+    if entries.is_empty() { "none".into() } else { entries.join(" ") }
 }
 
-fn group_request(api: &str, body: &Value, names: &Names) -> String {
+fn format_group_request(api: &str, body: &Value, names: &TopicNames) -> String {
     let group = body["GroupId"].as_str().unwrap_or_default();
     let (id, instance) = (member(&body["MemberId"]), optional("instance", &body["GroupInstanceId"]));
     let generation = int(&body["GenerationId"]).max(int(&body["GenerationIdOrMemberEpoch"]));
@@ -282,12 +282,12 @@ fn group_request(api: &str, body: &Value, names: &Names) -> String {
         "FindCoordinator" => "asked".into(),
         "JoinGroup" => {
             let offered: Vec<&str> = items(&body["Protocols"]).filter_map(|p| p["Name"].as_str()).collect();
-            let said = &body["Protocols"][0]["Metadata"];
-            let owned_generation = said["generation"].as_i64().map_or(String::new(), |id| format!(" ownedGen={id}"));
+            let subscription = &body["Protocols"][0]["Metadata"];
+            let owned_generation = subscription["generation"].as_i64().map_or(String::new(), |id| format!(" ownedGen={id}"));
             let reason = body["Reason"].as_str().filter(|reason| !reason.is_empty());
             let reason = reason.map_or(String::new(), |reason| format!(" reason='{reason}'"));
             let (session, rebalance) = (int(&body["SessionTimeoutMs"]), int(&body["RebalanceTimeoutMs"]));
-            let (offered, owned) = (offered.join(","), owned(&said["owned"]));
+            let (offered, owned) = (offered.join(","), owned(&subscription["owned"]));
             format!(
                 "group={group} member={id}{instance} session={session} rebalance={rebalance} protocols={offered} \
                  owned={owned}{owned_generation}{reason}"
@@ -299,69 +299,69 @@ fn group_request(api: &str, body: &Value, names: &Names) -> String {
             format!("group={group} {} instance=None reason='{reason}'", member(&leaving["MemberId"]))
         }
         "OffsetCommit" => {
-            let say = |p: &Value| format!("={}", int(&p["CommittedOffset"]));
-            let all = partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say);
-            format!("group={group} gen={generation} member={id} {all}")
+            let format_partition = |p: &Value| format!("={}", int(&p["CommittedOffset"]));
+            let offsets = partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition);
+            format!("group={group} gen={generation} member={id} {offsets}")
         }
         "OffsetFetch" => {
-            let asked = &body["Groups"][0];
+            let requested = &body["Groups"][0];
             let topic = |topic: &Value| format!("{}{}", names.topic(topic), ids(&topic["PartitionIndexes"]));
-            let topics: Vec<String> = items(&asked["Topics"]).map(topic).collect();
-            format!("group={} {} stable", asked["GroupId"].as_str().unwrap_or_default(), topics.join(" "))
+            let topics: Vec<String> = items(&requested["Topics"]).map(topic).collect();
+            format!("group={} {} stable", requested["GroupId"].as_str().unwrap_or_default(), topics.join(" "))
         }
         _ => format!("group={group} gen={generation} member={id}{instance}"),
     }
 }
 
-fn group_answer(api: &str, body: &Value, names: &Names) -> String {
-    let top = error(&body["ErrorCode"]);
+fn format_group_response(api: &str, body: &Value, names: &TopicNames) -> String {
+    let top_level_error = error(&body["ErrorCode"]);
     match api {
         "FindCoordinator" => {
             let found = &body["Coordinators"][0];
             let node = format!("node {}", int(&found["NodeId"]));
             format!("{}: {}", found["Key"].as_str().unwrap_or_default(), error_or(found, node))
         }
-        "JoinGroup" if top.is_empty() => {
+        "JoinGroup" if top_level_error.is_empty() => {
             format!("gen={} protocol={}", int(&body["GenerationId"]), body["ProtocolName"].as_str().unwrap_or_default())
         }
-        "SyncGroup" if top.is_empty() => {
+        "SyncGroup" if top_level_error.is_empty() => {
             let protocol = body["ProtocolName"].as_str().unwrap_or_default();
             format!("protocol={protocol} assignment={}", owned(&body["Assignment"]))
         }
-        "LeaveGroup" if top.is_empty() => format!("members=[{{member={}}}]", member(&body["Members"][0]["MemberId"])),
+        "LeaveGroup" if top_level_error.is_empty() => format!("members=[{{member={}}}]", member(&body["Members"][0]["MemberId"])),
         "OffsetCommit" => {
-            let say = |p: &Value| format!(" {}", error_or(p, "ok".into()));
-            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say)
+            let format_partition = |p: &Value| format!(" {}", error_or(p, "ok".into()));
+            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
         }
         "OffsetFetch" => {
             let group = &body["Groups"][0];
             let offset = |p: &Value| {
                 if int(&p["CommittedOffset"]) < 0 { "none".into() } else { int(&p["CommittedOffset"]).to_string() }
             };
-            let say = |p: &Value| format!("={}", error_or(p, offset(p)));
-            let all = partitions(&group["Topics"], ("Partitions", "PartitionIndex"), names, say);
-            format!("{} {all}", error(&group["ErrorCode"]))
+            let format_partition = |p: &Value| format!("={}", error_or(p, offset(p)));
+            let offsets = partitions(&group["Topics"], ("Partitions", "PartitionIndex"), names, format_partition);
+            format!("{} {offsets}", error(&group["ErrorCode"]))
         }
-        _ => top,
+        _ => top_level_error,
     }
 }
 
-fn fetch(body: &Value, names: &Names) -> String {
+fn fetch(body: &Value, names: &TopicNames) -> String {
     let state = &body["ReplicaState"];
     let replica = int(&state["ReplicaId"]).max(int(&body["ReplicaId"]));
     let broker_epoch = match int(&state["ReplicaEpoch"]) {
         -1 => String::new(),
         epoch => format!("(be{epoch})"),
     };
-    let who = match replica {
+    let fetcher = match replica {
         -1 => format!("wait={} isolation={}", int(&body["MaxWaitMs"]), int(&body["IsolationLevel"])),
         replica => format!("replica={replica}{broker_epoch}"),
     };
-    let say = |p: &Value| {
+    let format_partition = |p: &Value| {
         let (current, last) = (epoch("cle", &p["CurrentLeaderEpoch"]), epoch("lfe", &p["LastFetchedEpoch"]));
         format!("@{}{current}{last}", int(&p["FetchOffset"]))
     };
-    format!("{who} {}", partitions(&body["Topics"], ("Partitions", "Partition"), names, say))
+    format!("{fetcher} {}", partitions(&body["Topics"], ("Partitions", "Partition"), names, format_partition))
 }
 
 fn current_leader(p: &Value) -> String {
@@ -378,64 +378,64 @@ pub(crate) fn error_or(p: &Value, ok: String) -> String {
     }
 }
 
-fn answer(api: &str, body: &Value, names: &Names) -> String {
-    let top = error(&body["ErrorCode"]);
+fn format_response(api: &str, body: &Value, names: &TopicNames) -> String {
+    let top_level_error = error(&body["ErrorCode"]);
     match api {
         "Produce" => {
-            let say =
+            let format_partition =
                 |p: &Value| format!(" {}{}", error_or(p, format!("base={}", int(&p["BaseOffset"]))), current_leader(p));
-            partitions(&body["Responses"], ("PartitionResponses", "Index"), names, say)
+            partitions(&body["Responses"], ("PartitionResponses", "Index"), names, format_partition)
         }
         "Fetch" => {
-            let say = |p: &Value| {
+            let format_partition = |p: &Value| {
                 let diverging = &p["DivergingEpoch"];
                 let diverging = match int(&diverging["EndOffset"]) {
                     -1 => String::new(),
                     end => format!(" DIVERGING epoch={} end={end}", int(&diverging["Epoch"])),
                 };
                 let (hw, lso) = (int(&p["HighWatermark"]), int(&p["LastStableOffset"]));
-                let held = if lso < hw && lso >= 0 { format!(" lso={lso}(<hw)") } else { String::new() };
+                let lso_note = if lso < hw && lso >= 0 { format!(" lso={lso}(<hw)") } else { String::new() };
                 let aborted = items(&p["AbortedTransactions"]);
                 let aborted =
                     aborted.map(|it| format!(" aborted={}@{}", int(&it["ProducerId"]), int(&it["FirstOffset"])));
-                let ok = format!("hw={hw}{held}{}", aborted.collect::<String>());
+                let ok = format!("hw={hw}{lso_note}{}", aborted.collect::<String>());
                 let records = batches(&p["Records"]);
                 format!(" {}{diverging}{} {records}", error_or(p, ok), current_leader(p))
             };
-            format!("{top} {}", partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, say))
+            format!("{top_level_error} {}", partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, format_partition))
         }
         "Metadata" => metadata(body, names),
         "ListOffsets" => {
-            let say = |p: &Value| {
+            let format_partition = |p: &Value| {
                 let found = format!("offset={} epoch={}", int(&p["Offset"]), int(&p["LeaderEpoch"]));
                 format!(" {}", error_or(p, found))
             };
-            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say)
+            partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
         }
         "OffsetForLeaderEpoch" => {
-            let say = |p: &Value| {
+            let format_partition = |p: &Value| {
                 let end = format!("epoch={} end={}", int(&p["LeaderEpoch"]), int(&p["EndOffset"]));
                 format!(" {}", error_or(p, end))
             };
-            partitions(&body["Topics"], ("Partitions", "Partition"), names, say)
+            partitions(&body["Topics"], ("Partitions", "Partition"), names, format_partition)
         }
         "AlterPartition" => {
-            let say = |p: &Value| {
+            let format_partition = |p: &Value| {
                 let (leader, epoch) = (int(&p["LeaderId"]), int(&p["LeaderEpoch"]));
                 let ok = format!("leader={leader}/e{epoch} isr={} pe={}", ids(&p["Isr"]), int(&p["PartitionEpoch"]));
                 format!(" {}", error_or(p, ok))
             };
-            format!("{top} {}", partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, say))
+            format!("{top_level_error} {}", partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition))
         }
-        "BrokerRegistration" => format!("{top} brokerEpoch={}", int(&body["BrokerEpoch"])),
+        "BrokerRegistration" => format!("{top_level_error} brokerEpoch={}", int(&body["BrokerEpoch"])),
         "BrokerHeartbeat" => {
             let names = [("IsCaughtUp", "caughtUp"), ("IsFenced", "FENCED"), ("ShouldShutDown", "shouldShutDown")];
-            format!("{top} {}", flags(body, &names))
+            format!("{top_level_error} {}", flags(body, &names))
         }
         "UpdateRaftVoter" => {
             let leader = &body["CurrentLeader"];
             let (id, epoch) = (int(&leader["LeaderId"]), int(&leader["LeaderEpoch"]));
-            format!("{top} currentLeader={{leader={id},le={epoch}}}")
+            format!("{top_level_error} currentLeader={{leader={id},le={epoch}}}")
         }
         "Vote" => {
             let p = &body["Topics"][0]["Partitions"][0];
@@ -449,7 +449,7 @@ fn answer(api: &str, body: &Value, names: &Names) -> String {
             format!("{error} leader={} le={}", int(&p["LeaderId"]), int(&p["LeaderEpoch"]))
         }
         "JoinGroup" | "SyncGroup" | "Heartbeat" | "LeaveGroup" | "OffsetCommit" | "OffsetFetch" | "FindCoordinator" => {
-            group_answer(api, body, names)
+            format_group_response(api, body, names)
         }
         "ConsumerGroupHeartbeat" => {
             let (id, epoch) = (
@@ -457,19 +457,19 @@ fn answer(api: &str, body: &Value, names: &Names) -> String {
                 int(&body["MemberEpoch"]),
             );
             let assigned = match body["Assignment"].is_object() {
-                true => format!(" ASSIGN=[{}]", of_topics(&body["Assignment"]["TopicPartitions"], names)),
+                true => format!(" ASSIGN=[{}]", format_topics(&body["Assignment"]["TopicPartitions"], names)),
                 false => String::new(),
             };
-            format!("{top} member={id} epoch={epoch}{assigned}").trim_start().into()
+            format!("{top_level_error} member={id} epoch={epoch}{assigned}").trim_start().into()
         }
         "InitProducerId" | "EndTxn" | "TxnOffsetCommit" | "AddPartitionsToTxn" | "WriteTxnMarkers" => {
-            transactions::answer(api, body, names)
+            transactions::format_response(api, body, names)
         }
-        _ => top,
+        _ => top_level_error,
     }
 }
 
-fn metadata(body: &Value, names: &Names) -> String {
+fn metadata(body: &Value, names: &TopicNames) -> String {
     let brokers: Vec<String> = items(&body["Brokers"]).map(|broker| int(&broker["NodeId"]).to_string()).collect();
     let mut text = format!("brokers=[{}]", brokers.join(", "));
     for topic in items(&body["Topics"]) {
@@ -479,13 +479,13 @@ fn metadata(body: &Value, names: &Names) -> String {
         for p in partitions {
             let offline = match ids(&p["OfflineReplicas"]) {
                 none if none == "[]" => String::new(),
-                some => format!(" offline{some}"),
+                replicas => format!(" offline{replicas}"),
             };
             let (index, leader) = (int(&p["PartitionIndex"]), int(&p["LeaderId"]));
             let epoch = int(&p["LeaderEpoch"]);
             text += &format!(
                 " p{index}:{}L{leader}/e{epoch} isr{}{offline}",
-                spaced(error(&p["ErrorCode"])),
+                with_trailing_space(error(&p["ErrorCode"])),
                 ids(&p["IsrNodes"])
             );
         }
@@ -493,6 +493,6 @@ fn metadata(body: &Value, names: &Names) -> String {
     text
 }
 
-fn spaced(text: String) -> String {
+fn with_trailing_space(text: String) -> String {
     if text.is_empty() { text } else { text + " " }
 }

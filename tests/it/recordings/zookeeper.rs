@@ -5,7 +5,7 @@
 //! the same parser reduces both.
 
 use super::sequence::{Flow, Sequences, Token};
-use super::{Rule, Story, acts, compare, root};
+use super::{Rule, RecordedScenario, act_start_times, compare, root};
 use kafka_terrarium::base::HostId;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::sim::{TraceKind, World};
@@ -18,19 +18,19 @@ use std::fs;
 use uuid::Uuid;
 
 /// When a recording starts, in seconds relative to its first act.
-const BEFORE: f64 = -0.05;
+const ZOOKEEPER_START: f64 = -0.05;
 
-const fn story(name: &'static str, acts: &'static [&'static str]) -> Story {
-    Story { name, without: &[], since: BEFORE, acts, seed: 1 }
+const fn zookeeper_scenario(name: &'static str, acts: &'static [&'static str]) -> RecordedScenario {
+    RecordedScenario { name, omitted: &[], since: ZOOKEEPER_START, acts, seed: 1 }
 }
 
-pub(crate) const STORIES: [Story; 7] = [
-    Story { since: -60.0, ..story("zk-start", &["create topic", "kafka-topics.sh --create"]) },
-    story("zk-leader-crash", &["SIG", "start 2", "crash", "start broker", "stop"]),
-    story("zk-controller-crash", &["SIG", "start 1", "by hand", "crash", "start broker", "zookeeper-shell.sh"]),
-    story("zk-isr", &["SIG", "pause", "resume"]),
-    story("zk-lost", &["SIG", "start z", "crash", "start zookeeper"]),
-    story(
+pub(crate) const RECORDED_SCENARIOS: [RecordedScenario; 7] = [
+    RecordedScenario { since: -60.0, ..zookeeper_scenario("zk-start", &["create topic", "kafka-topics.sh --create"]) },
+    zookeeper_scenario("zk-leader-crash", &["SIG", "start 2", "crash", "start broker", "stop"]),
+    zookeeper_scenario("zk-controller-crash", &["SIG", "start 1", "by hand", "crash", "start broker", "zookeeper-shell.sh"]),
+    zookeeper_scenario("zk-isr", &["SIG", "pause", "resume"]),
+    zookeeper_scenario("zk-lost", &["SIG", "start z", "crash", "start zookeeper"]),
+    zookeeper_scenario(
         "zk-reassign-admin",
         &[
             "act 1",
@@ -50,7 +50,7 @@ pub(crate) const STORIES: [Story; 7] = [
             "start broker",
         ],
     ),
-    story("zk-unclean", &["SIG", "start ", "unclean", "crash", "kafka-configs.sh"]),
+    zookeeper_scenario("zk-unclean", &["SIG", "start ", "unclean", "crash", "kafka-configs.sh"]),
 ];
 
 pub(crate) const RULES: &[Rule] = &[
@@ -66,13 +66,13 @@ pub(crate) const RULES: &[Rule] = &[
     },
     Rule {
         reason: "Whether a broker that's shutting down gets the last UpdateMetadata request depends on timing.",
-        applies: |story, flow, token| {
-            story == "zk-leader-crash" && flow.ends == "2" && flow.api == "UpdateMetadata" && token.act == 4
+        applies: |scenario, flow, token| {
+            scenario == "zk-leader-crash" && flow.endpoints == "2" && flow.api == "UpdateMetadata" && token.act == 4
         },
     },
     Rule {
         reason: "The zk-lost recording truncates long responses, and the zk-unclean recording omits znode creation.",
-        applies: |story, flow, token| match story {
+        applies: |scenario, flow, token| match scenario {
             "zk-lost" => flow.api == "LeaderAndIsr r" && flow.partition == "after1-0",
             "zk-unclean" => token.text.starts_with("create "),
             _ => false,
@@ -81,8 +81,8 @@ pub(crate) const RULES: &[Rule] = &[
     Rule {
         reason: "In the first of a reassignment's two final steps, the simulation still lists and notifies the \
                  replicas that are being removed.",
-        applies: |story, flow, token| {
-            story == "zk-reassign-admin"
+        applies: |scenario, flow, token| {
+            scenario == "zk-reassign-admin"
                 && flow.partition == "t-0"
                 && [" pe=3 replicas", " pe=7 replicas"].iter().any(|step| token.text.contains(step))
         },
@@ -90,46 +90,46 @@ pub(crate) const RULES: &[Rule] = &[
     Rule {
         reason: "During a reassignment, Kafka sends a new replica the same LeaderAndIsr request twice. The simulation \
                  sends it once.",
-        applies: |story, flow, _| story == "zk-reassign-admin" && flow.api == "LeaderAndIsr r",
+        applies: |scenario, flow, _| scenario == "zk-reassign-admin" && flow.api == "LeaderAndIsr r",
     },
     Rule {
         reason: "Before it deletes a partition, Kafka clears its state one replica at a time. The simulation just \
                  deletes it.",
-        applies: |story, _, token| {
-            story == "zk-reassign-admin"
+        applies: |scenario, _, token| {
+            scenario == "zk-reassign-admin"
                 && [r#""leader":-1"#, r#""leader_epoch":10"#, "L-1/"].iter().any(|state| token.text.contains(state))
         },
     },
 ];
 
 /// Runs a scenario and formats it as a recording.
-fn play(story: &Story) -> String {
-    let script = fs::read_to_string(root().join(format!("tests/golden/story-{}.terra", story.name))).expect("a script");
-    let mut runner = Runner::new(Script::parse(&script).expect("a script"), story.seed);
+fn run_scenario(scenario: &RecordedScenario) -> String {
+    let script = fs::read_to_string(root().join(format!("tests/golden/story-{}.terra", scenario.name))).expect("a script");
+    let mut runner = Runner::new(Script::parse(&script).expect("a script"), scenario.seed);
     runner.finish();
     let (mut text, mut topics) = (String::new(), BTreeMap::new());
     let trace = runner.world_mut().take_trace();
     for event in &trace {
-        let said = match &event.kind {
+        let entry = match &event.kind {
             TraceKind::Commanded { line } => Some(format!("======== {line}")),
             // The recordings show the shell's writes as marks, not as messages.
             TraceKind::Sent { packet, .. } if runner.world().host_name(packet.to).starts_with("tool") => None,
-            TraceKind::Sent { packet, message } => words(message, &mut topics).map(|words| {
-                format!("{}>{} {words}", name(runner.world(), packet.from), name(runner.world(), packet.to))
+            TraceKind::Sent { packet, message } => format_message(message, &mut topics).map(|formatted| {
+                format!("{}>{} {formatted}", short_host_name(runner.world(), packet.from), short_host_name(runner.world(), packet.to))
             }),
             _ => None,
         };
-        text.extend(said.map(|said| format!("{:.3} {said}\n", event.at.0 as f64 / 1e6)));
+        text.extend(entry.map(|entry| format!("{:.3} {entry}\n", event.at.0 as f64 / 1e6)));
     }
     text
 }
 
-fn name(world: &World, host: HostId) -> String {
+fn short_host_name(world: &World, host: HostId) -> String {
     world.host_name(host).replace("broker ", "").replace("zookeeper ", "z").replace(' ', "-")
 }
 
 /// Formats a message as in the recordings, or returns `None` if they don't include it.
-fn words(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
+fn format_message(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
     match message {
         Message::ZooKeeper(message) => match &**message {
             ZkMessage::Response { call: Call::Op(op), reply, zxid, .. } if op.is_write() => Some(format!(
@@ -139,21 +139,21 @@ fn words(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Option<Strin
             ZkMessage::Event(event) => Some(format!("zk WATCH FIRES {:?} {}", event.kind, event.path)),
             _ => None,
         },
-        Message::Control(message) => control_words(&message.body, topics),
+        Message::Control(message) => format_control_message(&message.body, topics),
         Message::Request(request) => {
             let RequestKind::AlterPartition(body) = &request.body else { return None };
             let mut text = format!("AlterPartition v{} broker={}", request.version, body.broker_id.0);
-            for (topic, it) in body.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it))) {
-                let isr: Vec<_> = it
+            for (topic, partition) in body.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition))) {
+                let isr: Vec<_> = partition
                     .new_isr_with_epochs
                     .iter()
-                    .map(|of| format!("{}(be{})", of.broker_id.0, of.broker_epoch))
+                    .map(|replica| format!("{}(be{})", replica.broker_id.0, replica.broker_epoch))
                     .collect();
-                let (name, index) = (&topics[&topic.topic_id], it.partition_index);
+                let (name, index) = (&topics[&topic.topic_id], partition.partition_index);
                 text += &format!(
                     " {name}-{index} le={} pe={} newIsr=[{}]",
-                    it.leader_epoch,
-                    it.partition_epoch,
+                    partition.leader_epoch,
+                    partition.partition_epoch,
                     isr.join(" ")
                 );
             }
@@ -163,7 +163,7 @@ fn words(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Option<Strin
     }
 }
 
-fn control_words(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
+fn format_control_message(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
     let list = |name: &str, ids: &[i32]| if ids.is_empty() { String::new() } else { format!(" {name}{ids:?}") };
     let mut text = String::new();
     match body {
@@ -171,23 +171,23 @@ fn control_words(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Opt
             text += &format!("LeaderAndIsr v7 controller={}/e{}", body.controller_id, body.controller_epoch);
             for topic in &body.topic_states {
                 topics.insert(topic.topic_id, topic.topic_name.to_string());
-                for it in &topic.partition_states {
+                for partition in &topic.partition_states {
                     text +=
-                        &format!(" {}-{} L{}/e{}", topic.topic_name, it.partition_index, it.leader, it.leader_epoch);
-                    text += &format!(" isr{:?} pe={} replicas{:?}", it.isr, it.partition_epoch, it.replicas);
-                    text += &(list("adding", &it.adding_replicas) + &list("removing", &it.removing_replicas));
-                    text += if it.is_new { " NEW by" } else { " by" };
+                        &format!(" {}-{} L{}/e{}", topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch);
+                    text += &format!(" isr{:?} pe={} replicas{:?}", partition.isr, partition.partition_epoch, partition.replicas);
+                    text += &(list("adding", &partition.adding_replicas) + &list("removing", &partition.removing_replicas));
+                    text += if partition.is_new { " NEW by" } else { " by" };
                 }
             }
         }
         ControlBody::UpdateMetadata(body) => {
             text += &format!("UpdateMetadata v8 controller={}/e{}", body.controller_id, body.controller_epoch);
             for topic in &body.topic_states {
-                for it in &topic.partition_states {
+                for partition in &topic.partition_states {
                     text +=
-                        &format!(" {}-{} L{}/e{}", topic.topic_name, it.partition_index, it.leader, it.leader_epoch);
-                    text += &format!(" isr{:?} pe={} replicas{:?}", it.isr, it.zk_version, it.replicas);
-                    text += &format!("{} by", list("offline", &it.offline_replicas));
+                        &format!(" {}-{} L{}/e{}", topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch);
+                    text += &format!(" isr{:?} pe={} replicas{:?}", partition.isr, partition.zk_version, partition.replicas);
+                    text += &format!("{} by", list("offline", &partition.offline_replicas));
                 }
             }
             text += &format!(" liveBrokers={:?}", body.live_brokers.iter().map(|it| it.id).collect::<Vec<_>>());
@@ -195,18 +195,18 @@ fn control_words(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Opt
         ControlBody::StopReplica(body) => {
             text += &format!("StopReplica v4 controller={}/e{}", body.controller_id, body.controller_epoch);
             for topic in &body.topic_states {
-                for it in &topic.partition_states {
-                    let delete = if it.delete_partition { " DELETE" } else { "" };
-                    text += &format!(" {}-{} le={}{delete}", topic.topic_name, it.partition_index, it.leader_epoch);
+                for partition in &topic.partition_states {
+                    let delete = if partition.delete_partition { " DELETE" } else { "" };
+                    text += &format!(" {}-{} le={}{delete}", topic.topic_name, partition.partition_index, partition.leader_epoch);
                 }
             }
         }
         ControlBody::LeaderAndIsrResponse(body) => {
             text += "LeaderAndIsr v7 r";
             for topic in &body.topics {
-                for it in topic.partition_errors.iter().filter(|it| it.error_code != 0) {
-                    let (name, error) = (&topics[&topic.topic_id], ErrorCode(it.error_code));
-                    text += &format!(" {{topic={name},partitionErrors=[{{p={},err={error}}}]}}", it.partition_index);
+                for partition in topic.partition_errors.iter().filter(|partition| partition.error_code != 0) {
+                    let (name, error) = (&topics[&topic.topic_id], ErrorCode(partition.error_code));
+                    text += &format!(" {{topic={name},partitionErrors=[{{p={},err={error}}}]}}", partition.partition_index);
                 }
             }
         }
@@ -217,22 +217,22 @@ fn control_words(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Opt
 }
 
 /// Extracts the deterministic parts of a recording's lines.
-struct Reader {
+struct RecordingParser {
     line: Regex,
-    chance: Regex,
+    random_fields: Regex,
     conditions: Regex,
     write: Regex,
     state: Regex,
-    refusal: Regex,
+    rejection: Regex,
 }
 
-impl Reader {
+impl RecordingParser {
     fn new() -> Self {
         let pattern = |text: &str| Regex::new(text).expect("a pattern");
         Self {
             line: pattern(r"^\s*(-?\d+\.\d+) (?:========|(\S+)>(\S+)) (.*)$"),
             // IDs, times, addresses, and which broker won a race or was asked for a block.
-            chance: pattern(
+            random_fields: pattern(
                 r#""(timestamp|topic_id|id|brokerid|broker|port|host|endpoints)":(\[[^\]]*\]|"[^"]*"|\d+),?"#,
             ),
             // A check that's only for the KRaft migration, and a version condition that we use when adding partitions
@@ -242,7 +242,7 @@ impl Reader {
             ),
             write: pattern(r"^zk (.*(?:create|setData|delete) (/[^ ;]*).*) -> ok zxid"),
             state: pattern(r" ([\w.]+-\d+) (L-?\d+/e\d+ .*?(?: by)|le=-?\d+(?: DELETE| pe=\d+ newIsr=\[[^\]]*\])?)"),
-            refusal: pattern(r"\{topic=(\w+),partitionErrors=\[\{p=(\d+),err=(\w+)"),
+            rejection: pattern(r"\{topic=(\w+),partitionErrors=\[\{p=(\d+),err=(\w+)"),
         }
     }
 
@@ -256,19 +256,19 @@ impl Reader {
             ["zk", "WATCH", "FIRES", event, path] => vec![kind(["", "watch", path, event])],
             ["zk", ..] => {
                 let Some(write) = self.write.captures(text) else { return Vec::new() };
-                let what = self.chance.replace_all(&write[1], "").replace("PERSISTENT-SEQUENTIAL", "SEQUENTIAL");
-                vec![kind(["", "write", &write[2], &self.conditions.replace(&what, "$1$2$3")])]
+                let normalized = self.random_fields.replace_all(&write[1], "").replace("PERSISTENT-SEQUENTIAL", "SEQUENTIAL");
+                vec![kind(["", "write", &write[2], &self.conditions.replace(&normalized, "$1$2$3")])]
             }
             [api, _, "r", ..] => self
-                .refusal
+                .rejection
                 .captures_iter(text)
                 .map(|it| kind([from, &format!("{api} r"), &format!("{}-{}", &it[1], &it[2]), &it[3]]))
                 .collect(),
             ["ControlledShutdown", ..] => vec![kind([from, words[0], "", "asked"])],
             [api, ..] => {
-                let whom = if api == "AlterPartition" { from } else { to };
+                let broker = if api == "AlterPartition" { from } else { to };
                 let states =
-                    self.state.captures_iter(text).map(|it| kind([whom, api, &it[1], &format!("{epoch} {}", &it[2])]));
+                    self.state.captures_iter(text).map(|it| kind([broker, api, &it[1], &format!("{epoch} {}", &it[2])]));
                 let live =
                     text.split_once("liveBrokers=").map(|(_, live)| kind([to, api, "", &format!("{epoch} {live}")]));
                 states.chain(live).collect()
@@ -277,19 +277,19 @@ impl Reader {
         }
     }
 
-    fn reduced(&self, story: &Story, recording: &str) -> Sequences {
+    fn reduce(&self, scenario: &RecordedScenario, recording: &str) -> Sequences {
         // A summary line (`~x12 since`) only repeats kinds of message that have already appeared.
         let lines =
             || recording.lines().filter(|line| !line.contains(" ~x")).filter_map(|line| self.line.captures(line));
         let time = |line: &regex_lite::Captures<'_>| line[1].parse::<f64>().expect("a time");
         let marks: Vec<_> =
             lines().filter(|line| line.get(2).is_none()).map(|line| (time(&line), line[4].to_owned())).collect();
-        let acts = acts(story, &marks);
+        let acts = act_start_times(scenario, &marks);
         let mut sequences = Sequences::default();
-        for line in lines().filter(|line| line.get(2).is_some() && time(line) >= acts[0] + story.since) {
+        for line in lines().filter(|line| line.get(2).is_some() && time(line) >= acts[0] + scenario.since) {
             let act = 1 + acts.iter().filter(|at| **at <= time(&line)).count();
-            for [ends, api, partition, text] in self.kinds((&line[2], &line[3]), &line[4]) {
-                let flow = Flow { ends, api, response: false, client: String::new(), partition };
+            for [endpoints, api, partition, text] in self.kinds((&line[2], &line[3]), &line[4]) {
+                let flow = Flow { endpoints, api, response: false, client: String::new(), partition };
                 let tokens = sequences.flows.entry(flow).or_default();
                 if tokens.iter().all(|token| token.text != text) {
                     tokens.push(Token { text, act });
@@ -302,19 +302,19 @@ impl Reader {
 
 #[test]
 fn zookeeper_scenarios_match_their_recordings() {
-    let (reader, mut wrong, mut used) = (Reader::new(), String::new(), BTreeSet::new());
-    for story in &STORIES {
+    let (parser, mut mismatches, mut used) = (RecordingParser::new(), String::new(), BTreeSet::new());
+    for scenario in &RECORDED_SCENARIOS {
         let recording =
-            fs::read_to_string(root().join(format!("tests/recordings/{}.txt", story.name))).expect("a recording");
-        let recorded = reader.reduced(story, &recording);
-        assert!(recorded.flows.len() > 10, "{} has only {:?}", story.name, recorded.flows.keys());
-        let (differences, rules) = compare(story, &recorded, &reader.reduced(story, &play(story)), RULES);
+            fs::read_to_string(root().join(format!("tests/recordings/{}.txt", scenario.name))).expect("a recording");
+        let recorded = parser.reduce(scenario, &recording);
+        assert!(recorded.flows.len() > 10, "{} has only {:?}", scenario.name, recorded.flows.keys());
+        let (differences, rules) = compare(scenario, &recorded, &parser.reduce(scenario, &run_scenario(scenario)), RULES);
         used.extend(rules);
-        wrong.extend(differences.iter().map(|difference| format!("{}: {difference}\n", story.name)));
+        mismatches.extend(differences.iter().map(|difference| format!("{}: {difference}\n", scenario.name)));
     }
-    assert!(wrong.is_empty(), "\n{wrong}");
-    for (at, rule) in RULES.iter().enumerate() {
-        assert!(used.contains(&at), "a rule that matches nothing: {}", rule.reason);
+    assert!(mismatches.is_empty(), "\n{mismatches}");
+    for (index, rule) in RULES.iter().enumerate() {
+        assert!(used.contains(&index), "a rule that matches nothing: {}", rule.reason);
     }
 }
 
@@ -328,5 +328,5 @@ fn brokers_that_start_one_by_one_get_the_recorded_epochs() {
     };
     let recorded = fs::read_to_string(root().join("tests/recordings/zk-start.txt")).expect("a recording");
     assert_eq!(epochs(&recorded), ["19", "2d", "3d"]);
-    assert_eq!(epochs(&play(&STORIES[0])), epochs(&recorded));
+    assert_eq!(epochs(&run_scenario(&RECORDED_SCENARIOS[0])), epochs(&recorded));
 }

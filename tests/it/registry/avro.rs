@@ -58,7 +58,7 @@ const ORDER: &str = r#"{"type":"record","name":"Order","fields":[{"name":"item",
 #[test]
 fn a_value_that_does_not_match_its_schema_is_rejected_with_a_reason() {
     let order = Schema::parse(ORDER).expect("a schema");
-    for (value, why) in [
+    for (value, reason) in [
         (r#"{"item":"tea","note":null}"#, "Expected field name not found: count"),
         (r#"{"item":"tea","count":"2","note":null}"#, "Expected int. Got VALUE_STRING"),
         (r#"{"item":"tea","count":2147483648,"note":null}"#, "Numeric value (2147483648) out of range of int"),
@@ -66,7 +66,7 @@ fn a_value_that_does_not_match_its_schema_is_rejected_with_a_reason() {
         (r#"{"item":"tea","count":2,"note":{"int":1}}"#, "Unknown union branch int"),
         ("[]", "Expected record-start. Got START_ARRAY"),
     ] {
-        assert_eq!(order.encode(&Json::parse(value).expect("JSON")), Err(why.to_owned()));
+        assert_eq!(order.encode(&Json::parse(value).expect("JSON")), Err(reason.to_owned()));
     }
 }
 
@@ -99,10 +99,10 @@ fn comparing_two_huge_unions_stops_at_a_limit() {
 fn unbounded_values_are_rejected() {
     let nulls = Schema::parse(r#"{"type":"array","items":"null"}"#).expect("a schema");
     assert!(nulls.decode(b"\xfe\xff\xff\xff\xff\xff\xff\xff\x7f", Unions::Bare).is_err());
-    let itself = r#"{"type":"record","name":"R","fields":[{"name":"a","type":"R"},{"name":"b","type":"R"}]}"#;
-    let itself = Schema::parse(itself).expect("a schema");
-    assert!(itself.decode(b"", Unions::Bare).is_err() && itself.encode(&itself.sample(1)).is_err());
-    assert_eq!(itself.cannot_read(&itself), []);
+    let recursive = r#"{"type":"record","name":"R","fields":[{"name":"a","type":"R"},{"name":"b","type":"R"}]}"#;
+    let recursive = Schema::parse(recursive).expect("a schema");
+    assert!(recursive.decode(b"", Unions::Bare).is_err() && recursive.encode(&recursive.sample(1)).is_err());
+    assert_eq!(recursive.cannot_read(&recursive), []);
 }
 
 #[test]

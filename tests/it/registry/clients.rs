@@ -1,13 +1,13 @@
 //! Tests producers, consumers, and console tools that use Avro, and what the page shows for them.
 
-use crate::registry::rest::{Shell, record};
+use crate::registry::rest::{Shell, record_schema};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::import::Imported;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Answer, From, Query, Question, Watch};
 
-const READS_AVRO: &str = "--consumer-property auto.offset.reset=earliest \
+const AVRO_CONSUMER_FLAGS: &str = "--consumer-property auto.offset.reset=earliest \
                           --consumer-property value.deserializer=io.confluent.kafka.serializers.KafkaAvroDeserializer";
 
 fn script(lines: &str) -> String {
@@ -15,71 +15,71 @@ fn script(lines: &str) -> String {
     format!("{start}\nkafka-topics.sh --create --topic t\nregistry\n{lines}\nexpect laws hold\n")
 }
 
-fn holds(lines: &str) {
+fn assert_passes(lines: &str) {
     let mut runner = Runner::new(Script::parse(&script(lines)).expect("a script"), 1);
     runner.finish();
-    let said: Vec<_> = runner.outputs().iter().map(|output| (&output.text, &output.said)).collect();
-    assert!(runner.summary().is_good() && runner.stopped().is_none(), "{said:#?}");
+    let results: Vec<_> = runner.outputs().iter().map(|output| (&output.text, &output.said)).collect();
+    assert!(runner.summary().is_good() && runner.stopped().is_none(), "{results:#?}");
 }
 
-fn writes(name: &str, fields: &str) -> String {
-    format!("producer {name} --topic t --producer-property value.schema='{}'", record(fields))
+fn avro_producer(name: &str, fields: &str) -> String {
+    format!("producer {name} --topic t --producer-property value.schema='{}'", record_schema(fields))
 }
 
 #[test]
 fn clients_cache_schemas_and_keep_working_without_the_registry() {
-    holds(&format!(
-        "{} --rate 20/s\nconsumer c --topic t --group g {READS_AVRO}\nrun until delivered(c) > 20 within 20s\n\
+    assert_passes(&format!(
+        "{} --rate 20/s\nconsumer c --topic t --group g {AVRO_CONSUMER_FLAGS}\nrun until delivered(c) > 20 within 20s\n\
          crash registry\nrun until delivered(c) > 150 within 20s\nexpect failed(p) = 0 and duplicates(g) = 0\n\
          expect record(t-0, 0) = '{{\"a\":1}}'\n\
-         consumer late --topic t {READS_AVRO}\n{}\nsend q value='{{\"a\":1}}'\nrun 1s\n\
+         consumer late --topic t {AVRO_CONSUMER_FLAGS}\n{}\nsend q value='{{\"a\":1}}'\nrun 1s\n\
          expect state(consumer late) = closed and delivered(late) = 0\n\
          expect last-error(q) = 'Error registering Avro schema: Connection refused'\n\
          start registry\nsend q value='{{\"a\":1}}'\nrun 1s\nexpect acked(q) = 1 and failed(q) = 1",
-        writes("p", "a"),
-        writes("q", "a"),
+        avro_producer("p", "a"),
+        avro_producer("q", "a"),
     ));
 }
 
 #[test]
 fn a_consumer_stops_before_the_first_record_its_schema_cannot_read() {
-    holds(&format!(
+    assert_passes(&format!(
         "{}\n{}\nsend p value='{{\"a\":1,\"b\":2}}'\nrun 1s\nsend q value='{{\"a\":3}}'\nrun 1s\n\
-         consumer c --topic t --group g {READS_AVRO} --consumer-property value.schema='{}'\nrun 10s\n\
+         consumer c --topic t --group g {AVRO_CONSUMER_FLAGS} --consumer-property value.schema='{}'\nrun 10s\n\
          expect delivered(c) = 1 and committed(g, t-0) = 1\n\
          expect last-error(c) = 'Error deserializing VALUE for partition t-0 at offset 1: \
          Error deserializing Avro message for id 2: missing required field b'",
-        writes("p", "a b"),
-        writes("q", "a"),
-        record("a b"),
+        avro_producer("p", "a b"),
+        avro_producer("q", "a"),
+        record_schema("a b"),
     ));
 }
 
 #[test]
 fn a_paused_registry_fails_the_record_but_not_the_producer() {
-    holds(&format!(
+    assert_passes(&format!(
         "run 1s\npause registry\n{}\nsend p value='{{\"a\":1}}'\nrun 62s\nexpect failed(p) = 1\n\
          resume registry\nsend p value='{{\"a\":2}}'\nrun 1s\nexpect acked(p) = 1",
-        writes("p", "a"),
+        avro_producer("p", "a"),
     ));
 }
 
 #[test]
 fn the_console_tools_handle_keys_schema_ids_and_invalid_lines() {
     let mut shell = Shell::new(1);
-    let (schema, producer) = (record("a"), "kafka-avro-console-producer --topic t --property");
+    let (schema, producer) = (record_schema("a"), "kafka-avro-console-producer --topic t --property");
     let keys = "--property parse.key=true --property key.separator=: --property key.schema='\"string\"'";
-    assert_eq!(shell.typed(&format!("echo '\"k\":{{\"a\":1}}' | {producer} value.schema='{schema}' {keys}")), "");
-    assert_eq!(shell.ask("GET /subjects", ""), r#"["t-key","t-value"] 200"#);
-    let wrong =
-        shell.typed(&format!("printf '{{\"a\":2}}\\n{{\"b\":3}}\\n{{\"a\":4}}' | {producer} value.schema.id=2"));
-    let why = "SerializationException: Error deserializing json {\"b\":3} to Avro of schema R: Expected field name not found: a";
-    assert!(wrong.contains(why), "{wrong}");
-    assert!(shell.typed(&format!("echo 1 | {producer} a=b")).contains("Must provide the Avro schema string"));
-    let unknown = shell.typed(&format!("echo 1 | {producer} value.schema='\"int\"' --property auto.register=false"));
+    assert_eq!(shell.run_line(&format!("echo '\"k\":{{\"a\":1}}' | {producer} value.schema='{schema}' {keys}")), "");
+    assert_eq!(shell.request("GET /subjects", ""), r#"["t-key","t-value"] 200"#);
+    let output =
+        shell.run_line(&format!("printf '{{\"a\":2}}\\n{{\"b\":3}}\\n{{\"a\":4}}' | {producer} value.schema.id=2"));
+    let reason = "SerializationException: Error deserializing json {\"b\":3} to Avro of schema R: Expected field name not found: a";
+    assert!(output.contains(reason), "{output}");
+    assert!(shell.run_line(&format!("echo 1 | {producer} a=b")).contains("Must provide the Avro schema string"));
+    let unknown = shell.run_line(&format!("echo 1 | {producer} value.schema='\"int\"' --property auto.register=false"));
     assert!(unknown.contains("Schema not found; error code: 40403"), "{unknown}");
     let read = shell
-        .typed("kafka-avro-console-consumer --topic t --from-beginning --property print.key=true --timeout-ms 8000");
+        .run_line("kafka-avro-console-consumer --topic t --from-beginning --property print.key=true --timeout-ms 8000");
     assert!(read.starts_with("\"k\"\t{\"a\":1}\nnull\t{\"a\":2}\n[") && read.contains("a total of 2 "), "{read}");
 }
 
@@ -87,7 +87,7 @@ fn the_console_tools_handle_keys_schema_ids_and_invalid_lines() {
 fn the_page_gets_subjects_and_decoded_records() {
     let lines = format!(
         "{}\nsend p value='{{\"a\":7}}'\nproducer q --topic t\nrun 1s\nsend q value=plain\nrun 1s",
-        writes("p", "a")
+        avro_producer("p", "a")
     );
     let session = Session::start(&script(&lines), 1).expect("a script");
     let (watch, _) = Watch::start(session);

@@ -34,11 +34,11 @@ fn an_http_request_round_trips() {
 #[test]
 fn arbitrary_bytes_never_panic_the_http_parser() {
     let chunked = b"PUT /a%20b?c HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1;x\r\nc\r\n0\r\n\r\n";
-    let whole = HttpRequest::new("PUT", "/a%20b?c").with_body("abc");
-    assert_eq!(HttpRequest::parse(chunked), Ok(Some((whole.clone(), chunked.len()))));
+    let expected = HttpRequest::new("PUT", "/a%20b?c").with_body("abc");
+    assert_eq!(HttpRequest::parse(chunked), Ok(Some((expected.clone(), chunked.len()))));
     let mut rng = Rng::stream(1, "http");
     for n in 0..5_000 {
-        let bytes = if n % 2 == 0 { mutated(chunked, &mut rng) } else { mutated(&whole.bytes(), &mut rng) };
+        let bytes = if n % 2 == 0 { mutated(chunked, &mut rng) } else { mutated(&expected.bytes(), &mut rng) };
         if let Ok(Some((request, used))) = HttpRequest::parse(&bytes) {
             assert!(used <= bytes.len() && request.body.len() < used);
             drop((request.segments(), request.query("c")));
@@ -68,9 +68,9 @@ fn jq(arguments: &[String]) -> Vec<String> {
     let script = format!("cluster --brokers 1 --controllers combined\n{lines}");
     let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
     runner.finish();
-    let said =
-        |said: &CommandResult| if let CommandResult::Tool(tool) = said { tool.said() } else { panic!("{said:?}") };
-    runner.outputs().iter().map(|output| said(&output.said)).collect()
+    let output_text =
+        |result: &CommandResult| if let CommandResult::Tool(tool) = result { tool.combined_output() } else { panic!("{result:?}") };
+    runner.outputs().iter().map(|output| output_text(&output.said)).collect()
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn any_jq_filter_runs_or_is_rejected() {
     let mut rng = Rng::stream(1, "jq");
     let filters = (0..2_000).map(|_| mutated_text(r#"[.a[2].b, {c, "x": .e | fromjson}] | .[] | (length)"#, &mut rng));
     let filters = filters.filter(|filter| !filter.contains(['\n', '\r'])).map(|filter| format!("'{filter}'"));
-    let read: Vec<String> = filters.filter(|filter| Script::parse(&format!("echo | jq {filter}")).is_ok()).collect();
-    assert!((100..1_500).contains(&read.len()), "{}", read.len());
-    assert_eq!(jq(&read).len(), read.len());
+    let valid: Vec<String> = filters.filter(|filter| Script::parse(&format!("echo | jq {filter}")).is_ok()).collect();
+    assert!((100..1_500).contains(&valid.len()), "{}", valid.len());
+    assert_eq!(jq(&valid).len(), valid.len());
 }

@@ -16,7 +16,7 @@ impl Shell {
     }
 
     /// Types a line and waits for it to finish. Returns its output or error.
-    pub(crate) fn typed(&mut self, line: &str) -> String {
+    pub(crate) fn run_line(&mut self, line: &str) -> String {
         let runner = &mut self.0;
         let before = runner.outputs().len();
         if let Err(error) = Line::parse(line).and_then(|line| runner.type_line(&line)) {
@@ -27,12 +27,12 @@ impl Shell {
         {
             runner.advance_to(runner.world().now() + SimDuration::from_millis(5));
         }
-        let said = |output: &kafka_terrarium::script::Output| match &output.said {
-            CommandResult::Tool(tool) => tool.said(),
+        let output_text = |output: &kafka_terrarium::script::Output| match &output.said {
+            CommandResult::Tool(tool) => tool.combined_output(),
             CommandResult::Failed(message) => message.clone(),
             _ => String::new(),
         };
-        runner.outputs().iter().skip(before).map(said).collect()
+        runner.outputs().iter().skip(before).map(output_text).collect()
     }
 
     pub(crate) fn wait(&mut self, seconds: u64) {
@@ -40,24 +40,24 @@ impl Shell {
     }
 
     /// Sends `METHOD /path` and returns the response body and status.
-    pub(crate) fn ask(&mut self, request: &str, body: &str) -> String {
+    pub(crate) fn request(&mut self, request: &str, body: &str) -> String {
         let (method, path) = request.split_once(' ').expect("a method and a path");
         let body = if body.is_empty() { String::new() } else { format!("--json '{body}'") };
-        self.typed(&format!("curl -X {method} {body} -w ' %{{http_code}}' 'localhost:8081{path}'"))
+        self.run_line(&format!("curl -X {method} {body} -w ' %{{http_code}}' 'localhost:8081{path}'"))
     }
 
     /// Sends a request and returns the response's error code.
-    fn code(&mut self, request: &str, body: &str) -> i64 {
-        let answer = self.ask(request, body);
-        let (json, status) = answer.rsplit_once(' ').expect("a status");
-        let code = Json::parse(json).ok().and_then(|json| json.field("error_code")?.integer()).expect(&answer);
-        assert!(code.to_string().starts_with(status), "{answer}");
+    fn error_code(&mut self, request: &str, body: &str) -> i64 {
+        let response = self.request(request, body);
+        let (json, status) = response.rsplit_once(' ').expect("a status");
+        let code = Json::parse(json).ok().and_then(|json| json.field("error_code")?.integer()).expect(&response);
+        assert!(code.to_string().starts_with(status), "{response}");
         code
     }
 }
 
 /// Returns a record schema with these fields. `a` is an int, and `a?` is an int with a default.
-pub(crate) fn record(fields: &str) -> String {
+pub(crate) fn record_schema(fields: &str) -> String {
     let field = |name: &str| match name.strip_suffix('?') {
         Some(name) => format!(r#"{{"name":"{name}","type":"int","default":0}}"#),
         None => format!(r#"{{"name":"{name}","type":"int"}}"#),
@@ -77,7 +77,7 @@ fn a_schema_has_one_id_in_all_subjects_and_a_version_in_each() {
     let mut shell = Shell::new(1);
     let (int, long) = (body(r#"{ "type": "int" }"#), body("\"long\""));
     let first = r#"{"subject":"b","version":1,"id":1,"schema":"\"int\""}"#;
-    for (request, body, answer) in [
+    for (request, body, expected) in [
         ("GET /subjects", "", "[]"),
         ("POST /subjects/b/versions", &*int, r#"{"id":1}"#),
         ("POST /subjects/b/versions", &long, r#"{"id":2}"#),
@@ -102,14 +102,14 @@ fn a_schema_has_one_id_in_all_subjects_and_a_version_in_each() {
         ("DELETE /config", "", r#"{"compatibilityLevel":"FULL"}"#),
         ("GET /config", "", r#"{"compatibilityLevel":"BACKWARD"}"#),
     ] {
-        assert_eq!(shell.ask(request, body), format!("{answer} 200"), "{request}");
+        assert_eq!(shell.request(request, body), format!("{expected} 200"), "{request}");
     }
 }
 
 #[test]
 fn errors_have_confluents_codes() {
     let mut shell = Shell::new(1);
-    shell.ask("POST /subjects/s/versions", &body("\"int\""));
+    shell.request("POST /subjects/s/versions", &body("\"int\""));
     for (request, body, code) in [
         ("GET /subjects/none/versions", "", 40401),
         ("GET /subjects/s/versions/2", "", 40402),
@@ -129,9 +129,9 @@ fn errors_have_confluents_codes() {
         ("GET /nothing", "", 404),
         ("PUT /subjects", "", 405),
     ] {
-        assert_eq!(shell.code(request, body), code, "{request} {body}");
+        assert_eq!(shell.error_code(request, body), code, "{request} {body}");
     }
-    assert!(shell.typed("curl -d '{}' localhost:8081/subjects/s/versions").contains("415 Unsupported Media Type"));
+    assert!(shell.run_line("curl -d '{}' localhost:8081/subjects/s/versions").contains("415 Unsupported Media Type"));
 }
 
 #[test]
@@ -148,16 +148,16 @@ fn each_compatibility_level_checks_the_right_direction_and_versions() {
         ("FULL_TRANSITIVE", [true, false, false, false, true]),
         ("NONE", [true; 5]),
     ] {
-        shell.ask(&format!("PUT /config/{level}"), &format!(r#"{{"compatibility":"{level}"}}"#));
+        shell.request(&format!("PUT /config/{level}"), &format!(r#"{{"compatibility":"{level}"}}"#));
         for fields in ["a", "a? b?"] {
-            assert!(shell.ask(&format!("POST /subjects/{level}/versions"), &body(&record(fields))).ends_with(" 200"));
+            assert!(shell.request(&format!("POST /subjects/{level}/versions"), &body(&record_schema(fields))).ends_with(" 200"));
         }
-        let mut fits = |schema: &str| {
-            shell.ask(&format!("POST /compatibility/subjects/{level}/versions"), &body(schema)).contains("true")
+        let mut is_compatible = |schema: &str| {
+            shell.request(&format!("POST /compatibility/subjects/{level}/versions"), &body(schema)).contains("true")
         };
-        assert_eq!(candidates.map(|fields| fits(&record(fields))), accepted, "{level}");
+        assert_eq!(candidates.map(|fields| is_compatible(&record_schema(fields))), accepted, "{level}");
         // Widening int to long is only backward compatible.
-        let is_wider = fits(&record("a? b?").replace("int", "long"));
+        let is_wider = is_compatible(&record_schema("a? b?").replace("int", "long"));
         assert_eq!(is_wider, level == "NONE" || level.starts_with("BACKWARD"), "{level}");
     }
 }
@@ -166,7 +166,7 @@ fn each_compatibility_level_checks_the_right_direction_and_versions() {
 fn a_deleted_schema_keeps_its_id_until_it_is_permanently_deleted() {
     let mut shell = Shell::new(1);
     let (int, long) = (body("\"int\""), body("\"long\""));
-    for (request, body, answer) in [
+    for (request, body, expected) in [
         ("POST /subjects/s/versions", &*int, r#"{"id":1} 200"#),
         ("POST /subjects/s/versions", &long, r#"{"id":2} 200"#),
         ("PUT /config/s", r#"{"compatibility":"NONE"}"#, " 200"),
@@ -185,8 +185,8 @@ fn a_deleted_schema_keeps_its_id_until_it_is_permanently_deleted() {
         ("POST /subjects/s/versions", &int, r#"{"id":3} 200"#),
         ("GET /subjects/s/versions", "", "[1] 200"),
     ] {
-        let got = shell.ask(request, body);
-        assert!(got.contains(answer), "{request}: {got}");
+        let response = shell.request(request, body);
+        assert!(response.contains(expected), "{request}: {response}");
     }
 }
 
@@ -194,41 +194,41 @@ fn a_deleted_schema_keeps_its_id_until_it_is_permanently_deleted() {
 fn all_state_is_restored_after_a_crash() {
     let mut shell = Shell::new(3);
     for (subject, schema) in [("a", "\"int\""), ("a", "\"long\""), ("b", "\"string\""), ("c", "\"bytes\"")] {
-        shell.ask(&format!("POST /subjects/{subject}/versions"), &body(schema));
+        shell.request(&format!("POST /subjects/{subject}/versions"), &body(schema));
     }
-    shell.ask("PUT /config/a", r#"{"compatibility":"FULL"}"#);
-    shell.ask("DELETE /subjects/b", "");
-    shell.ask("DELETE /subjects/a/versions/1", "");
-    let look = |shell: &mut Shell| {
-        ["/schemas", "/schemas?deleted=true", "/config/a"].map(|path| shell.ask(&format!("GET {path}"), ""))
+    shell.request("PUT /config/a", r#"{"compatibility":"FULL"}"#);
+    shell.request("DELETE /subjects/b", "");
+    shell.request("DELETE /subjects/a/versions/1", "");
+    let read_state = |shell: &mut Shell| {
+        ["/schemas", "/schemas?deleted=true", "/config/a"].map(|path| shell.request(&format!("GET {path}"), ""))
     };
-    let before = look(&mut shell);
-    shell.typed("crash registry");
-    assert!(shell.ask("GET /subjects", "").contains("curl: (7) Failed to connect to localhost port 8081"));
-    shell.typed("crash leader(_schemas-0)");
-    shell.typed("start registry");
-    assert_eq!(look(&mut shell), before);
-    assert_eq!(shell.ask("POST /subjects/d/versions", &body("\"null\"")), r#"{"id":5} 200"#);
-    assert!(shell.0.world().laws().iter().all(|law| law.breach.is_none()));
+    let before = read_state(&mut shell);
+    shell.run_line("crash registry");
+    assert!(shell.request("GET /subjects", "").contains("curl: (7) Failed to connect to localhost port 8081"));
+    shell.run_line("crash leader(_schemas-0)");
+    shell.run_line("start registry");
+    assert_eq!(read_state(&mut shell), before);
+    assert_eq!(shell.request("POST /subjects/d/versions", &body("\"null\"")), r#"{"id":5} 200"#);
+    assert!(shell.0.world().guarantees().iter().all(|law| law.breach.is_none()));
 }
 
 #[test]
 fn without_its_broker_the_registry_serves_reads_but_not_writes() {
     let mut shell = Shell::new(1);
-    shell.ask("POST /subjects/a/versions", &body("\"int\""));
-    shell.typed("cut registry broker 1");
-    assert_eq!(shell.code("POST /subjects/b/versions", &body("\"long\"")), 50002);
-    assert_eq!(shell.ask("GET /subjects", ""), r#"["a"] 200"#);
+    shell.request("POST /subjects/a/versions", &body("\"int\""));
+    shell.run_line("cut registry broker 1");
+    assert_eq!(shell.error_code("POST /subjects/b/versions", &body("\"long\"")), 50002);
+    assert_eq!(shell.request("GET /subjects", ""), r#"["a"] 200"#);
     // The write that timed out still arrives. The next write must see it, or two schemas would get the same ID.
-    shell.typed("heal");
-    assert_eq!(shell.ask("POST /subjects/c/versions", &body("\"string\"")), r#"{"id":3} 200"#);
-    assert_eq!(shell.ask("GET /subjects", ""), r#"["a","b","c"] 200"#);
+    shell.run_line("heal");
+    assert_eq!(shell.request("POST /subjects/c/versions", &body("\"string\"")), r#"{"id":3} 200"#);
+    assert_eq!(shell.request("GET /subjects", ""), r#"["a","b","c"] 200"#);
 }
 
 #[test]
 fn curl_errors_match_the_real_curl() {
     let mut shell = Shell::new(1);
-    for (line, said) in [
+    for (line, expected) in [
         ("curl -s schema-registry:8081/subjects | jq length", "0\n"),
         ("curl -f localhost:8081/x", "curl: (22) The requested URL returned error: 404\n"),
         ("curl -so /dev/null -w '%{http_code}\\n' localhost:8081/x", "404\n"),
@@ -248,7 +248,7 @@ fn curl_errors_match_the_real_curl() {
         ("pause registry", ""),
         ("curl -m 2 localhost:8081", "curl: (28) Operation timed out after 2000 milliseconds with 0 bytes received\n"),
     ] {
-        assert_eq!(shell.typed(line), said, "{line}");
+        assert_eq!(shell.run_line(line), expected, "{line}");
     }
 }
 
@@ -258,29 +258,29 @@ fn arbitrary_requests_and_records_never_crash_the_registry() {
     let mut mutated = |text: &str| mutated_text(text, &mut rng).replace(['\n', '\r', '\0'], "");
     let paths = ["/subjects/s/versions", "/subjects/s/versions/1?permanent=true", "/config/s", "/schemas/ids/1"];
     for n in 0..120 {
-        let (method, path, body) = (["POST", "DELETE", "GET"][n % 3], paths[n % 4], body(&record("a b?")));
+        let (method, path, body) = (["POST", "DELETE", "GET"][n % 3], paths[n % 4], body(&record_schema("a b?")));
         let (path, body) = if n % 5 < 2 { (mutated(path), body) } else { (path.to_owned(), mutated(&body)) };
-        shell.ask(&format!("{method} /{path}"), &body);
+        shell.request(&format!("{method} /{path}"), &body);
     }
-    shell.typed("producer p --topic _schemas");
+    shell.run_line("producer p --topic _schemas");
     for _ in 0..200 {
         let key = mutated(r#"{"keytype":"SCHEMA","subject":"t","version":2147483647,"magic":1}"#);
         let value = mutated(r#"{"subject":"t","version":1,"id":2147483647,"schema":"\"int\"","deleted":false}"#);
-        shell.typed(&format!("send p key='{key}' value='{value}'"));
+        shell.run_line(&format!("send p key='{key}' value='{value}'"));
     }
     shell.wait(1);
-    assert_eq!(shell.ask("GET /schemas/types", ""), r#"["AVRO"] 200"#);
+    assert_eq!(shell.request("GET /schemas/types", ""), r#"["AVRO"] 200"#);
 }
 
 #[test]
 fn a_query_parameter_is_used_or_reported() {
     let mut shell = Shell::new(1);
     for (subject, schema) in [("gone", "\"int\""), ("live", "\"int\""), ("live", "\"long\"")] {
-        shell.ask(&format!("POST /subjects/{subject}/versions"), &body(schema));
+        shell.request(&format!("POST /subjects/{subject}/versions"), &body(schema));
     }
-    shell.ask("DELETE /subjects/gone", "");
-    shell.ask("DELETE /subjects/live/versions/1", "");
-    for (path, answer) in [
+    shell.request("DELETE /subjects/gone", "");
+    shell.request("DELETE /subjects/live/versions/1", "");
+    for (path, expected) in [
         ("/subjects?deletedOnly=true", r#"["gone"]"#),
         ("/subjects?subjectPrefix=:*:", r#"["live"]"#),
         ("/subjects/live/versions?deletedOnly=true", "[1]"),
@@ -288,24 +288,24 @@ fn a_query_parameter_is_used_or_reported() {
         ("/mode/live?defaultToGlobal=true", r#"{"mode":"READWRITE"}"#),
         ("/subjects/gone/versions/1/referencedby", "[]"),
     ] {
-        assert_eq!(shell.ask(&format!("GET {path}"), ""), format!("{answer} 200"), "{path}");
+        assert_eq!(shell.request(&format!("GET {path}"), ""), format!("{expected} 200"), "{path}");
     }
     let long = body("\"long\"");
-    assert_eq!(shell.ask("POST /subjects/live/versions?normalize=false", &long), r#"{"id":2} 200"#);
-    for (request, body, unread) in [
+    assert_eq!(shell.request("POST /subjects/live/versions?normalize=false", &long), r#"{"id":2} 200"#);
+    for (request, body, unsimulated) in [
         ("POST /subjects/live/versions?normalize=true", &*long, "normalize"),
         ("GET /schemas/ids/2?fetchMaxId=true&format=resolved", "", "fetchMaxId, format"),
         ("GET /subjects?deleted=true&limit=1", "", "limit"),
     ] {
-        let answer = shell.ask(request, body);
-        assert!(answer.contains(&format!("aren't simulated for this request: {unread}.")), "{answer}");
+        let response = shell.request(request, body);
+        assert!(response.contains(&format!("aren't simulated for this request: {unsimulated}.")), "{response}");
     }
     for (request, body) in [
         ("GET /subjects/:.staging:live/versions", ""),
         ("GET /subjects/live/metadata", ""),
         ("POST /subjects/new/versions", r#"{"schema":"\"int\"","id":7}"#),
     ] {
-        assert_eq!(shell.code(request, body), 501, "{request}");
+        assert_eq!(shell.error_code(request, body), 501, "{request}");
     }
 }
 
@@ -322,7 +322,7 @@ fn the_registry_exits_if_its_topic_is_unsuitable() {
         let mut shell = Shell(Runner::new(Script::parse(&script).expect("a script"), 1));
         shell.0.finish();
         let status: String = shell.0.outputs().iter().filter_map(|output| output.printed()).collect();
-        let response = shell.ask("GET /subjects", "");
+        let response = shell.request("GET /subjects", "");
         assert!(response == expected || status.contains(expected) && !response.ends_with("200"), "{status}{response}");
     }
 }
@@ -331,7 +331,7 @@ fn the_registry_exits_if_its_topic_is_unsuitable() {
 fn a_rejected_method_gets_the_allowed_ones() {
     let mut registry = Shell::new(1);
     for (path, allowed) in [("subjects", "GET"), ("subjects/a", "POST, DELETE"), ("config", "GET, PUT, DELETE")] {
-        let response = registry.typed(&format!("curl -si -X PATCH localhost:8081/{path}"));
+        let response = registry.run_line(&format!("curl -si -X PATCH localhost:8081/{path}"));
         assert!(response.contains(" 405 ") && response.contains(&format!("Allow: {allowed}\n")), "{response}");
     }
 }

@@ -20,17 +20,17 @@ fn every_task_has_one_owner_among_the_most_caught_up_instances() {
         };
         let mut clients: Vec<Client> = (0..count).map(|_| client()).collect();
         let limits = Limits { standbys: rng.below(3) as usize, acceptable_lag: 10, warmups: 2 };
-        let probes = assign(&mut clients, &stateful, &stateless, limits);
+        let needs_probing = assign(&mut clients, &stateful, &stateless, limits);
         for task in stateless.iter().chain(&stateful) {
             let owners: Vec<&Client> = clients.iter().filter(|client| client.active.contains(task)).collect();
             assert!(matches!(owners[..], [owner] if !owner.standby.contains(task)), "{task}: {clients:?}");
-            let least = clients.iter().filter_map(|client| client.lags.get(task)).min();
-            assert!(least.is_none_or(|least| owners[0].lags[task] <= *least.max(&10)), "{task}: {clients:?}");
+            let min_lag = clients.iter().filter_map(|client| client.lags.get(task)).min();
+            assert!(min_lag.is_none_or(|min_lag| owners[0].lags[task] <= *min_lag.max(&10)), "{task}: {clients:?}");
         }
         let standbys: usize = clients.iter().map(|client| client.standby.len()).sum();
         let configured = stateful.len() * limits.standbys.min(count - 1);
         assert!((configured..=configured + limits.warmups).contains(&standbys), "{clients:?}");
         let loads = || clients.iter().map(|client| client.active.len());
-        assert!(probes || loads().max() <= loads().min().map(|least| least + 1), "{clients:?}");
+        assert!(needs_probing || loads().max() <= loads().min().map(|least| least + 1), "{clients:?}");
     }
 }

@@ -1,21 +1,21 @@
 //! Tests whether counts stay correct after faults.
 
-use super::{CLUSTER, QUICK, holds, run};
+use super::{CLUSTER, SHORT_SESSION_TIMEOUT, run_and_check, run};
 use kafka_terrarium::base::{Rng, TopicPartition};
 use kafka_terrarium::machine::Mutant;
 
 /// Returns a script in which two instances count a steady stream through a repartition topic, and both have committed.
-fn counting(properties: &str) -> String {
+fn counting_script(properties: &str) -> String {
     format!(
         "{CLUSTER}kafka-topics.sh --create --topic in --partitions 2\nproducer p --topic in --rate 10/s --keys uniform:20\n\
-         streams app --from in --map key=key --group-by key --count --instances 2 {QUICK} {properties}\n\
+         streams app --from in --map key=key --group-by key --count --instances 2 {SHORT_SESSION_TIMEOUT} {properties}\n\
          run until tasks(app-1) != {{}} and tasks(app-2) != {{}} and counted(app) > 0 within 20s\nrun 6s\n"
     )
 }
 
 const SETTLE: &str = "close p\nrun 40s\nexpect lag(app) = 0\n";
 
-const RIGHT: &str = "expect counted(app) = acked(p) and overcount(app) = 0\n";
+const EXPECT_EXACT_COUNT: &str = "expect counted(app) = acked(p) and overcount(app) = 0\n";
 
 /// Matches the table in the recording: reprocessed source records are counted twice, and without the cache, the others
 /// are too.
@@ -25,7 +25,7 @@ fn at_least_once_overcounts_like_real_kafka_streams() {
         let properties = format!("--property commit.interval.ms=5000 --property statestore.cache.max.bytes={cache}");
         let crash = "run until requests(OffsetCommit, app-2) = 3 within 20s\nrun 3s\nclose p\nrun 1s\n\
                      crash instance app-2\nrun 20s\nexpect overcount(app) = counted(app) - acked(p)\n";
-        let runner = holds(&(counting(&properties) + crash), 1);
+        let runner = run_and_check(&(counting_script(&properties) + crash), 1);
         let world = runner.world();
         let written = |topic: &str| -> i64 {
             (0..2)
@@ -33,30 +33,30 @@ fn at_least_once_overcounts_like_real_kafka_streams() {
                 .map(|log| log.log_end_offset())
                 .sum()
         };
-        let source_again = written("app-counts-repartition") - written("in");
-        let all_again = world.duplicates("app") as i64;
-        assert!(0 < source_again && source_again < all_again, "{source_again} of {all_again}");
-        assert_eq!(world.overcount("app"), Some(if cache > 0 { source_again } else { all_again }));
+        let source_duplicates = written("app-counts-repartition") - written("in");
+        let all_duplicates = world.duplicates("app") as i64;
+        assert!(0 < source_duplicates && source_duplicates < all_duplicates, "{source_duplicates} of {all_duplicates}");
+        assert_eq!(world.overcount("app"), Some(if cache > 0 { source_duplicates } else { all_duplicates }));
     }
 }
 
 #[test]
 fn a_clean_stop_counts_nothing_twice_and_does_not_leave_the_group() {
     let stop = "stop instance app-2\nrun 4s\nexpect requests(LeaveGroup) = 0 and counted(app) = none\n";
-    holds(&(counting("") + stop + SETTLE + RIGHT + "expect duplicates(app) = 0\n"), 1);
+    run_and_check(&(counting_script("") + stop + SETTLE + EXPECT_EXACT_COUNT + "expect duplicates(app) = 0\n"), 1);
 }
 
 #[test]
 fn the_changelog_is_restored_in_full_only_after_a_disk_loss() {
     let script = format!(
         "{CLUSTER}kafka-topics.sh --create --topic in\nproducer p --topic in --burst 50/1h --keys uniform:5\n\
-         streams app --from in --group-by key --count {QUICK} --property statestore.cache.max.bytes=0\n\
+         streams app --from in --group-by key --count {SHORT_SESSION_TIMEOUT} --property statestore.cache.max.bytes=0\n\
          run until counted(app) = 50 within 10s\nrestart instance app-1\nrun 10s\n\
          expect restored(app-1) = 0 and counted(app) = 50\n\
          crash instance app-1\nreplace disk instance app-1\nstart instance app-1\nrun 10s\n\
          expect restored(app-1) = 50 and counted(app) = 50\n"
     );
-    holds(&script, 1);
+    run_and_check(&script, 1);
 }
 
 #[test]
@@ -68,9 +68,9 @@ fn an_instance_that_lags_too_far_warms_up_before_it_gets_a_task() {
          --property acceptable.recovery.lag=10 --property probing.rebalance.interval.ms=60000\n\
          run 5s\nstreams app --instances 2\nrun 55s\n\
          expect tasks(app-1) = {{0_0,0_1}} and tasks(app-2) = {{}} and standbys(app-2) != {{}}\nrun 15s\n\
-         expect tasks(app-2) != {{}} and standbys(app-2) = {{}} and restored(app-2) = 0\n{RIGHT}"
+         expect tasks(app-2) != {{}} and standbys(app-2) = {{}} and restored(app-2) = 0\n{EXPECT_EXACT_COUNT}"
     );
-    holds(&script, 1);
+    run_and_check(&script, 1);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn an_open_transaction_blocks_the_successor_until_it_times_out() {
                       --property transaction.timeout.ms=20000";
     let crash = "run until requests(EndTxn, app-2) = 5 within 20s\nrun 1500ms\ncrash instance app-2\nrun 12s\n\
                  expect members(app) = {app-1-StreamThread-1-consumer} and counted(app) = none\nrun until counted(app) != none within 20s\n";
-    holds(&(counting(properties) + crash + SETTLE + RIGHT + "expect duplicates(app) > 0\n"), 1);
+    run_and_check(&(counting_script(properties) + crash + SETTLE + EXPECT_EXACT_COUNT + "expect duplicates(app) > 0\n"), 1);
 }
 
 #[test]
@@ -96,27 +96,27 @@ fn exactly_once_counts_correctly_after_any_faults() {
     for seed in 1..=FAULTS.len() as u64 {
         let mut rng = Rng::stream(seed, "faults");
         let (cache, standbys) = (rng.below(2) * 1_000_000, rng.below(2));
-        let mut script = counting(&format!(
+        let mut script = counting_script(&format!(
             "--exactly-once --property commit.interval.ms=700 --property statestore.cache.max.bytes={cache} \
              --property num.standby.replicas={standbys}"
         ));
         for kind in [seed - 1, rng.below(7), rng.below(7)] {
-            let (fault, end) = FAULTS[kind as usize];
-            let lines = format!("{fault}\nrun {}ms\n{end}\nrun {}ms\n", rng.below(14_000), 2_000 + rng.below(8_000));
+            let (fault, recovery) = FAULTS[kind as usize];
+            let lines = format!("{fault}\nrun {}ms\n{recovery}\nrun {}ms\n", rng.below(14_000), 2_000 + rng.below(8_000));
             script += &lines.replace('X', ["app-1", "app-2"][rng.below(2) as usize]);
         }
-        holds(&(script + "run 20s\n" + SETTLE + RIGHT), seed);
+        run_and_check(&(script + "run 20s\n" + SETTLE + EXPECT_EXACT_COUNT), seed);
     }
 }
 
 #[test]
 fn counted_once_breaks_when_a_task_does_not_wait_for_its_state() {
-    let script = counting("--exactly-once --property commit.interval.ms=500") + "crash instance app-2\nrun 25s\n";
-    let laws = run(&script, 1, Some(Mutant::TaskRunsBeforeItIsRestored)).world().laws();
-    let broken: Vec<_> = laws.iter().filter_map(|law| Some((&*law.name, &law.breach.as_ref()?.what))).collect();
+    let script = counting_script("--exactly-once --property commit.interval.ms=500") + "crash instance app-2\nrun 25s\n";
+    let guarantees = run(&script, 1, Some(Mutant::TaskRunsBeforeItIsRestored)).world().guarantees();
+    let broken: Vec<_> = guarantees.iter().filter_map(|guarantee| Some((&*guarantee.name, &guarantee.breach.as_ref()?.what))).collect();
     assert!(
         matches!(broken[..], [("counted-once", what)] if what.contains("but the committed total was")),
         "{broken:?}"
     );
-    holds(&script, 1);
+    run_and_check(&script, 1);
 }

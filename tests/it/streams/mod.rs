@@ -3,7 +3,7 @@
 mod assignor;
 mod faults;
 mod operators;
-mod reading;
+mod parsing;
 
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::machine::Mutant;
@@ -16,7 +16,7 @@ const CLUSTER: &str = "cluster --brokers 1 --controllers combined --network late
                        --set group.initial.rebalance.delay.ms=0\n";
 
 /// Detects a dead instance after six seconds.
-const QUICK: &str = "--property session.timeout.ms=6000 --property heartbeat.interval.ms=1000";
+const SHORT_SESSION_TIMEOUT: &str = "--property session.timeout.ms=6000 --property heartbeat.interval.ms=1000";
 
 /// Runs a script to the end.
 fn run(script: &str, seed: u64, mutant: Option<Mutant>) -> Runner {
@@ -30,15 +30,15 @@ fn run(script: &str, seed: u64, mutant: Option<Mutant>) -> Runner {
 }
 
 /// Runs a script and asserts that all expectations and guarantees hold.
-fn holds(script: &str, seed: u64) -> Runner {
+fn run_and_check(script: &str, seed: u64) -> Runner {
     let runner = run(script, seed, None);
-    let broken: Vec<_> = runner.world().laws().into_iter().filter(|law| law.breach.is_some()).collect();
-    let failed = |output: &Output| match &output.said {
-        CommandResult::Failed(why) | CommandResult::Refused(why) => Some(format!("{}: {why}", output.text)),
+    let broken: Vec<_> = runner.world().guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).collect();
+    let describe_failure = |output: &Output| match &output.said {
+        CommandResult::Failed(reason) | CommandResult::Refused(reason) => Some(format!("{}: {reason}", output.text)),
         _ => None,
     };
     let stopped = runner.stopped().map(ToString::to_string);
-    let failures: Vec<String> = runner.outputs().iter().filter_map(failed).chain(stopped).collect();
+    let failures: Vec<String> = runner.outputs().iter().filter_map(describe_failure).chain(stopped).collect();
     assert!(failures.is_empty() && broken.is_empty(), "seed {seed}: {failures:#?}\n{broken:?}\n{script}");
     runner
 }

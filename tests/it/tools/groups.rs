@@ -1,7 +1,7 @@
 //! Replays the recorded group commands against a mock cluster whose coordinators have the same groups as the real ones.
 
-use super::lab::{Cluster, run};
-use super::{SESSION, comparable, is_of_groups, recorded_form, replaced, strings, text};
+use super::lab::{MockCluster, run};
+use super::{SESSION, normalize, is_group_command, to_recorded_format, regex_replace, strings, text};
 use kafka_terrarium::tools::Invocation;
 use kafka_terrarium::wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
 use kafka_terrarium::wire::messages::delete_groups_response::DeletableGroupResult;
@@ -50,17 +50,17 @@ struct Group {
 struct MockGroupCluster {
     groups: BTreeMap<String, Group>,
     /// The number of partitions of `orders`. `keyed` has one.
-    orders: i32,
+    orders_partitions: i32,
 }
 
 impl MockGroupCluster {
     fn new() -> Self {
         let names = CONSOLE_CONSUMERS.map(|number| (format!("console-consumer-{number}"), Group::default()));
-        Self { groups: BTreeMap::from(names), orders: 5 }
+        Self { groups: BTreeMap::from(names), orders_partitions: 5 }
     }
 
     /// Applies whatever happened before the command with this ID.
-    fn before(&mut self, id: &str) {
+    fn prepare_for(&mut self, id: &str) {
         let committed = |first: i64| (0..5).map(move |p| (("orders".to_owned(), p), if p == 0 { first } else { 0 }));
         match id {
             "live-72" => {
@@ -71,17 +71,17 @@ impl MockGroupCluster {
             // By now, empty groups without offsets have expired, and the topic has one more partition.
             "more-63" => {
                 self.groups.clear();
-                self.orders = 6;
+                self.orders_partitions = 6;
             }
             _ => {}
         }
     }
 
-    fn answer(&mut self, request: &RequestKind) -> Option<ResponseKind> {
+    fn respond(&mut self, request: &RequestKind) -> Option<ResponseKind> {
         Some(match request {
             RequestKind::Metadata(request) => self.metadata(request).into(),
             RequestKind::DescribeTopicPartitions(request) => {
-                let topic = |asked: &TopicRequest| self.described_topic(&asked.name);
+                let topic = |requested: &TopicRequest| self.described_topic(&requested.name);
                 let topics = request.topics.iter().map(topic).collect();
                 DescribeTopicPartitionsResponse::default().with_topics(topics).with_next_cursor(None).into()
             }
@@ -124,7 +124,7 @@ impl MockGroupCluster {
 
     fn partitions(&self, topic: &str) -> i32 {
         match topic {
-            "orders" => self.orders,
+            "orders" => self.orders_partitions,
             "keyed" => 1,
             _ => 0,
         }
@@ -145,14 +145,14 @@ impl MockGroupCluster {
             let topic = MetadataResponseTopic::default().with_name(Some(name)).with_error_code(error.0);
             topic.with_partitions(partitions)
         };
-        let asked = match &request.topics {
+        let requested = match &request.topics {
             Some(topics) => topics.iter().filter_map(|topic| topic.name.clone()).collect(),
             None => ["keyed", "orders"].map(|name| TopicName(StrBytes::from_static_str(name))).to_vec(),
         };
         MetadataResponse::default()
             .with_brokers((1..=3).map(broker).collect())
             .with_controller_id(BrokerId(1))
-            .with_topics(asked.into_iter().map(topic).collect())
+            .with_topics(requested.into_iter().map(topic).collect())
     }
 
     fn described_topic(&self, name: &TopicName) -> DescribeTopicPartitionsResponseTopic {
@@ -167,12 +167,12 @@ impl MockGroupCluster {
     }
 
     fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
-        let wanted = |filter: &[StrBytes], what: &str| {
-            filter.is_empty() || filter.iter().any(|one| one.eq_ignore_ascii_case(what))
+        let matches_filter = |filter: &[StrBytes], value: &str| {
+            filter.is_empty() || filter.iter().any(|entry| entry.eq_ignore_ascii_case(value))
         };
         let listed = self.groups.iter().filter_map(|(id, group)| {
             let kind = if group.is_consumer_protocol { "consumer" } else { "classic" };
-            let is_wanted = wanted(&request.states_filter, "Empty") && wanted(&request.types_filter, kind);
+            let is_wanted = matches_filter(&request.states_filter, "Empty") && matches_filter(&request.types_filter, kind);
             let protocol = if group.is_simple { "" } else { "consumer" };
             let listed = ListedGroup::default()
                 .with_group_id(bytes(id).into())
@@ -186,13 +186,13 @@ impl MockGroupCluster {
 
     fn consumer_group(&self, id: &GroupId) -> ConsumerGroup {
         let described = ConsumerGroup::default().with_group_id(id.clone());
-        let refused = |message: String| {
+        let rejected = |message: String| {
             let error = ErrorCode::GROUP_ID_NOT_FOUND.0;
             described.clone().with_error_code(error).with_error_message(Some(bytes(&message)))
         };
         match self.groups.get(&***id) {
-            None => refused(format!("Group {} not found.", **id)),
-            Some(group) if !group.is_consumer_protocol => refused(format!("Group {} is not a consumer group.", **id)),
+            None => rejected(format!("Group {} not found.", **id)),
+            Some(group) if !group.is_consumer_protocol => rejected(format!("Group {} is not a consumer group.", **id)),
             Some(_) => described.with_group_state(bytes("Empty")).with_assignor_name(bytes("uniform")),
         }
     }
@@ -212,48 +212,48 @@ impl MockGroupCluster {
     }
 
     fn fetch(&self, request: &OffsetFetchRequest) -> OffsetFetchResponse {
-        let nothing = Group::default();
-        let groups = request.groups.iter().map(|asked| {
-            let group = self.groups.get(&**asked.group_id).unwrap_or(&nothing);
+        let empty_group = Group::default();
+        let groups = request.groups.iter().map(|requested_group| {
+            let group = self.groups.get(&**requested_group.group_id).unwrap_or(&empty_group);
             let topic = |(topic, index): (&str, i32), offset: i64| {
                 let partition = OffsetFetchResponsePartitions::default().with_partition_index(index);
                 let partition = partition.with_committed_offset(offset);
-                let found = OffsetFetchResponseTopics::default().with_name(TopicName(bytes(topic)));
-                found.with_partitions(vec![partition])
+                let response = OffsetFetchResponseTopics::default().with_name(TopicName(bytes(topic)));
+                response.with_partitions(vec![partition])
             };
-            let topics = match &asked.topics {
-                None => group.committed.iter().map(|((name, index), at)| topic((name.as_str(), *index), *at)).collect(),
+            let topics = match &requested_group.topics {
+                None => group.committed.iter().map(|((name, index), offset)| topic((name.as_str(), *index), *offset)).collect(),
                 Some(topics) => topics
                     .iter()
-                    .flat_map(|asked| asked.partition_indexes.iter().map(|index| (asked.name.to_string(), *index)))
+                    .flat_map(|requested_topic| requested_topic.partition_indexes.iter().map(|index| (requested_topic.name.to_string(), *index)))
                     .map(|tp| topic((tp.0.as_str(), tp.1), group.committed.get(&tp).copied().unwrap_or(-1)))
                     .collect(),
             };
-            OffsetFetchResponseGroup::default().with_group_id(asked.group_id.clone()).with_topics(topics)
+            OffsetFetchResponseGroup::default().with_group_id(requested_group.group_id.clone()).with_topics(topics)
         });
         OffsetFetchResponse::default().with_groups(groups.collect())
     }
 
     fn list_offsets(&self, request: &ListOffsetsRequest) -> ListOffsetsResponse {
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let end = match (&**topic.name, asked.partition_index) {
+            let partitions = topic.partitions.iter().map(|requested| {
+                let end = match (&**topic.name, requested.partition_index) {
                     ("orders", 0) => 4,
                     ("keyed", 0) => 3,
                     _ => 0,
                 };
                 // The records' timestamps are from the time of the recording.
-                let offset = match asked.timestamp {
+                let offset = match requested.timestamp {
                     -1 => end,
                     -2 => 0,
                     time if end > 0 && time < super::lab::START_MS => 0,
                     _ => -1,
                 };
-                let found = ListOffsetsPartitionResponse::default().with_partition_index(asked.partition_index);
-                found.with_offset(offset).with_timestamp(if offset < 0 { -1 } else { asked.timestamp.max(-1) })
+                let response = ListOffsetsPartitionResponse::default().with_partition_index(requested.partition_index);
+                response.with_offset(offset).with_timestamp(if offset < 0 { -1 } else { requested.timestamp.max(-1) })
             });
-            let found = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
-            found.with_partitions(partitions.collect())
+            let response = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
+            response.with_partitions(partitions.collect())
         });
         ListOffsetsResponse::default().with_topics(topics.collect())
     }
@@ -299,8 +299,8 @@ const ENDLESS_LOOKUP: &str = "more-92";
 
 /// Normalizes the output that varies between runs. Groups are listed in hash map order, and one column's width depends
 /// on the coordinator's host and port.
-fn in_order(args: &[String], output: &str) -> String {
-    let text = replaced(output, r"(\{broker \d\}  \(\d\)) +", "$1 ");
+fn normalize_order(args: &[String], output: &str) -> String {
+    let text = regex_replace(output, r"(\{broker \d\}  \(\d\)) +", "$1 ");
     if !args.iter().any(|arg| arg == "--list" || arg == "--all-groups") {
         return text;
     }
@@ -312,30 +312,30 @@ fn in_order(args: &[String], output: &str) -> String {
 #[test]
 fn group_tool_output_matches_kafka() {
     let session: Value = serde_json::from_str(SESSION).expect("the session");
-    let played = RefCell::new(MockGroupCluster::new());
-    let cluster = Cluster::new(|request| played.borrow_mut().answer(request));
-    let (mut wrong, mut count) = (Vec::new(), 0);
-    for entry in session.as_array().expect("steps").iter().filter(|entry| is_of_groups(entry)) {
+    let mock = RefCell::new(MockGroupCluster::new());
+    let cluster = MockCluster::new(|request| mock.borrow_mut().respond(request));
+    let (mut mismatches, mut count) = (Vec::new(), 0);
+    for entry in session.as_array().expect("steps").iter().filter(|entry| is_group_command(entry)) {
         let id = text(&entry["id"]);
-        played.borrow_mut().before(id);
+        mock.borrow_mut().prepare_for(id);
         let args: Vec<String> =
             strings(&entry["args"]).map(|arg| arg.replace("{bs}", crate::tools::BOOTSTRAP_SERVER)).collect();
         let stdin = entry["stdin"].as_str().map(str::to_owned);
         let invocation =
             Invocation { tool: text(&entry["tool"]).to_owned(), args: args.clone(), stdin, ..Invocation::default() };
         let (output, _) = run(invocation, Some(&cluster)).expect("the tool ends");
-        for (what, ours, kafkas) in [
-            ("stdout", in_order(&args, &recorded_form(&output.stdout)), in_order(&args, text(&entry["stdout"]))),
-            ("stderr", in_order(&args, &recorded_form(&output.stderr)), in_order(&args, text(&entry["stderr"]))),
+        for (stream, actual, expected) in [
+            ("stdout", normalize_order(&args, &to_recorded_format(&output.stdout)), normalize_order(&args, text(&entry["stdout"]))),
+            ("stderr", normalize_order(&args, &to_recorded_format(&output.stderr)), normalize_order(&args, text(&entry["stderr"]))),
             ("exit", output.exit.to_string(), entry["exit"].to_string()),
         ] {
             count += 1;
-            if id != ENDLESS_LOOKUP && comparable("", &ours) != comparable("", &kafkas) {
+            if id != ENDLESS_LOOKUP && normalize("", &actual) != normalize("", &expected) {
                 let line = args.join(" ");
-                wrong.push(format!("{} {line}\n--- {what}, ours:\n{ours}--- Kafka's:\n{kafkas}", entry["id"]));
+                mismatches.push(format!("{} {line}\n--- {stream}, ours:\n{actual}--- Kafka's:\n{expected}", entry["id"]));
             }
         }
     }
-    assert!(wrong.is_empty(), "{} of {count} differ:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{} of {count} differ:\n{}", mismatches.len(), mismatches.join("\n"));
     assert!(count > 100, "{count}");
 }

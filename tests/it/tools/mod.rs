@@ -4,15 +4,15 @@
 //! broker/controller nodes. A simulated cluster must print the same output.
 //!
 //! Brokers fail between commands. Where Kafka placed replicas randomly, the replay uses the same placement
-//! (`assignment`). Output that varies between runs is normalized first ([`comparable`]), and the few commands that
-//! can't match are listed with their reasons ([`UNEQUAL`]).
+//! (`assignment`). Output that varies between runs is normalized first ([`normalize`]), and the few commands that
+//! can't match are listed with their reasons ([`KNOWN_DIFFERENCES`]).
 
 mod groups;
 #[path = "../../vectors/cli/lab.rs"]
 mod lab;
 mod quotas;
 mod shares;
-mod typed;
+mod interactive;
 
 use kafka_terrarium::base::{HostId, SimDuration};
 use kafka_terrarium::sim::{Applied, ClusterSpec, Command, Controllers, Fault, World};
@@ -39,12 +39,12 @@ const NEWER_SHARE_APIS: [&str; 5] = [
 ];
 
 /// A reason to skip the comparison, and a predicate for the commands it applies to.
-type Reason = (&'static str, fn(&Value) -> bool);
+type KnownDifference = (&'static str, fn(&Value) -> bool);
 
 /// The commands whose output isn't compared, grouped by reason.
-const UNEQUAL: [Reason; 3] = [
+const KNOWN_DIFFERENCES: [KnownDifference; 3] = [
     ("groups of the new protocol are not built yet", |entry| {
-        is_of_groups(entry)
+        is_group_command(entry)
             && (strings(&entry["args"]).any(|arg| arg == "g848") || text(&entry["stdout"]).contains("g848"))
     }),
     ("the features of groups, share groups and transactions are not built yet", |entry| {
@@ -54,7 +54,7 @@ const UNEQUAL: [Reason; 3] = [
     ("a topic's first records were deleted, which is not built yet", |entry| text(&entry["stdout"]) == "keyed:0:2\n"),
 ];
 
-fn is_of_groups(entry: &Value) -> bool {
+fn is_group_command(entry: &Value) -> bool {
     matches!(entry["tool"].as_str(), Some("kafka-consumer-groups" | "kafka-groups"))
 }
 
@@ -66,12 +66,11 @@ impl Replay {
     fn new() -> Self {
         let spec = ClusterSpec { controllers: Controllers::Combined, ..ClusterSpec::new(3) };
         let mut replay = Self { world: World::new(spec, SEED) };
-        replay.pass(5_000);
+        replay.advance_ms(5_000);
         replay
     }
 
-    /// Advances the simulation by `ms` milliseconds.
-    fn pass(&mut self, ms: u64) {
+    fn advance_ms(&mut self, ms: u64) {
         let until = self.world.now() + SimDuration::from_millis(ms);
         self.world.run_until(until);
     }
@@ -82,7 +81,7 @@ impl Replay {
     }
 
     /// Applies an event that happened between two commands.
-    fn carry_out(&mut self, step: &Value) {
+    fn apply_step(&mut self, step: &Value) {
         match text(&step["do"]) {
             "crash" => self.fault(Fault::Crash(self.node(&step["broker"]))),
             "start" => self.fault(Fault::Start(self.node(&step["broker"]))),
@@ -93,7 +92,7 @@ impl Replay {
                 assert_eq!(self.run(Invocation::new("kafka-topics", args)).exit, 0);
             }
             // Groups without members or offsets are removed every ten minutes.
-            "wait" => self.pass(step["minutes"].as_u64().expect("minutes") * 60_000),
+            "wait" => self.advance_ms(step["minutes"].as_u64().expect("minutes") * 60_000),
             // The first group consumer triggered the creation of this topic.
             "offsets topic" => {
                 let configs = ["cleanup.policy=compact", "compression.type=producer", "segment.bytes=104857600"];
@@ -108,7 +107,7 @@ impl Replay {
 
     fn fault(&mut self, fault: Fault) {
         self.world.apply("", &Command::Fault(fault)).expect("a fault");
-        self.pass(12_000);
+        self.advance_ms(12_000);
     }
 
     /// Runs a tool to completion, then lets its effects settle.
@@ -118,7 +117,7 @@ impl Replay {
             assert!(self.world.step(), "the tool waits for ever");
         }
         let output = self.world.tool_output(host).expect("it has ended").clone();
-        self.pass(1_000);
+        self.advance_ms(1_000);
         output
     }
 
@@ -126,10 +125,10 @@ impl Replay {
         let mut args: Vec<String> = strings(&entry["args"]).map(|arg| arg.replace("{bs}", BOOTSTRAP_SERVER)).collect();
         if let Some(assignment) = entry["assignment"].as_str() {
             for option in ["--partitions", "--replication-factor"] {
-                let created = args.iter().any(|arg| arg == "--create");
-                let value_of_topic = args.iter().position(|arg| arg == "--topic").map(|at| at + 1);
-                let given = args.iter().enumerate().position(|(at, arg)| arg == option && Some(at) != value_of_topic);
-                if let Some(at) = given.filter(|_| created) {
+                let is_create = args.iter().any(|arg| arg == "--create");
+                let topic_value_index = args.iter().position(|arg| arg == "--topic").map(|at| at + 1);
+                let option_index = args.iter().enumerate().position(|(at, arg)| arg == option && Some(at) != topic_value_index);
+                if let Some(at) = option_index.filter(|_| is_create) {
                     args.drain(at..at + 2);
                 }
             }
@@ -151,59 +150,59 @@ fn strings(value: &Value) -> impl Iterator<Item = &str> {
 }
 
 /// Converts our output to the recording's format.
-fn recorded_form(printed: &str) -> String {
+fn to_recorded_format(printed: &str) -> String {
     let mut text = printed.replace(BOOTSTRAP_SERVER, "{bs}");
     for id in 1..=3 {
         text = text.replace(&format!("localhost:{}", 9091 + id), &format!("{{broker {id}}}"));
         text = text.replace(&format!("localhost:{}", 19_091 + id), &format!("{{controller {id}}}"));
     }
-    text = replaced(&text, r"\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]", "[{time}]");
-    replaced(&text, r"(?s)(?m:^Option +Description\n).*", "{usage}\n")
+    text = regex_replace(&text, r"\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]", "[{time}]");
+    regex_replace(&text, r"(?s)(?m:^Option +Description\n).*", "{usage}\n")
 }
 
-fn replaced(text: &str, expression: &str, with: &str) -> String {
-    Regex::new(expression).expect("an expression").replace_all(text, with).into_owned()
+fn regex_replace(text: &str, pattern: &str, replacement: &str) -> String {
+    Regex::new(pattern).expect("an expression").replace_all(text, replacement).into_owned()
 }
 
 /// Normalizes the output that also varies between two runs of real Kafka.
-fn comparable(tool: &str, output: &str) -> String {
-    let text = replaced(output, r"TopicId: (\{uuid\}|[A-Za-z0-9_-]{22})", "TopicId: {uuid}");
+fn normalize(tool: &str, output: &str) -> String {
+    let text = regex_replace(output, r"TopicId: (\{uuid\}|[A-Za-z0-9_-]{22})", "TopicId: {uuid}");
     // Clients try brokers in random order and log the ones that don't respond. Producers and consumers also log the
     // metadata that they're waiting for.
-    let text = replaced(&text, r"(?m)^\[\{time\}\] WARN \[(AdminClient|Producer|Consumer) .*\n", "");
+    let text = regex_replace(&text, r"(?m)^\[\{time\}\] WARN \[(AdminClient|Producer|Consumer) .*\n", "");
     match tool {
         // The metadata log's length and leader vary between runs.
         "kafka-metadata-quorum" => {
-            let text = replaced(&text, r"ClusterId: +\S+", "ClusterId: {id}");
-            replaced(&replaced(&text, r"\d+", "N"), " +", " ")
+            let text = regex_replace(&text, r"ClusterId: +\S+", "ClusterId: {id}");
+            regex_replace(&regex_replace(&text, r"\d+", "N"), " +", " ")
         }
-        "kafka-cluster" => replaced(
-            &replaced(&text, r"Cluster ID: \S+", "Cluster ID: {id}"),
+        "kafka-cluster" => regex_replace(
+            &regex_replace(&text, r"Cluster ID: \S+", "Cluster ID: {id}"),
             r"(localhost|127\.0\.0\.1) +\d+ +",
             "{broker} ",
         ),
         "kafka-features" => {
-            replaced(&replaced(&text, r"Epoch: \d+", "Epoch: N"), r"Local controller \d", "Local controller N")
+            regex_replace(&regex_replace(&text, r"Epoch: \d+", "Epoch: N"), r"Local controller \d", "Local controller N")
         }
         // The end offsets of `__consumer_offsets` differ.
-        "kafka-get-offsets" => replaced(&text, r"(?m)^(__consumer_offsets:\d+):\d+$", "$1:N"),
-        "kafka-log-dirs" => replaced(&text, r#","logDir":"[^"]*""#, ""),
-        "kafka-consumer-groups" | "kafka-groups" => without_luck(&text),
+        "kafka-get-offsets" => regex_replace(&text, r"(?m)^(__consumer_offsets:\d+):\d+$", "$1:N"),
+        "kafka-log-dirs" => regex_replace(&text, r#","logDir":"[^"]*""#, ""),
+        "kafka-consumer-groups" | "kafka-groups" => normalize_group_names(&text),
         // Partitions in the same hash bucket appear in the order of the controller's maps.
         "kafka-leader-election" => text.lines().map(sorted_list).collect(),
         // The same goes for topics.
-        "kafka-configs" => in_sorted_sections(&text),
+        "kafka-configs" => sort_topic_sections(&text),
         _ => text,
     }
 }
 
 /// Normalizes the random group names of console consumers, which also affect line order and column widths.
-fn without_luck(text: &str) -> String {
-    let text = replaced(&replaced(text, r"console-consumer-\d+", "console-consumer-N"), " +", " ");
+fn normalize_group_names(text: &str) -> String {
+    let text = regex_replace(&regex_replace(text, r"console-consumer-\d+", "console-consumer-N"), " +", " ");
     // The number of failed attempts doesn't matter either.
-    let counted = |line: &str| if line.contains("(callName=") { replaced(line, r"\d+", "N") } else { line.to_owned() };
-    let text = replaced(&text, r"correlation id \d+ due to node \d", "correlation id N due to node N");
-    let mut lines: Vec<String> = text.lines().map(counted).collect();
+    let mask_attempts = |line: &str| if line.contains("(callName=") { regex_replace(line, r"\d+", "N") } else { line.to_owned() };
+    let text = regex_replace(&text, r"correlation id \d+ due to node \d", "correlation id N due to node N");
+    let mut lines: Vec<String> = text.lines().map(mask_attempts).collect();
     lines.sort_unstable();
     lines.join("\n")
 }
@@ -217,7 +216,7 @@ fn sorted_list(line: &str) -> String {
 }
 
 /// Sorts the per-topic sections by topic.
-fn in_sorted_sections(text: &str) -> String {
+fn sort_topic_sections(text: &str) -> String {
     let title = "Dynamic configs for topic ";
     let mut sections = text.split(title);
     let before = sections.next().unwrap_or_default();
@@ -228,9 +227,9 @@ fn in_sorted_sections(text: &str) -> String {
 }
 
 /// Returns the names of the static broker configs, which differ between clusters.
-fn configs_of_files(output: &str) -> BTreeSet<&str> {
-    let of_files = output.lines().filter(|line| line.contains("STATIC_BROKER_CONFIG"));
-    of_files.filter_map(|line| line.trim().split_once('=')).map(|(name, _)| name).collect()
+fn static_config_names(output: &str) -> BTreeSet<&str> {
+    let static_lines = output.lines().filter(|line| line.contains("STATIC_BROKER_CONFIG"));
+    static_lines.filter_map(|line| line.trim().split_once('=')).map(|(name, _)| name).collect()
 }
 
 fn without_configs<'a>(output: &'a str, names: &BTreeSet<&str>) -> Vec<&'a str> {
@@ -239,71 +238,71 @@ fn without_configs<'a>(output: &'a str, names: &BTreeSet<&str>) -> Vec<&'a str> 
 }
 
 /// Describes how the outputs differ, or returns `None` if they match.
-fn difference(entry: &Value, ours: &ToolOutput) -> Option<String> {
+fn difference(entry: &Value, output: &ToolOutput) -> Option<String> {
     let tool = text(&entry["tool"]);
-    let mut wrong = String::new();
-    for (what, ours, kafkas) in [("stdout", &ours.stdout, &entry["stdout"]), ("stderr", &ours.stderr, &entry["stderr"])]
+    let mut diff = String::new();
+    for (stream, actual, expected) in [("stdout", &output.stdout, &entry["stdout"]), ("stderr", &output.stderr, &entry["stderr"])]
     {
-        let (ours, kafkas) = (comparable(tool, &recorded_form(ours)), comparable(tool, text(kafkas)));
+        let (actual, expected) = (normalize(tool, &to_recorded_format(actual)), normalize(tool, text(expected)));
         let is_equal = match tool {
             // Supported APIs must have Kafka's version ranges. The others aren't listed.
             "kafka-broker-api-versions" => {
-                let plain = |line: &str| line.trim().trim_end_matches(',').to_owned();
+                let trim = |line: &str| line.trim().trim_end_matches(',').to_owned();
                 let name = |line: &str| line.trim().split(':').next().map(str::to_owned);
                 let is_current = |line: &&str| NEWER_SHARE_APIS.iter().all(|newer| name(newer) != name(line));
-                let kafkas: BTreeSet<String> =
-                    kafkas.lines().filter(is_current).chain(NEWER_SHARE_APIS).map(plain).collect();
-                let served = ours.lines().map(plain).filter(|line| !line.ends_with(": UNSUPPORTED"));
-                served.into_iter().all(|line| kafkas.contains(&line))
+                let expected: BTreeSet<String> =
+                    expected.lines().filter(is_current).chain(NEWER_SHARE_APIS).map(trim).collect();
+                let supported = actual.lines().map(trim).filter(|line| !line.ends_with(": UNSUPPORTED"));
+                supported.into_iter().all(|line| expected.contains(&line))
             }
             "kafka-configs" => {
                 let names: BTreeSet<&str> =
-                    configs_of_files(&ours).union(&configs_of_files(&kafkas)).copied().collect();
-                without_configs(&ours, &names) == without_configs(&kafkas, &names)
+                    static_config_names(&actual).union(&static_config_names(&expected)).copied().collect();
+                without_configs(&actual, &names) == without_configs(&expected, &names)
             }
-            _ => ours == kafkas,
+            _ => actual == expected,
         };
         if !is_equal {
-            wrong += &format!("--- {what}, ours:\n{ours}--- Kafka's:\n{kafkas}");
+            diff += &format!("--- {stream}, ours:\n{actual}--- Kafka's:\n{expected}");
         }
     }
     let exit = entry["exit"].as_i64().expect("a status");
-    if i64::from(ours.exit) != exit {
-        wrong += &format!("--- exit {}, Kafka's {exit}\n", ours.exit);
+    if i64::from(output.exit) != exit {
+        diff += &format!("--- exit {}, Kafka's {exit}\n", output.exit);
     }
-    (!wrong.is_empty()).then_some(wrong)
+    (!diff.is_empty()).then_some(diff)
 }
 
 #[test]
 fn tool_output_matches_the_recorded_kafka_session() {
     let session: Value = serde_json::from_str(SESSION).expect("the session");
     let mut replay = Replay::new();
-    let mut wrong = Vec::new();
-    let mut in_use = BTreeSet::new();
+    let mut mismatches = Vec::new();
+    let mut used_exceptions = BTreeSet::new();
     for step in session.as_array().expect("steps") {
         if step.get("do").is_some() {
-            replay.carry_out(step);
+            replay.apply_step(step);
             continue;
         }
-        let ours = replay.replay(step);
+        let output = replay.replay(step);
         // This command's output isn't available, but later commands see its effects.
         if step["withheld"] == true {
             continue;
         }
-        let difference = difference(step, &ours);
-        let exceptions = UNEQUAL.iter().enumerate().filter(|(_, (_, applies))| applies(step));
-        let exceptions: Vec<usize> = exceptions.map(|(at, _)| at).collect();
+        let difference = difference(step, &output);
+        let exceptions = KNOWN_DIFFERENCES.iter().enumerate().filter(|(_, (_, applies))| applies(step));
+        let exceptions: Vec<usize> = exceptions.map(|(index, _)| index).collect();
         match difference {
-            Some(_) if !exceptions.is_empty() => in_use.extend(exceptions),
+            Some(_) if !exceptions.is_empty() => used_exceptions.extend(exceptions),
             Some(difference) => {
                 let args: Vec<&str> = strings(&step["args"]).collect();
-                wrong.push(format!("{}: {} {}\n{difference}", step["id"], step["tool"], args.join(" ")));
+                mismatches.push(format!("{}: {} {}\n{difference}", step["id"], step["tool"], args.join(" ")));
             }
             None => {}
         }
     }
-    assert!(wrong.is_empty(), "{} differ:\n{}", wrong.len(), wrong.join("\n"));
-    for (at, (reason, _)) in UNEQUAL.iter().enumerate() {
-        assert!(in_use.contains(&at), "nothing differs any more where: {reason}");
+    assert!(mismatches.is_empty(), "{} differ:\n{}", mismatches.len(), mismatches.join("\n"));
+    for (index, (reason, _)) in KNOWN_DIFFERENCES.iter().enumerate() {
+        assert!(used_exceptions.contains(&index), "nothing differs any more where: {reason}");
     }
 }

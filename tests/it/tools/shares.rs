@@ -1,14 +1,14 @@
 //! Tests the share group tools. `shares.txt` is a session recorded on Kafka 4.4.0, with stack frames and the bootstrap
 //! server removed. It mixes stdout and stderr. A `>` line is what applications did in between, as a script line.
 
-use super::{Replay, SEED, recorded_form, replaced};
-use crate::experiments::ran;
+use super::{Replay, SEED, to_recorded_format, regex_replace};
+use crate::experiments::run_script;
 use kafka_terrarium::script::{Line, Statement};
 use kafka_terrarium::sim::{ClusterSpec, Controllers, World};
 use kafka_terrarium::tools::{Invocation, ToolOutput};
 
 /// The commands whose output differs, and why.
-const UNEQUAL: [(&str, &str); 3] = [
+const KNOWN_DIFFERENCES: [(&str, &str); 3] = [
     ("--to-current --dry-run --export", "Kafka throws a NullPointerException for a partition without a start offset"),
     ("--describe --all", "the configs of consumer groups and Streams groups follow Kafka 4.1"),
     ("--delete-config nope", "`kafka-configs.sh` follows Kafka 4.1, which rejects a config that isn't set"),
@@ -28,16 +28,16 @@ const EARLIER_GROUPS: [(&str, &str); 5] = [
 ];
 
 impl Replay {
-    fn tool(&mut self, line: &str) -> ToolOutput {
+    fn run_tool(&mut self, line: &str) -> ToolOutput {
         let (tool, args) = line.split_once(' ').expect("a tool and its arguments");
         self.run(Invocation::new(tool, args.split(' ')))
     }
 
-    fn script_line(&mut self, line: &str) {
+    fn apply_script_line(&mut self, line: &str) {
         let Statement::Change(command) = Line::parse(line).expect("a script line").kind else { panic!("{line}") };
         self.world.apply(line, &command).expect("a valid command");
         // Consecutive sends share a batch.
-        self.pass(if line.starts_with("send") { 0 } else { 4_000 });
+        self.advance_ms(if line.starts_with("send") { 0 } else { 4_000 });
     }
 }
 
@@ -52,21 +52,21 @@ fn recorded_cluster() -> Replay {
     let mut spec = ClusterSpec { controllers: Controllers::Combined, ..ClusterSpec::new(3) };
     spec.configs.extend(configs.map(|(name, value)| (name.into(), value.into())));
     let mut replay = Replay { world: World::new(spec, SEED) };
-    replay.pass(5_000);
-    replay.tool("kafka-topics --create --topic __consumer_offsets --replica-assignment 2:3:1");
-    replay.tool("kafka-topics --create --topic t1 --replica-assignment 1");
+    replay.advance_ms(5_000);
+    replay.run_tool("kafka-topics --create --topic __consumer_offsets --replica-assignment 2:3:1");
+    replay.run_tool("kafka-topics --create --topic t1 --replica-assignment 1");
     for (group, configs) in EARLIER_GROUPS {
-        replay.tool(&format!(
+        replay.run_tool(&format!(
             "kafka-configs --group {group} --alter --add-config share.heartbeat.interval.ms=2000,{configs}"
         ));
-        replay.tool(&format!("kafka-share-groups --reset-offsets --group {group} --topic t1 --to-earliest --execute"));
+        replay.run_tool(&format!("kafka-share-groups --reset-offsets --group {group} --topic t1 --to-earliest --execute"));
     }
     replay
 }
 
 /// Returns the lines of an output, without member IDs, client addresses, and the clients' own log lines.
-fn lines(text: &str) -> Vec<String> {
-    let text = replaced(text, r"(?m)^(workers +)[\w-]{22} /[\d.]+ +", "$1{member} {host} ");
+fn normalized_lines(text: &str) -> Vec<String> {
+    let text = regex_replace(text, r"(?m)^(workers +)[\w-]{22} /[\d.]+ +", "$1{member} {host} ");
     // The recording called each tool's `main` method from another program, so the JVM didn't add this prefix.
     let text = text.replace("Exception in thread \"main\" ", "");
     let is_logged = |line: &&str| line.contains("ERROR [ShareConsumer ") || line.starts_with("The consumer rebalance");
@@ -82,24 +82,24 @@ fn is_interleaving(all: &[String], first: &[String], second: &[String]) -> bool 
 
 #[test]
 fn share_group_tools_print_what_kafkas_do() {
-    let (mut replay, mut wrong) = (recorded_cluster(), String::new());
+    let (mut replay, mut mismatches) = (recorded_cluster(), String::new());
     for entry in include_str!("shares.txt").split("$ ").skip(1) {
         let (command, rest) = entry.split_once('\n').expect("a line");
         let (between, expected): (Vec<&str>, Vec<&str>) =
             rest.split_inclusive('\n').partition(|it| it.starts_with("> "));
-        let (output, expected) = (replay.tool(command), expected.concat());
+        let (output, expected) = (replay.run_tool(command), expected.concat());
         let [stdout, stderr] = [&output.stdout, &output.stderr]
-            .map(|text| lines(&recorded_form(text).replace("{broker 2}", "localhost:9093")));
-        let is_equal = is_interleaving(&lines(&expected), &stdout, &stderr);
-        if is_equal == UNEQUAL.iter().any(|(end, _)| command.ends_with(end)) {
-            wrong += &format!("$ {command}\n{expected}-- ours:\n{}\n{}\n", stdout.join("\n"), stderr.join("\n"));
+            .map(|text| normalized_lines(&to_recorded_format(text).replace("{broker 2}", "localhost:9093")));
+        let is_equal = is_interleaving(&normalized_lines(&expected), &stdout, &stderr);
+        if is_equal == KNOWN_DIFFERENCES.iter().any(|(end, _)| command.ends_with(end)) {
+            mismatches += &format!("$ {command}\n{expected}-- ours:\n{}\n{}\n", stdout.join("\n"), stderr.join("\n"));
         }
         if expected.contains("{usage}") || expected.contains("Executing share group command failed") {
             assert_eq!(output.exit, i32::from(expected.contains("{usage}")), "{command}");
         }
-        between.iter().for_each(|line| replay.script_line(line[2..].trim_end()));
+        between.iter().for_each(|line| replay.apply_script_line(line[2..].trim_end()));
     }
-    assert!(wrong.is_empty(), "\n{wrong}");
+    assert!(mismatches.is_empty(), "\n{mismatches}");
 }
 
 const JOBS: &str = "cluster --brokers 1 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1 \
@@ -108,8 +108,8 @@ kafka-topics.sh --create --topic jobs
 kafka-configs.sh --alter --entity-type groups --entity-name workers --add-config share.auto.offset.reset=earliest
 ";
 
-fn after(script: &str) -> Replay {
-    Replay { world: ran(&format!("{JOBS}{script}")).world().clone() }
+fn replay_after(script: &str) -> Replay {
+    Replay { world: run_script(&format!("{JOBS}{script}")).world().clone() }
 }
 
 #[test]
@@ -119,21 +119,21 @@ fn the_tutorial_step_that_enables_share_groups_succeeds_and_never_downgrades() {
         let mut levels = replay.world.cluster_metadata().unwrap().features().finalized();
         levels.find(|(name, _)| *name == "share.version").map(|(_, level)| level)
     };
-    let mut replay = after("");
-    let output = replay.tool(UPGRADE);
+    let mut replay = replay_after("");
+    let output = replay.run_tool(UPGRADE);
     assert_eq!(output.stdout, "Share groups are already enabled, so share.version stays at 2.\n");
     assert_eq!((output.exit, logged_level(&replay)), (0, Some(2)));
-    assert_eq!(replay.tool(&format!("{UPGRADE} --feature group.version=9")).exit, 1);
-    replay.tool("kafka-features disable --feature share.version");
+    assert_eq!(replay.run_tool(&format!("{UPGRADE} --feature group.version=9")).exit, 1);
+    replay.run_tool("kafka-features disable --feature share.version");
     assert_eq!(logged_level(&replay), None);
-    assert_eq!(replay.tool(UPGRADE).stdout, "share.version was upgraded to 1.\n");
+    assert_eq!(replay.run_tool(UPGRADE).stdout, "share.version was upgraded to 1.\n");
     assert_eq!(logged_level(&replay), Some(1));
 }
 
 /// The expected text comes from Kafka 4.4.0, which prints no line breaks.
 #[test]
 fn the_state_formatter_prints_a_json_object_for_each_record() {
-    let mut replay = after(
+    let mut replay = replay_after(
         "consumer w --topic jobs --group workers --share
 producer p --topic jobs
 send p value=no-key
@@ -145,7 +145,7 @@ run 2s
 kafka-share-groups.sh --delete --group workers",
     );
     let mut read = |topic: &str| {
-        replay.tool(&format!(
+        replay.run_tool(&format!(
             "kafka-console-consumer --topic {topic} --from-beginning --timeout-ms 8000 \
              --formatter org.apache.kafka.tools.consumer.group.share.ShareGroupStateMessageFormatter"
         ))
@@ -171,7 +171,7 @@ kafka-share-groups.sh --delete --group workers",
 #[test]
 fn a_throttled_share_fetch_keeps_its_records_locked() {
     let sends = format!("send p value={}\nrun 20ms\n", "x".repeat(1_000)).repeat(60);
-    after(&format!(
+    replay_after(&format!(
         "kafka-configs.sh --alter --entity-type clients --entity-name w --add-config consumer_byte_rate=2000
 producer p --topic jobs --command-property batch.size=1200
 {sends}consumer w --topic jobs --group workers --share --command-property max.poll.records=5
@@ -188,7 +188,7 @@ expect deliveries(workers, jobs-0, 15) = 2 and duplicates(workers) = 0"
 /// Kafka 4.4.0 stalls in the same way.
 #[test]
 fn joining_during_a_deletion_stalls_a_group_until_its_offsets_are_reset() {
-    ran("cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1 \
+    run_script("cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1 \
 --set share.coordinator.state.topic.num.partitions=1 --set share.coordinator.state.topic.min.isr=1
 kafka-topics.sh --create --topic jobs --replica-assignment 1
 kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1

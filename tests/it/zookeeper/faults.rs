@@ -25,14 +25,14 @@ fn random_fault(rng: &mut Rng, servers: u16, clients: &[HostId]) -> Fault {
 }
 
 /// Runs clients that write during faults, then heals everything. Returns the clients.
-fn storm(bench: &mut Bench, servers: u16, rng: &mut Rng) -> Vec<HostId> {
-    let all: Vec<u32> = (1..=servers.into()).collect();
-    let mut clients: Vec<HostId> = (0..3).map(|_| bench.client(&all)).collect();
-    let mut living = clients.clone();
+fn run_with_random_faults(bench: &mut Harness, servers: u16, rng: &mut Rng) -> Vec<HostId> {
+    let server_ids: Vec<u32> = (1..=servers.into()).collect();
+    let mut clients: Vec<HostId> = (0..3).map(|_| bench.connect_client(&server_ids)).collect();
+    let mut live_clients = clients.clone();
     for step in 0..80 {
-        for client in &mut living {
+        for client in &mut live_clients {
             if bench.events(*client).last() == Some(&ClientEvent::Expired) {
-                *client = bench.start(&all, secs(18));
+                *client = bench.start_client(&server_ids, secs(18));
                 clients.push(*client);
             }
             bench.send(*client, create(&format!("/{}-{step:02}", client.0)));
@@ -41,13 +41,13 @@ fn storm(bench: &mut Bench, servers: u16, rng: &mut Rng) -> Vec<HostId> {
         // Keep this short, so that faults often hit writes in flight.
         bench.run(SimDuration::from_millis(rng.below(120)));
         // Some faults are invalid, such as crashing a server that is already down.
-        bench.world.apply("a fault", &Command::Fault(random_fault(rng, servers, &living))).ok();
-        let longest = [100, 1_000, 12_000][rng.below(3) as usize];
-        bench.run(SimDuration::from_millis(rng.below(longest)));
+        bench.world.apply("a fault", &Command::Fault(random_fault(rng, servers, &live_clients))).ok();
+        let max_ms = [100, 1_000, 12_000][rng.below(3) as usize];
+        bench.run(SimDuration::from_millis(rng.below(max_ms)));
     }
     bench.fault(Fault::Heal(None));
     bench.fault(Fault::StartAll);
-    for host in all.into_iter().map(z) {
+    for host in server_ids.into_iter().map(zk_host) {
         if bench.world.is_paused(host) {
             bench.fault(Fault::Resume(host));
         }
@@ -56,26 +56,26 @@ fn storm(bench: &mut Bench, servers: u16, rng: &mut Rng) -> Vec<HostId> {
 }
 
 /// Checks a client's responses against the tree. Returns the number of acknowledged writes.
-fn check_client(bench: &Bench, client: HostId) -> usize {
-    let (mut acknowledged, mut seen, seed) = (0, 0, bench.world.seed());
+fn check_client(bench: &Harness, client: HostId) -> usize {
+    let (mut acknowledged, mut last_zxid, seed) = (0, 0, bench.world.seed());
     for event in bench.events(client) {
         match event {
             ClientEvent::Answered(_, Ok(ZkOpResult::Created(path))) => {
                 let zxid = bench.stat(&path).unwrap_or_else(|| panic!("seed {seed}: {path} is lost")).czxid;
-                assert!(zxid > seen, "seed {seed}: {path} comes before what its client had seen");
-                (acknowledged, seen) = (acknowledged + 1, zxid);
+                assert!(zxid > last_zxid, "seed {seed}: {path} comes before what its client had seen");
+                (acknowledged, last_zxid) = (acknowledged + 1, zxid);
             }
             ClientEvent::Answered(_, Ok(ZkOpResult::Stat(root))) => {
-                assert!(root.pzxid >= seen, "seed {seed}: a client has gone back in time");
-                seen = root.pzxid;
+                assert!(root.pzxid >= last_zxid, "seed {seed}: a client has gone back in time");
+                last_zxid = root.pzxid;
             }
-            ClientEvent::Answered(_, Err(refusal)) => assert_eq!(refusal.error, ZkError::ConnectionLoss, "seed {seed}"),
+            ClientEvent::Answered(_, Err(failure)) => assert_eq!(failure.error, ZkError::ConnectionLoss, "seed {seed}"),
             _ => {}
         }
     }
     // Writes that got no response must also stay in order.
-    let own = bench.server(1).tree().znodes().filter(|(path, _)| path.starts_with(&format!("/{}-", client.0)));
-    assert!(own.map(|(_, znode)| znode.stat.czxid).is_sorted(), "seed {seed}");
+    let client_znodes = bench.server(1).tree().znodes().filter(|(path, _)| path.starts_with(&format!("/{}-", client.0)));
+    assert!(client_znodes.map(|(_, znode)| znode.stat.czxid).is_sorted(), "seed {seed}");
     acknowledged
 }
 
@@ -85,8 +85,8 @@ fn all_servers_converge_on_a_tree_with_every_acknowledged_write() {
     for seed in 0..150 {
         let servers = [3, 5, 3, 5, 1][seed as usize % 5];
         let network = [NetworkProfile::TEACHING, NetworkProfile::DATACENTER, NetworkProfile::WAN][seed as usize % 3];
-        let mut bench = Bench::on(network, servers, seed);
-        let clients = storm(&mut bench, servers, &mut Rng::stream(seed, "storm"));
+        let mut bench = Harness::with_network(network, servers, seed);
+        let clients = run_with_random_faults(&mut bench, servers, &mut Rng::stream(seed, "storm"));
         bench.run(secs(45));
         assert!(bench.world.is_up(), "seed {seed}: {:?}", bench.roles());
         bench.run(secs(45));
@@ -95,10 +95,10 @@ fn all_servers_converge_on_a_tree_with_every_acknowledged_write() {
         acknowledged += clients.iter().map(|client| check_client(&bench, *client)).sum::<usize>();
         epochs += bench.server(1).epoch();
 
-        let (mut told, mut elected) = (BTreeMap::new(), Vec::new());
+        let (mut reported, mut elected) = (BTreeMap::new(), Vec::new());
         for fact in bench.facts() {
             match fact {
-                ZooKeeperFact::Written { zxid, created, .. } => assert_eq!(told.insert(created[0].clone(), zxid), None),
+                ZooKeeperFact::Written { zxid, created, .. } => assert_eq!(reported.insert(created[0].clone(), zxid), None),
                 ZooKeeperFact::Elected { epoch: epoch @ 1.., .. } => {
                     assert!(!elected.contains(&epoch), "seed {seed}: two leaders in epoch {epoch}");
                     elected.push(epoch);
@@ -106,8 +106,8 @@ fn all_servers_converge_on_a_tree_with_every_acknowledged_write() {
                 _ => {}
             }
         }
-        let made = tree.znodes().filter(|(_, znode)| znode.stat.czxid > 0);
-        assert_eq!(told, made.map(|(path, znode)| (path.to_owned(), znode.stat.czxid)).collect(), "seed {seed}");
+        let created = tree.znodes().filter(|(_, znode)| znode.stat.czxid > 0);
+        assert_eq!(reported, created.map(|(path, znode)| (path.to_owned(), znode.stat.czxid)).collect(), "seed {seed}");
     }
     assert!(acknowledged > 10_000 && epochs > 600, "the storms are real: {acknowledged} writes, {epochs} epochs");
 }

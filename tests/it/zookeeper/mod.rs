@@ -53,13 +53,13 @@ impl ApplicationProcess for Probe {
 }
 
 /// A simulation with a running ensemble.
-struct Bench {
+struct Harness {
     world: World,
     clients: usize,
 }
 
 /// Returns the host of a ZooKeeper server.
-fn z(id: u32) -> HostId {
+fn zk_host(id: u32) -> HostId {
     HostId(id - 1)
 }
 
@@ -67,12 +67,12 @@ fn secs(seconds: u64) -> SimDuration {
     SimDuration::from_secs(seconds)
 }
 
-impl Bench {
+impl Harness {
     fn new(servers: u16, seed: u64) -> Self {
-        Self::on(NetworkProfile::DATACENTER, servers, seed)
+        Self::with_network(NetworkProfile::DATACENTER, servers, seed)
     }
 
-    fn on(network: NetworkProfile, servers: u16, seed: u64) -> Self {
+    fn with_network(network: NetworkProfile, servers: u16, seed: u64) -> Self {
         let spec = ClusterSpec { controllers: Controllers::ZooKeeper(servers), network, ..ClusterSpec::new(0) };
         let mut world = World::new(spec, seed);
         assert!(world.boot(SimTime::ZERO + secs(3)), "the ensemble serves");
@@ -80,18 +80,18 @@ impl Bench {
     }
 
     /// Starts a client that is configured with these servers.
-    fn start(&mut self, servers: &[u32], timeout: SimDuration) -> HostId {
-        let all = self.world.spec().zookeeper_servers();
-        let servers = servers.iter().map(|id| all[*id as usize - 1].clone()).collect();
+    fn start_client(&mut self, servers: &[u32], timeout: SimDuration) -> HostId {
+        let endpoints = self.world.spec().zookeeper_servers();
+        let servers = servers.iter().map(|id| endpoints[*id as usize - 1].clone()).collect();
         let probe = Box::new(Probe { servers, timeout, client: None, events: Vec::new() });
         self.clients += 1;
         self.world.start_process(ApplicationKind::Connect, &format!("c{}", self.clients), probe, EventId(0))
     }
 
     /// Starts a client with Kafka's default session timeout, and waits until it connects to one of these servers.
-    fn client(&mut self, servers: &[u32]) -> HostId {
-        let host = self.start(servers, secs(18));
-        self.until(secs(5), |bench| bench.zk(host).is_connected());
+    fn connect_client(&mut self, servers: &[u32]) -> HostId {
+        let host = self.start_client(servers, secs(18));
+        self.run_until(secs(5), |bench| bench.zk_client(host).is_connected());
         host
     }
 
@@ -99,12 +99,12 @@ impl Bench {
         self.world.processes::<Probe>().find(|(it, _)| *it == host).expect("it is a client").1
     }
 
-    fn zk(&self, host: HostId) -> &ZooKeeperClient {
+    fn zk_client(&self, host: HostId) -> &ZooKeeperClient {
         self.probe(host).client.as_ref().expect("it has started")
     }
 
     fn server(&self, id: u32) -> &ZooKeeperServer {
-        self.world.zookeeper_server(z(id)).expect("it is a server")
+        self.world.zookeeper_server(zk_host(id)).expect("it is a server")
     }
 
     fn roles(&self) -> Vec<Role> {
@@ -116,7 +116,7 @@ impl Bench {
     }
 
     /// Returns the watch events that a client has received.
-    fn fired(&self, host: HostId) -> Vec<(WatchKind, &str)> {
+    fn watch_events(&self, host: HostId) -> Vec<(WatchKind, &str)> {
         let events = self.probe(host).events.iter();
         let watches = events.filter_map(|(_, event)| match event {
             ClientEvent::Watch(event) => Some((event.kind, event.path.as_str())),
@@ -133,22 +133,22 @@ impl Bench {
         others.iter().for_each(|to| self.fault(Fault::Cut { from, to: *to, one_way: false }));
     }
 
-    fn run(&mut self, span: SimDuration) {
-        self.world.run_until(self.world.now() + span);
+    fn run(&mut self, duration: SimDuration) {
+        self.world.run_until(self.world.now() + duration);
     }
 
-    /// Runs until `is_so` returns true, and returns how long that took.
+    /// Runs until `condition` returns true, and returns how long that took.
     #[track_caller]
-    fn until(&mut self, limit: SimDuration, is_so: impl Fn(&Self) -> bool) -> SimDuration {
-        let began = self.world.now();
-        while !is_so(self) {
+    fn run_until(&mut self, limit: SimDuration, condition: impl Fn(&Self) -> bool) -> SimDuration {
+        let started = self.world.now();
+        while !condition(self) {
             let (seed, roles) = (self.world.seed(), self.roles());
             assert!(
-                self.world.step() && self.world.now() <= began + limit,
+                self.world.step() && self.world.now() <= started + limit,
                 "not within {limit}; seed {seed}, {roles:?}"
             );
         }
-        self.world.now().since(began)
+        self.world.now().since(started)
     }
 
     fn send(&mut self, host: HostId, op: Op) -> i32 {
@@ -163,7 +163,7 @@ impl Bench {
 
     fn reply(&self, host: HostId, ticket: i32) -> Option<Reply> {
         self.probe(host).events.iter().rev().find_map(|(_, event)| match event {
-            ClientEvent::Answered(of, reply) if *of == ticket => Some(reply.clone()),
+            ClientEvent::Answered(reply_ticket, reply) if *reply_ticket == ticket => Some(reply.clone()),
             _ => None,
         })
     }
@@ -171,17 +171,17 @@ impl Bench {
     #[track_caller]
     fn call(&mut self, host: HostId, op: Op) -> Reply {
         let ticket = self.send(host, op);
-        self.until(secs(30), |bench| bench.reply(host, ticket).is_some());
+        self.run_until(secs(30), |bench| bench.reply(host, ticket).is_some());
         self.reply(host, ticket).expect("it has come")
     }
 
     #[track_caller]
-    fn ok(&mut self, host: HostId, op: Op) -> ZkOpResult {
+    fn call_ok(&mut self, host: HostId, op: Op) -> ZkOpResult {
         self.call(host, op).expect("it succeeds")
     }
 
     #[track_caller]
-    fn error(&mut self, host: HostId, op: Op) -> ZkError {
+    fn call_err(&mut self, host: HostId, op: Op) -> ZkError {
         self.call(host, op).expect_err("it fails").error
     }
 
@@ -201,8 +201,8 @@ impl Bench {
     /// Returns the messages that a host sent and received, with their times.
     fn messages(&self, host: HostId) -> Vec<(SimTime, ZkMessage)> {
         let message = |event: &TraceEvent| match &event.kind {
-            TraceKind::Sent { packet, message: Message::ZooKeeper(it) } if [packet.from, packet.to].contains(&host) => {
-                Some((event.at, (**it).clone()))
+            TraceKind::Sent { packet, message: Message::ZooKeeper(message) } if [packet.from, packet.to].contains(&host) => {
+                Some((event.at, (**message).clone()))
             }
             _ => None,
         };

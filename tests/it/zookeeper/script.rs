@@ -5,11 +5,11 @@ use kafka_terrarium::export::{Format, export};
 use kafka_terrarium::script::{CommandResult, Script, ToolOutput};
 use kafka_terrarium::session::Session;
 
-const ONE: &str = "cluster --brokers 0 --zookeeper 1\n";
-const THREE: &str = "cluster --brokers 0 --zookeeper 3\n";
+const ONE_SERVER: &str = "cluster --brokers 0 --zookeeper 1\n";
+const THREE_SERVERS: &str = "cluster --brokers 0 --zookeeper 3\n";
 const CONNECTED: &str = "\nWATCHER::\n\nWatchedEvent state:SyncConnected type:None path:null\n";
 
-fn finished(script: &str) -> Session {
+fn run_unchecked(script: &str) -> Session {
     let mut session = Session::start(script, 1).unwrap_or_else(|error| panic!("{error}"));
     while !session.run_lines(10_000) {}
     session
@@ -18,7 +18,7 @@ fn finished(script: &str) -> Session {
 /// Runs a script and asserts that every line succeeds and every expectation is met.
 #[track_caller]
 fn run(script: &str) -> Session {
-    let session = finished(script);
+    let session = run_unchecked(script);
     assert_eq!(session.stopped(), None);
     for output in session.outputs() {
         assert!(
@@ -32,8 +32,8 @@ fn run(script: &str) -> Session {
 }
 
 /// Runs a script and returns the output of its last tool.
-fn printed(script: &str) -> ToolOutput {
-    let outputs = finished(script).outputs().clone();
+fn last_tool_output(script: &str) -> ToolOutput {
+    let outputs = run_unchecked(script).outputs().clone();
     let tool =
         outputs.iter().rev().find_map(|it| if let CommandResult::Tool(tool) = &it.said { Some(tool) } else { None });
     tool.expect("a tool has run").clone()
@@ -42,7 +42,7 @@ fn printed(script: &str) -> ToolOutput {
 #[test]
 fn faults_and_expressions_reach_the_ensemble() {
     let session = run(&format!(
-        "{THREE}expect zookeeper-leader() = 3 and state(zookeeper 1) = follower
+        "{THREE_SERVERS}expect zookeeper-leader() = 3 and state(zookeeper 1) = follower
 zookeeper-shell.sh localhost:2182 create /ids
 zookeeper-shell.sh zookeeper:2181 create /ids/7 '{{\"a\": 1}}'
 zookeeper-shell.sh localhost set /ids x
@@ -65,8 +65,8 @@ status"
         status.contains("zookeeper 1 · localhost:2181 · follower · epoch 3 · zxid 0x300000000 · paused\n"),
         "{status}"
     );
-    let again = Session::from_save(&session.to_save()).expect("it opens");
-    assert_eq!(again.world().trace_hash(), session.world().trace_hash());
+    let loaded = Session::from_save(&session.to_save()).expect("it opens");
+    assert_eq!(loaded.world().trace_hash(), session.world().trace_hash());
     let files = export(&session, Format::Docker);
     assert!(files[0].text.contains("docker compose kill zookeeper-3\n"), "{}", files[0].text);
     assert!(files[1].text.contains("server.3=zookeeper-3:2888:3888;2181"), "{}", files[1].text);
@@ -74,7 +74,7 @@ status"
 
 #[test]
 fn invalid_zookeeper_setups_are_rejected() {
-    for (script, why) in [
+    for (script, expected) in [
         ("cluster --zookeeper 2", "invalid ZooKeeper server count 2: expected 1, 3, or 5"),
         ("cluster --zookeeper 3 --controllers 3", "cannot combine `--zookeeper` and `--controllers`"),
         ("cluster --quorum dynamic --zookeeper 1", "cannot combine `--zookeeper` and `--quorum`"),
@@ -84,28 +84,28 @@ fn invalid_zookeeper_setups_are_rejected() {
         ("zookeeper-shell.sh localhost:2181/kafka ls /", "isn't simulated"),
     ] {
         let error = Script::parse(script).expect_err(script);
-        assert!(error.message.contains(why), "{script}: {error}");
+        assert!(error.message.contains(expected), "{script}: {error}");
     }
     let kraft = "cluster --brokers 0 --controllers 1\n";
-    for (cluster, line, why) in [
-        (ONE, "crash zookeeper 2", "known ZooKeeper servers: 1"),
-        (ONE, "controller 104", "one of the brokers acts as the controller"),
-        (ONE, "crash controller 101", "so use `controller()`"),
-        (ONE, "fail disk zookeeper 1", "disk faults are not supported for zookeeper 1"),
+    for (cluster, line, expected) in [
+        (ONE_SERVER, "crash zookeeper 2", "known ZooKeeper servers: 1"),
+        (ONE_SERVER, "controller 104", "one of the brokers acts as the controller"),
+        (ONE_SERVER, "crash controller 101", "so use `controller()`"),
+        (ONE_SERVER, "fail disk zookeeper 1", "disk faults are not supported for zookeeper 1"),
         (kraft, "crash zookeeper 1", "has no ZooKeeper"),
         (kraft, "crash zookeeper-leader()", "has no ZooKeeper"),
     ] {
-        let session = finished(&format!("{cluster}run 1s\n{line}"));
-        assert!(session.stopped().is_some_and(|error| error.message.contains(why)), "{line}: {:?}", session.stopped());
+        let session = run_unchecked(&format!("{cluster}run 1s\n{line}"));
+        assert!(session.stopped().is_some_and(|error| error.message.contains(expected)), "{line}: {:?}", session.stopped());
     }
-    let output = printed(&format!("{kraft}zookeeper-shell.sh localhost:2181 ls /"));
+    let output = last_tool_output(&format!("{kraft}zookeeper-shell.sh localhost:2181 ls /"));
     assert!(output.exit == 1 && output.stderr.contains("`cluster --brokers 3 --zookeeper 3`"), "{output:?}");
 }
 
 #[test]
 fn the_shell_reads_commands_from_its_input() {
-    let output = printed(&format!(
-        "{ONE}zookeeper-shell.sh localhost:2181 <<END
+    let output = last_tool_output(&format!(
+        "{ONE_SERVER}zookeeper-shell.sh localhost:2181 <<END
 create /b {{\"x\":[1,2]}}
 create /b/c \"a b\"
 create -s /b/s- 'q r'
@@ -136,8 +136,8 @@ END"
 
 #[test]
 fn shell_errors_match_the_real_shell() {
-    let set_up = "zookeeper-shell.sh localhost:2181 <<END\ncreate /b\ncreate -e /b/e\nEND\n";
-    for (command, why, exit) in [
+    let setup = "zookeeper-shell.sh localhost:2181 <<END\ncreate /b\ncreate -e /b/e\nEND\n";
+    for (command, expected, exit) in [
         ("get /nope", "Node does not exist: /nope", 1),
         ("ls -R /nope", "Node does not exist: /nope", 1),
         ("deleteall /nope", "Node does not exist: /nope", 1),
@@ -153,11 +153,11 @@ fn shell_errors_match_the_real_shell() {
         ("get -x /b", "org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option: -x", 1),
         ("rmr /b", "Command not found: Command not found rmr", 127),
     ] {
-        let output = printed(&format!("{ONE}{set_up}zookeeper-shell.sh localhost:2181 {command}"));
-        assert_eq!((output.reason(), output.exit), (why, exit), "{command}");
+        let output = last_tool_output(&format!("{ONE_SERVER}{setup}zookeeper-shell.sh localhost:2181 {command}"));
+        assert_eq!((output.reason(), output.exit), (expected, exit), "{command}");
     }
     for faults in ["crash zookeeper 1", "crash zookeeper 2\ncrash zookeeper 3\nrun 1s", "pause zookeeper 1"] {
-        let output = printed(&format!("{THREE}{faults}\nzookeeper-shell.sh localhost:2181 ls /"));
+        let output = last_tool_output(&format!("{THREE_SERVERS}{faults}\nzookeeper-shell.sh localhost:2181 ls /"));
         assert_eq!((output.reason(), output.exit), ("KeeperErrorCode = ConnectionLoss for /", 1), "{faults}");
     }
 }
@@ -165,7 +165,7 @@ fn shell_errors_match_the_real_shell() {
 #[test]
 fn an_ephemeral_znode_outlives_its_shell_by_the_session_timeout() {
     run(&format!(
-        "{ONE}zookeeper-shell.sh localhost:2181 create -e /e
+        "{ONE_SERVER}zookeeper-shell.sh localhost:2181 create -e /e
 run 29s
 expect znode(/e) != none
 run until znode(/e) = none within 3s"
@@ -174,7 +174,7 @@ run until znode(/e) = none within 3s"
 
 #[test]
 fn the_shell_accepts_typed_input() {
-    let mut session = run(ONE);
+    let mut session = run(ONE_SERVER);
     for line in ["zookeeper-shell.sh localhost:2181", "input create -e /e", "input ls /"] {
         session.command(line).expect("it is taken");
         session.advance_to(session.world().now() + SimDuration::from_secs(40));
@@ -200,6 +200,6 @@ fn random_input_never_crashes_the_shell() {
         lines += "\n";
     }
     let cluster = "cluster --brokers 0 --zookeeper 1 --network datacenter\n";
-    let output = printed(&format!("{cluster}zookeeper-shell.sh localhost:2181 <<END\n{lines}get /zookeeper/no\nEND"));
+    let output = last_tool_output(&format!("{cluster}zookeeper-shell.sh localhost:2181 <<END\n{lines}get /zookeeper/no\nEND"));
     assert_eq!(output.reason(), "Node does not exist: /zookeeper/no");
 }

@@ -7,19 +7,19 @@ use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairResponse, 
 
 /// Runs a script followed by the `typed` lines in both modes. Returns the comparison and the time of each side's first
 /// crash.
-fn compared(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
+fn compare_modes(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
     let mut branches = Branches::new(Watch::start(Session::start(script, 1).expect("a script")));
     typed.iter().for_each(|line| drop(branches.command(line, false).expect("it can be done")));
     let mut pair = Pair::of_modes(branches.open())?;
-    let news = std::iter::repeat_with(|| pair.prepare()).flatten().next();
-    let Some(PairResponse::Opened(it, sides, _)) = news else { panic!("it opens") };
+    let response = std::iter::repeat_with(|| pair.prepare()).flatten().next();
+    let Some(PairResponse::Opened(comparison, sides, _)) = response else { panic!("it opens") };
     assert_eq!(sides.iter().map(|(scene, ..)| scene.ensemble.is_some()).collect::<Vec<_>>(), [true, false]);
-    let crashes = sides.iter().filter_map(|(.., all)| all.marks.iter().find(|mark| mark.kind == MarkKind::Crash));
-    Ok((*it, crashes.map(|mark| mark.at.0).collect()))
+    let crashes = sides.iter().filter_map(|(.., timeline)| timeline.marks.iter().find(|mark| mark.kind == MarkKind::Crash));
+    Ok((*comparison, crashes.map(|mark| mark.at.0).collect()))
 }
 
-fn seconds(it: &Comparison) -> [f64; 2] {
-    it.sides.each_ref().map(|side| side.value.trim_end_matches("\u{a0}s").parse().unwrap_or_else(|_| panic!("{it:#?}")))
+fn seconds(comparison: &Comparison) -> [f64; 2] {
+    comparison.sides.each_ref().map(|side| side.value.trim_end_matches("\u{a0}s").parse().unwrap_or_else(|_| panic!("{comparison:#?}")))
 }
 
 #[test]
@@ -28,50 +28,50 @@ fn a_leader_crash_is_detected_later_with_zookeeper() {
     let scripted = format!("{CLUSTER}crash broker 2\nrun until leader(orders-0) = 3 within 25s\n");
     // A scripted crash, a typed crash, and a session without any fault.
     for (script, typed) in [(&*scripted, &[][..]), (&kraft, &["crash broker 2"]), (CLUSTER, &[])] {
-        let (it, crashes) = compared(script, typed).expect("it can be compared");
+        let (comparison, crashes) = compare_modes(script, typed).expect("it can be compared");
         assert_eq!((crashes.len(), crashes[0]), (2, crashes[1]), "both crash at the same moment");
-        let [zookeeper, kraft] = seconds(&it);
-        assert!((12.0..=21.0).contains(&zookeeper) && (7.0..=10.5).contains(&kraft), "{}", it.sentence);
+        let [zookeeper, kraft] = seconds(&comparison);
+        assert!((12.0..=21.0).contains(&zookeeper) && (7.0..=10.5).contains(&kraft), "{}", comparison.sentence);
         assert!(
-            it.sentence.starts_with("In this run, a new leader")
-                && it.detail.starts_with("In this run, writes stopped for"),
-            "{it:#?}"
+            comparison.sentence.starts_with("In this run, a new leader")
+                && comparison.detail.starts_with("In this run, writes stopped for"),
+            "{comparison:#?}"
         );
     }
 }
 
 #[test]
 fn writes_wait_for_a_new_controller_only_with_zookeeper() {
-    let (it, _) = compared(CLUSTER, &["crash controller()"]).expect("it can be compared");
-    let [zookeeper, kraft] = seconds(&it);
-    assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", it.sentence);
-    assert!(it.sentence.contains("new controller") && it.detail.ends_with("and never stopped with KRaft."), "{it:#?}");
+    let (comparison, _) = compare_modes(CLUSTER, &["crash controller()"]).expect("it can be compared");
+    let [zookeeper, kraft] = seconds(&comparison);
+    assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", comparison.sentence);
+    assert!(comparison.sentence.contains("new controller") && comparison.detail.ends_with("and never stopped with KRaft."), "{comparison:#?}");
 }
 
 #[test]
 fn a_broker_restarted_too_soon_is_reported_instead_of_a_result() {
     let script =
         format!("{}crash broker 2\nrun 10s\nstart broker 2\n", CLUSTER.replace("--zookeeper", "--controllers"));
-    let (it, _) = compared(&script, &[]).expect("it can be compared");
-    assert!(it.detail.starts_with("With ZooKeeper, broker 2 restarts before its old session expires"), "{}", it.detail);
-    assert!(it.sides.iter().all(|side| side.result.is_none()));
+    let (comparison, _) = compare_modes(&script, &[]).expect("it can be compared");
+    assert!(comparison.detail.starts_with("With ZooKeeper, broker 2 restarts before its old session expires"), "{}", comparison.detail);
+    assert!(comparison.sides.iter().all(|side| side.result.is_none()));
 }
 
 #[test]
 fn the_lesson_has_a_new_leader_on_both_sides() {
-    let watched = lesson("8.4").expect("it is there").begin(1).expect("it runs").watched;
+    let watched = lesson("8.4").expect("it is there").start(1).expect("it runs").watched;
     let mut pair = Pair::of_modes(&Track::new(watched)).expect("it can be compared");
-    let Some(PairResponse::Opened(it, ..)) = std::iter::repeat_with(|| pair.prepare()).flatten().next() else {
+    let Some(PairResponse::Opened(comparison, ..)) = std::iter::repeat_with(|| pair.prepare()).flatten().next() else {
         panic!("it opens")
     };
-    let [zookeeper, kraft] = seconds(&it);
-    assert!(it.sentence.contains("new leader") && zookeeper > kraft, "{}", it.sentence);
+    let [zookeeper, kraft] = seconds(&comparison);
+    assert!(comparison.sentence.contains("new leader") && zookeeper > kraft, "{}", comparison.sentence);
 }
 
 #[test]
 fn a_session_with_two_clusters_cannot_be_compared() {
-    let refusal = compared("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
-    assert!(refusal.is_err_and(|why| why.starts_with("A session with two clusters")));
+    let result = compare_modes("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
+    assert!(result.is_err_and(|why| why.starts_with("A session with two clusters")));
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn an_unhealthy_cluster_is_not_compared_with_a_healthy_one() {
         [(format!("{kraft}{stall}"), &[][..]), (format!("{kraft}at 20s {stall}"), &[]), (kraft, &[stall])]
     {
         assert!(
-            compared(&script, typed).unwrap_err().contains("`partition` commands only work with KRaft"),
+            compare_modes(&script, typed).unwrap_err().contains("`partition` commands only work with KRaft"),
             "{script}"
         );
     }

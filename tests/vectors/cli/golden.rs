@@ -2,8 +2,8 @@
 //!
 //! Each check turns the input into cluster responses and runs the whole tool against them.
 
-use super::lab::{Cluster, run};
-use crate::{int, same, text};
+use super::lab::{MockCluster, run};
+use crate::{int, check_eq, text};
 use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::protocol::Encodable;
 use kafka_terrarium::base::{SimTime, uuid_from_text};
@@ -53,40 +53,40 @@ pub(crate) const UNCHECKED: [crate::Rule; 3] = [
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], text(&entry["expected"]["stdout"]));
     if input["tool"] == "kafka-console-consumer" {
-        return same("stdout", written_and_read(input).as_str(), expected);
+        return check_eq("stdout", produce_and_consume(input).as_str(), expected);
     }
     match text(&input["what"]) {
-        "topic_line" => same("the first line", first_line(&topic_line(input)), expected),
+        "topic_line" => check_eq("the first line", first_line(&topic_line(input)), expected),
         "partition_line" => {
             let output = partition_line(input);
-            same("the second line", output.stdout.split_inclusive('\n').nth(1).unwrap_or_default(), expected)
+            check_eq("the second line", output.stdout.split_inclusive('\n').nth(1).unwrap_or_default(), expected)
         }
         "offsets" => {
             let output = describe_group(input, &[]);
             let stderr = entry["expected"]["stderr"].as_str().unwrap_or_default();
-            same("stderr", output.stderr.as_str(), stderr)?;
-            same("stdout", output.stdout.as_str(), expected)
+            check_eq("stderr", output.stderr.as_str(), stderr)?;
+            check_eq("stdout", output.stdout.as_str(), expected)
         }
-        "members" => same("stdout", describe_group(input, &["--members"]).stdout.as_str(), expected),
+        "members" => check_eq("stdout", describe_group(input, &["--members"]).stdout.as_str(), expected),
         "list" => {
             // Row order depends on the map that the tool reads from.
             let sorted = |text: &str| text.lines().skip(1).map(str::to_owned).collect::<BTreeSet<_>>();
-            let output = list(input);
-            same("the titles", first_line(&output), first_line_of(expected))?;
-            same("the rows", format!("{:?}", sorted(&output.stdout)), format!("{:?}", sorted(expected)))
+            let output = list_groups(input);
+            check_eq("the titles", first_line(&output), first_line_of(expected))?;
+            check_eq("the rows", format!("{:?}", sorted(&output.stdout)), format!("{:?}", sorted(expected)))
         }
         "reassignment json" => {
             let output = reassignment(input);
-            same("the second line", output.stdout.split_inclusive('\n').nth(1).unwrap_or_default(), expected)
+            check_eq("the second line", output.stdout.split_inclusive('\n').nth(1).unwrap_or_default(), expected)
         }
-        "describe --replication table" => same("stdout", quorum_replication(input).stdout.as_str(), expected),
-        "reset-offsets result" => same("stdout", reset(input).stdout.as_str(), expected),
+        "describe --replication table" => check_eq("stdout", quorum_replication(input).stdout.as_str(), expected),
+        "reset-offsets result" => check_eq("stdout", reset_offsets(input).stdout.as_str(), expected),
         other => Err(format!("an entry of an unknown kind: {other}")),
     }
 }
 
 /// Writes a record with the console producer and returns what the console consumer prints.
-fn written_and_read(input: &Value) -> String {
+fn produce_and_consume(input: &Value) -> String {
     let mut world = World::new(ClusterSpec::new(1), 1);
     assert!(world.boot(SimTime(60_000_000)), "the cluster is up");
     let record = &input["record"];
@@ -102,8 +102,8 @@ fn written_and_read(input: &Value) -> String {
         world.tool_output(host).expect("it has ended").stdout.clone()
     };
     let words = |words: &str| words.split(' ').map(str::to_owned).collect::<Vec<String>>();
-    let reading = "--property parse.key=true --property parse.headers=true --property null.marker=NULL";
-    run("kafka-console-producer", words(&format!("--topic orders {reading}")), Some(line));
+    let reader_args = "--property parse.key=true --property parse.headers=true --property null.marker=NULL";
+    run("kafka-console-producer", words(&format!("--topic orders {reader_args}")), Some(line));
     let mut args = words("--topic orders --from-beginning --max-messages 1");
     for (name, value) in input["properties"].as_object().expect("properties") {
         args.extend(["--property".to_owned(), format!("{name}={}", text(value))]);
@@ -120,14 +120,14 @@ fn first_line_of(text: &str) -> &str {
 }
 
 /// Runs a tool from a space-separated command line.
-fn tool(words: &str, stdin: Option<String>, cluster: &Cluster<'_>) -> ToolOutput {
-    let mut words = words.split(' ').map(str::to_owned);
+fn run_tool(command_line: &str, stdin: Option<String>, cluster: &MockCluster<'_>) -> ToolOutput {
+    let mut words = command_line.split(' ').map(str::to_owned);
     let invocation =
         Invocation { tool: words.next().expect("a tool"), args: words.collect(), stdin, ..Invocation::default() };
     run(invocation, Some(cluster)).expect("the tool ends").0
 }
 
-fn name(text: &str) -> TopicName {
+fn topic_name(text: &str) -> TopicName {
     TopicName(str_bytes(text))
 }
 
@@ -140,7 +140,7 @@ fn ids(list: &Value) -> Vec<BrokerId> {
 }
 
 /// Builds a Metadata response with one topic.
-fn metadata(brokers: &[i32], topic: MetadataResponseTopic) -> ResponseKind {
+fn metadata_response(brokers: &[i32], topic: MetadataResponseTopic) -> ResponseKind {
     let broker = |id: &i32| {
         MetadataResponseBroker::default().with_node_id((*id).into()).with_host(str_bytes("localhost")).with_port(9092)
     };
@@ -151,7 +151,7 @@ fn metadata(brokers: &[i32], topic: MetadataResponseTopic) -> ResponseKind {
         .into()
 }
 
-fn configs(topic: &str, configs: &Value) -> ResponseKind {
+fn describe_configs_response(topic: &str, configs: &Value) -> ResponseKind {
     let config = |(name, value): (&String, &Value)| {
         DescribeConfigsResourceResult::default()
             .with_name(str_bytes(name))
@@ -177,20 +177,20 @@ fn topic_line(input: &Value) -> ToolOutput {
             .with_isr_nodes(replicas.clone())
     };
     let described = DescribeTopicPartitionsResponseTopic::default()
-        .with_name(Some(name(topic)))
+        .with_name(Some(topic_name(topic)))
         .with_topic_id(id)
         .with_partitions((0..int(&input["partition_count"])).map(partition).collect());
-    let cluster = Cluster::new(move |request| match request {
+    let cluster = MockCluster::new(move |request| match request {
         RequestKind::Metadata(request) if request.topics.is_none() => {
-            Some(metadata(&[1], MetadataResponseTopic::default().with_name(Some(name(topic))).with_topic_id(id)))
+            Some(metadata_response(&[1], MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_topic_id(id)))
         }
         RequestKind::DescribeTopicPartitions(_) => {
             Some(DescribeTopicPartitionsResponse::default().with_topics(vec![described.clone()]).into())
         }
-        RequestKind::DescribeConfigs(_) => Some(configs(topic, &input["non_default_configs_in_order"])),
+        RequestKind::DescribeConfigs(_) => Some(describe_configs_response(topic, &input["non_default_configs_in_order"])),
         _ => None,
     });
-    tool(&format!("kafka-topics --describe --topic {topic}"), None, &cluster)
+    run_tool(&format!("kafka-topics --describe --topic {topic}"), None, &cluster)
 }
 
 /// Without DescribeTopicPartitions, a broker can't report eligible leader replicas either.
@@ -198,15 +198,15 @@ fn partition_line(input: &Value) -> ToolOutput {
     let topic = text(&input["topic"]);
     let (index, leader) = (int(&input["partition"]) as i32, BrokerId(int(&input["leader"]) as i32));
     let (replicas, isr) = (ids(&input["replicas"]), ids(&input["isr"]));
-    let known = |list: &Value| (!list.is_null()).then(|| ids(list));
-    let (elr, last_known_elr) = (known(&input["elr"]), known(&input["last_known_elr"]));
+    let optional_ids = |list: &Value| (!list.is_null()).then(|| ids(list));
+    let (elr, last_known_elr) = (optional_ids(&input["elr"]), optional_ids(&input["last_known_elr"]));
     let with_elr = elr.is_some();
     let partition = MetadataResponsePartition::default()
         .with_partition_index(index)
         .with_leader_id(leader)
         .with_replica_nodes(replicas.clone())
         .with_isr_nodes(isr.clone());
-    let in_metadata = MetadataResponseTopic::default().with_name(Some(name(topic))).with_partitions(vec![partition]);
+    let metadata_topic = MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_partitions(vec![partition]);
     let partition = DescribeTopicPartitionsResponsePartition::default()
         .with_partition_index(index)
         .with_leader_id(leader)
@@ -215,22 +215,22 @@ fn partition_line(input: &Value) -> ToolOutput {
         .with_eligible_leader_replicas(elr)
         .with_last_known_elr(last_known_elr);
     let described =
-        DescribeTopicPartitionsResponseTopic::default().with_name(Some(name(topic))).with_partitions(vec![partition]);
+        DescribeTopicPartitionsResponseTopic::default().with_name(Some(topic_name(topic))).with_partitions(vec![partition]);
     let brokers: Vec<i32> = replicas.iter().map(|id| id.0).collect();
-    let of_topic = brokers.clone();
-    let mut cluster = Cluster::new(move |request| match request {
+    let topic_brokers = brokers.clone();
+    let mut cluster = MockCluster::new(move |request| match request {
         RequestKind::Metadata(request) if request.topics.as_ref().is_none_or(|topics| !topics.is_empty()) => {
-            Some(metadata(&of_topic, in_metadata.clone()))
+            Some(metadata_response(&topic_brokers, metadata_topic.clone()))
         }
         RequestKind::DescribeTopicPartitions(_) => {
             Some(DescribeTopicPartitionsResponse::default().with_topics(vec![described.clone()]).into())
         }
-        RequestKind::DescribeConfigs(_) => Some(configs(topic, &Value::Null)),
+        RequestKind::DescribeConfigs(_) => Some(describe_configs_response(topic, &Value::Null)),
         _ => None,
     });
     cluster.brokers = brokers;
-    cluster.lacks = if with_elr { Vec::new() } else { vec![ApiKey::DescribeTopicPartitions] };
-    tool(&format!("kafka-topics --describe --topic {topic}"), None, &cluster)
+    cluster.unsupported_apis = if with_elr { Vec::new() } else { vec![ApiKey::DescribeTopicPartitions] };
+    run_tool(&format!("kafka-topics --describe --topic {topic}"), None, &cluster)
 }
 
 /// Returns what `--generate` prints for the current assignment.
@@ -241,9 +241,9 @@ fn reassignment(input: &Value) -> ToolOutput {
         Some(partition.with_replica_nodes(ids(&replicas)))
     };
     let described = DescribeTopicPartitionsResponseTopic::default()
-        .with_name(Some(name("foo")))
+        .with_name(Some(topic_name("foo")))
         .with_partitions((0..).map_while(partition).collect());
-    let mut cluster = Cluster::new(move |request| match request {
+    let mut cluster = MockCluster::new(move |request| match request {
         RequestKind::DescribeTopicPartitions(_) => {
             Some(DescribeTopicPartitionsResponse::default().with_topics(vec![described.clone()]).into())
         }
@@ -251,22 +251,22 @@ fn reassignment(input: &Value) -> ToolOutput {
     });
     cluster.brokers = vec![0, 1, 2, 3];
     let topics = r#"{"topics":[{"topic":"foo"}]}"#.to_owned();
-    let words = "--generate --topics-to-move-json-file /dev/stdin --broker-list 0,1,2,3";
-    tool(&format!("kafka-reassign-partitions {words}"), Some(topics), &cluster)
+    let args = "--generate --topics-to-move-json-file /dev/stdin --broker-list 0,1,2,3";
+    run_tool(&format!("kafka-reassign-partitions {args}"), Some(topics), &cluster)
 }
 
 /// Parses a partition name such as `orders-0`.
-fn partition_of(written: &str) -> (String, i32) {
-    let (topic, partition) = written.rsplit_once('-').expect("a topic and a partition");
+fn parse_partition(name: &str) -> (String, i32) {
+    let (topic, partition) = name.rsplit_once('-').expect("a topic and a partition");
     (topic.to_owned(), partition.parse().expect("a partition"))
 }
 
 /// Encodes an assignment in the classic consumer protocol.
-fn assignment(partitions: &[(String, i32)]) -> Bytes {
+fn encode_assignment(partitions: &[(String, i32)]) -> Bytes {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     partitions.iter().for_each(|(topic, partition)| topics.entry(topic).or_default().push(*partition));
     let assigned =
-        |(topic, partitions): (&str, Vec<i32>)| Assigned::default().with_topic(name(topic)).with_partitions(partitions);
+        |(topic, partitions): (&str, Vec<i32>)| Assigned::default().with_topic(topic_name(topic)).with_partitions(partitions);
     let message =
         ConsumerProtocolAssignment::default().with_assigned_partitions(topics.into_iter().map(assigned).collect());
     let mut bytes = BytesMut::new();
@@ -280,7 +280,7 @@ fn members(rows: &[Value]) -> Vec<DescribedGroupMember> {
     let mut members: Vec<(&Value, Vec<(String, i32)>)> = Vec::new();
     for row in rows.iter().filter(|row| row["consumer_id"] != "-") {
         let mut partitions: Vec<(String, i32)> =
-            row["assignment"].as_array().into_iter().flatten().map(|tp| partition_of(text(tp))).collect();
+            row["assignment"].as_array().into_iter().flatten().map(|tp| parse_partition(text(tp))).collect();
         if row["topic"].is_string() {
             partitions.push((text(&row["topic"]).to_owned(), int(&row["partition"]) as i32));
         }
@@ -296,7 +296,7 @@ fn members(rows: &[Value]) -> Vec<DescribedGroupMember> {
             .with_group_instance_id(instance.map(str_bytes))
             .with_client_id(str_bytes(text(&row["client_id"])))
             .with_client_host(str_bytes(text(&row["host"])))
-            .with_member_assignment(assignment(&partitions))
+            .with_member_assignment(encode_assignment(&partitions))
     };
     members.into_iter().map(member).collect()
 }
@@ -310,39 +310,39 @@ fn describe_group(input: &Value, options: &[&str]) -> ToolOutput {
         .with_group_state(str_bytes(text(&input["state"])))
         .with_protocol_type(str_bytes("consumer"))
         .with_members(members(rows));
-    let cluster = Cluster::new(move |request| match request {
-        RequestKind::ConsumerGroupDescribe(_) => Some(unknown_to_the_new_protocol(group)),
+    let cluster = MockCluster::new(move |request| match request {
+        RequestKind::ConsumerGroupDescribe(_) => Some(consumer_group_not_found(group)),
         RequestKind::DescribeGroups(_) => {
             Some(DescribeGroupsResponse::default().with_groups(vec![described.clone()]).into())
         }
-        RequestKind::OffsetFetch(_) => Some(committed(group, rows)),
+        RequestKind::OffsetFetch(_) => Some(offset_fetch_response(group, rows)),
         RequestKind::Metadata(request) if request.topics.as_ref().is_some_and(|topics| !topics.is_empty()) => {
-            Some(leaders(rows))
+            Some(leaders_response(rows))
         }
-        RequestKind::ListOffsets(request) => Some(listed(request, |topic, partition| {
+        RequestKind::ListOffsets(request) => Some(list_offsets_response(request, |topic, partition| {
             let row = rows.iter().find(|row| row["topic"] == topic && row["partition"] == partition);
             int(&row.expect("a row of the partition")["log_end_offset"])
         })),
         _ => None,
     });
     let options: String = options.iter().map(|option| format!(" {option}")).collect();
-    tool(&format!("kafka-consumer-groups --describe --group {group}{options}"), None, &cluster)
+    run_tool(&format!("kafka-consumer-groups --describe --group {group}{options}"), None, &cluster)
 }
 
-fn unknown_to_the_new_protocol(group: &str) -> ResponseKind {
+fn consumer_group_not_found(group: &str) -> ResponseKind {
     let group = ConsumerGroup::default()
         .with_group_id(str_bytes(group).into())
         .with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
     ConsumerGroupDescribeResponse::default().with_groups(vec![group]).into()
 }
 
-fn committed(group: &str, rows: &[Value]) -> ResponseKind {
+fn offset_fetch_response(group: &str, rows: &[Value]) -> ResponseKind {
     let partition = |row: &Value| {
         let offset = row["current_offset"].as_i64().unwrap_or(-1);
         let partition = OffsetFetchResponsePartitions::default()
             .with_partition_index(int(&row["partition"]) as i32)
             .with_committed_offset(offset);
-        OffsetFetchResponseTopics::default().with_name(name(text(&row["topic"]))).with_partitions(vec![partition])
+        OffsetFetchResponseTopics::default().with_name(topic_name(text(&row["topic"]))).with_partitions(vec![partition])
     };
     let group = OffsetFetchResponseGroup::default()
         .with_group_id(str_bytes(group).into())
@@ -350,20 +350,20 @@ fn committed(group: &str, rows: &[Value]) -> ResponseKind {
     OffsetFetchResponse::default().with_groups(vec![group]).into()
 }
 
-fn leaders(rows: &[Value]) -> ResponseKind {
+fn leaders_response(rows: &[Value]) -> ResponseKind {
     let partition = |row: &Value| {
         MetadataResponsePartition::default()
             .with_partition_index(int(&row["partition"]) as i32)
             .with_leader_id(BrokerId(1))
     };
     let topic = MetadataResponseTopic::default()
-        .with_name(Some(name(text(&rows[0]["topic"]))))
+        .with_name(Some(topic_name(text(&rows[0]["topic"]))))
         .with_partitions(rows.iter().map(partition).collect());
-    metadata(&[1], topic)
+    metadata_response(&[1], topic)
 }
 
 /// Builds a ListOffsets response, calling `offset` for each topic and partition.
-fn listed(request: &ListOffsetsRequest, offset: impl Fn(&str, i32) -> i64) -> ResponseKind {
+fn list_offsets_response(request: &ListOffsetsRequest, offset: impl Fn(&str, i32) -> i64) -> ResponseKind {
     let topics = request.topics.iter().map(|topic| {
         let partition = |p: &kafka_terrarium::wire::messages::list_offsets_request::ListOffsetsPartition| {
             ListOffsetsPartitionResponse::default()
@@ -377,7 +377,7 @@ fn listed(request: &ListOffsetsRequest, offset: impl Fn(&str, i32) -> i64) -> Re
     ListOffsetsResponse::default().with_topics(topics.collect()).into()
 }
 
-fn list(input: &Value) -> ToolOutput {
+fn list_groups(input: &Value) -> ToolOutput {
     let group = |group: &Value| {
         ListedGroup::default()
             .with_group_id(str_bytes(text(&group["group"])).into())
@@ -386,32 +386,32 @@ fn list(input: &Value) -> ToolOutput {
             .with_group_state(str_bytes(text(&group["state"])))
     };
     let groups: Vec<ListedGroup> = input["groups"].as_array().expect("groups").iter().map(group).collect();
-    let cluster = Cluster::new(move |request| match request {
+    let cluster = MockCluster::new(move |request| match request {
         RequestKind::ListGroups(_) => Some(ListGroupsResponse::default().with_groups(groups.clone()).into()),
         _ => None,
     });
     let option = |wanted: &Value, option: &str| if *wanted == true { format!(" {option}") } else { String::new() };
     let options = option(&input["include_type"], "--type") + &option(&input["include_state"], "--state");
-    tool(&format!("kafka-consumer-groups --list{options}"), None, &cluster)
+    run_tool(&format!("kafka-consumer-groups --list{options}"), None, &cluster)
 }
 
 /// Runs `--reset-offsets` with the offsets from a file.
-fn reset(input: &Value) -> ToolOutput {
+fn reset_offsets(input: &Value) -> ToolOutput {
     let (group, offsets) =
         input.as_object().expect("fields").iter().find(|(_, value)| value.is_object()).expect("a group with offsets");
     let offsets = offsets.as_object().expect("offsets");
     let mut plan = String::new();
-    for (written, offset) in offsets {
-        let (topic, partition) = partition_of(written);
+    for (name, offset) in offsets {
+        let (topic, partition) = parse_partition(name);
         plan += &format!("{topic},{partition},{offset}\n");
     }
     let rows: Vec<Value> = offsets
         .keys()
-        .map(|written| partition_of(written))
+        .map(|name| parse_partition(name))
         .map(|(topic, partition)| serde_json::json!({"topic": topic, "partition": partition}))
         .collect();
-    let cluster = Cluster::new(move |request| match request {
-        RequestKind::ConsumerGroupDescribe(_) => Some(unknown_to_the_new_protocol(group)),
+    let cluster = MockCluster::new(move |request| match request {
+        RequestKind::ConsumerGroupDescribe(_) => Some(consumer_group_not_found(group)),
         RequestKind::DescribeGroups(_) => {
             let described = DescribedGroup::default()
                 .with_group_id(str_bytes(group).into())
@@ -419,13 +419,13 @@ fn reset(input: &Value) -> ToolOutput {
             Some(DescribeGroupsResponse::default().with_groups(vec![described]).into())
         }
         RequestKind::Metadata(request) if request.topics.as_ref().is_some_and(|topics| !topics.is_empty()) => {
-            Some(leaders(&rows))
+            Some(leaders_response(&rows))
         }
-        RequestKind::ListOffsets(request) => Some(listed(request, |_, _| 1_000)),
+        RequestKind::ListOffsets(request) => Some(list_offsets_response(request, |_, _| 1_000)),
         _ => None,
     });
-    let words = format!("kafka-consumer-groups --reset-offsets --group {group} --from-file /dev/stdin --dry-run");
-    tool(&words, Some(plan), &cluster)
+    let command_line = format!("kafka-consumer-groups --reset-offsets --group {group} --from-file /dev/stdin --dry-run");
+    run_tool(&command_line, Some(plan), &cluster)
 }
 
 /// Runs `kafka-metadata-quorum describe --replication` on a quorum with the entry's replicas.
@@ -447,9 +447,9 @@ fn quorum_replication(input: &Value) -> ToolOutput {
             _ => partition.current_voters.push(replica),
         }
     }
-    let topic = TopicData::default().with_topic_name(name("__cluster_metadata")).with_partitions(vec![partition]);
+    let topic = TopicData::default().with_topic_name(topic_name("__cluster_metadata")).with_partitions(vec![partition]);
     let response = DescribeQuorumResponse::default().with_topics(vec![topic]);
     let cluster =
-        Cluster::new(|request| matches!(request, RequestKind::DescribeQuorum(_)).then(|| response.clone().into()));
-    tool("kafka-metadata-quorum --bootstrap-server localhost:9092 describe --replication", None, &cluster)
+        MockCluster::new(|request| matches!(request, RequestKind::DescribeQuorum(_)).then(|| response.clone().into()));
+    run_tool("kafka-metadata-quorum --bootstrap-server localhost:9092 describe --replication", None, &cluster)
 }

@@ -19,33 +19,32 @@ use std::sync::Arc;
 pub(crate) const START_MS: i64 = 1_767_225_600_000;
 
 /// The time limit for a tool, in virtual time.
-const PATIENCE: SimTime = SimTime(300_000_000);
+const TOOL_TIMEOUT: SimTime = SimTime(300_000_000);
 
 /// Returns the mock cluster's response to a request.
-type Answer<'a> = Box<dyn Fn(&RequestKind) -> Option<ResponseKind> + 'a>;
+type Responder<'a> = Box<dyn Fn(&RequestKind) -> Option<ResponseKind> + 'a>;
 
 /// A mock cluster, with its advertised host and its responses.
-pub(crate) struct Cluster<'a> {
+pub(crate) struct MockCluster<'a> {
     pub(crate) host: &'a str,
     pub(crate) brokers: Vec<i32>,
-    /// The APIs that it doesn't support.
-    pub(crate) lacks: Vec<ApiKey>,
-    pub(crate) answer: Answer<'a>,
+    pub(crate) unsupported_apis: Vec<ApiKey>,
+    pub(crate) responder: Responder<'a>,
 }
 
-impl<'a> Cluster<'a> {
-    /// Creates a cluster with broker 1. It handles the requests common to all tools and passes the rest to `answer`.
-    pub(crate) fn new(answer: impl Fn(&RequestKind) -> Option<ResponseKind> + 'a) -> Self {
-        Self { host: "localhost", brokers: vec![1], lacks: Vec::new(), answer: Box::new(answer) }
+impl<'a> MockCluster<'a> {
+    /// Creates a cluster with broker 1. It handles the requests common to all tools and passes the rest to `responder`.
+    pub(crate) fn new(responder: impl Fn(&RequestKind) -> Option<ResponseKind> + 'a) -> Self {
+        Self { host: "localhost", brokers: vec![1], unsupported_apis: Vec::new(), responder: Box::new(responder) }
     }
 
     fn respond(&self, request: &Request) -> Response {
-        let body = (self.answer)(&request.body).or_else(|| self.usual(&request.body));
+        let body = (self.responder)(&request.body).or_else(|| self.default_response(&request.body));
         let body = body.unwrap_or_else(|| panic!("no answer to {:?}", request.body));
         Response { api: request.api, version: request.version, correlation_id: request.correlation_id, body }
     }
 
-    fn usual(&self, request: &RequestKind) -> Option<ResponseKind> {
+    fn default_response(&self, request: &RequestKind) -> Option<ResponseKind> {
         let host = StrBytes::from_string(self.host.to_owned());
         Some(match request {
             RequestKind::ApiVersions(_) => self.api_versions().into(),
@@ -84,7 +83,7 @@ impl<'a> Cluster<'a> {
     }
 
     fn api_versions(&self) -> ApiVersionsResponse {
-        let served = ApiKey::iter().filter(|api| !self.lacks.contains(api));
+        let served = ApiKey::iter().filter(|api| !self.unsupported_apis.contains(api));
         let version = |api: ApiKey| {
             let range = api.valid_versions();
             ApiVersion::default().with_api_key(api as i16).with_min_version(range.min).with_max_version(range.max)
@@ -94,7 +93,7 @@ impl<'a> Cluster<'a> {
 }
 
 /// Runs a tool until it exits. Returns `None` if it's still running after five minutes.
-pub(crate) fn run(invocation: Invocation, cluster: Option<&Cluster<'_>>) -> Option<(ToolOutput, SimTime)> {
+pub(crate) fn run(invocation: Invocation, cluster: Option<&MockCluster<'_>>) -> Option<(ToolOutput, SimTime)> {
     let listener = Endpoint { host: "localhost".into(), port: 9092 };
     let mut tool = Tool::new(invocation, vec![listener]);
     let (mut rng, mut next_conn) = (Rng::stream(1, "tool"), 0);
@@ -113,15 +112,15 @@ pub(crate) fn run(invocation: Invocation, cluster: Option<&Cluster<'_>>) -> Opti
         if let Some(output) = tool.output() {
             return Some((output.clone(), now));
         }
-        if now > PATIENCE {
+        if now > TOOL_TIMEOUT {
             return None;
         }
-        inputs.extend(effects.into_iter().filter_map(|effect| consequence(effect, cluster)));
+        inputs.extend(effects.into_iter().filter_map(|effect| input_for_effect(effect, cluster)));
     }
 }
 
 /// Returns the input that results from a tool's effect. Without a cluster, connections fail.
-fn consequence(effect: Effect, cluster: Option<&Cluster<'_>>) -> Option<Input> {
+fn input_for_effect(effect: Effect, cluster: Option<&MockCluster<'_>>) -> Option<Input> {
     let disconnected = |conn: ConnId| Some(Input::Disconnected(conn));
     match (effect, cluster) {
         (Effect::Connect(conn, _), None) => disconnected(conn),

@@ -1,7 +1,7 @@
 //! `metadata_records`: byte-for-byte records from a real cluster's metadata log.
 
 use super::records::to_json;
-use crate::{hex, int, same, text};
+use crate::{hex, int, check_eq, text};
 use kafka_terrarium::wire::VersionedRecord;
 use serde_json::Value;
 
@@ -9,9 +9,9 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let bytes = hex(&entry["input"]["hex"]);
     let expected = &entry["expected"];
     let record = VersionedRecord::decode(&bytes.clone().into()).map_err(|error| error.to_string())?;
-    same("bytes", &record.encode()[..], &bytes[..])?;
-    same("version", i64::from(record.version), int(&expected["version"]))?;
+    check_eq("bytes", &record.encode()[..], &bytes[..])?;
+    check_eq("version", i64::from(record.version), int(&expected["version"]))?;
     let name = text(&expected["type"]).replace('_', "").to_lowercase();
-    same("type", record.record.name().to_lowercase(), name)?;
-    same("record", &to_json(&record.record), &expected["data"])
+    check_eq("type", record.record.name().to_lowercase(), name)?;
+    check_eq("record", &to_json(&record.record), &expected["data"])
 }

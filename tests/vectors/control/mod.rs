@@ -25,8 +25,8 @@ pub(crate) const UNCHECKED: [Rule; 5] = [
         entry["input"]["op"] == "alterPartition" && int(&entry["input"]["api_version"]) < 2
     }),
     ("the test's quota refuses: controller mutation quotas (KIP-599) are not built", |entry| {
-        let answer = entry["expected"]["response"].to_string();
-        answer.contains("\"errorCode\":89") || answer.contains("THROTTLING_QUOTA_EXCEEDED")
+        let response = entry["expected"]["response"].to_string();
+        response.contains("\"errorCode\":89") || response.contains("THROTTLING_QUOTA_EXCEEDED")
     }),
     ("the test's create.topic.policy.class.name refuses: there are no plug-ins of users here", |entry| {
         entry["expected"]["response"].to_string().contains("\"errorCode\":44")
@@ -50,51 +50,51 @@ pub(crate) const UNCHECKED: [Rule; 5] = [
 
 /// Maps Kafka's UUIDs to ours. An entry's UUIDs are random or symbolic (`$U1`). Reserved UUIDs map to themselves.
 #[derive(Default)]
-pub(crate) struct Bindings(BTreeMap<String, String>);
+pub(crate) struct UuidBindings(BTreeMap<String, String>);
 
 /// Returns `true` for the reserved UUIDs: migrating (or none), unassigned, and lost.
 fn is_reserved(text: &str) -> bool {
     (0..3).any(|id| uuid_text(Uuid::from_u128(id)) == text)
 }
 
-impl Bindings {
+impl UuidBindings {
     /// Returns our UUID for one of Kafka's in an entry's input.
-    pub(crate) fn ours(&mut self, kafkas: &str) -> Uuid {
-        let id = (0..3).map(Uuid::from_u128).find(|id| uuid_text(*id) == kafkas);
-        let ours = id.unwrap_or_else(|| Uuid::from_u128(u128::from(crc32c::crc32c(kafkas.as_bytes())) << 64 | 7));
-        self.0.insert(kafkas.to_string(), uuid_text(ours));
-        ours
+    pub(crate) fn our_uuid(&mut self, kafka_id: &str) -> Uuid {
+        let id = (0..3).map(Uuid::from_u128).find(|id| uuid_text(*id) == kafka_id);
+        let our_id = id.unwrap_or_else(|| Uuid::from_u128(u128::from(crc32c::crc32c(kafka_id.as_bytes())) << 64 | 7));
+        self.0.insert(kafka_id.to_string(), uuid_text(our_id));
+        our_id
     }
 
     /// Returns `true` if our UUID is bound to Kafka's, binding them first if both are still free.
-    fn bind(&mut self, ours: &str, kafkas: &str) -> bool {
-        if is_reserved(ours) || is_reserved(kafkas) {
-            return ours == kafkas;
+    fn bind(&mut self, our_id: &str, kafka_id: &str) -> bool {
+        if is_reserved(our_id) || is_reserved(kafka_id) {
+            return our_id == kafka_id;
         }
-        match self.0.get(kafkas) {
-            Some(bound) => bound == ours,
-            None if self.0.values().any(|bound| bound == ours) => false,
+        match self.0.get(kafka_id) {
+            Some(bound) => bound == our_id,
+            None if self.0.values().any(|bound| bound == our_id) => false,
             None => {
-                self.0.insert(kafkas.to_string(), ours.to_string());
+                self.0.insert(kafka_id.to_string(), our_id.to_string());
                 true
             }
         }
     }
 
     /// Checks that two values are equal up to UUID bindings. Any 22-character string on our side is a UUID.
-    pub(crate) fn same(&mut self, what: &str, ours: &Value, kafkas: &Value) -> Result<(), String> {
-        match (ours, kafkas) {
+    pub(crate) fn check_eq(&mut self, path: &str, actual: &Value, expected: &Value) -> Result<(), String> {
+        match (actual, expected) {
             (Value::Object(a), Value::Object(b)) => {
                 let keys: Vec<&String> = a.keys().chain(b.keys()).collect();
                 keys.into_iter()
-                    .try_for_each(|key| self.same(&format!("{what}.{key}"), &ours[key.as_str()], &kafkas[key.as_str()]))
+                    .try_for_each(|key| self.check_eq(&format!("{path}.{key}"), &actual[key.as_str()], &expected[key.as_str()]))
             }
             (Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
-                (0..a.len()).try_for_each(|at| self.same(&format!("{what}[{at}]"), &a[at], &b[at]))
+                (0..a.len()).try_for_each(|at| self.check_eq(&format!("{path}[{at}]"), &a[at], &b[at]))
             }
             (Value::String(a), Value::String(b)) if a.len() == 22 && self.bind(a, b) => Ok(()),
-            _ if ours == kafkas => Ok(()),
-            _ => Err(format!("{what} is {ours}, Kafka's {kafkas}")),
+            _ if actual == expected => Ok(()),
+            _ => Err(format!("{path} is {actual}, Kafka's {expected}")),
         }
     }
 }

@@ -1,8 +1,8 @@
 //! `leader_election_partition_change`: Kafka's `PartitionChangeBuilder` tests.
 
 use super::records::to_json;
-use super::{Bindings, ints, metadata_version};
-use crate::{int, same, text};
+use super::{UuidBindings, ints, metadata_version};
+use crate::{int, check_eq, text};
 use kafka_terrarium::cluster::{
     DIRECTORY_UNASSIGNED, Election, LeaderRecoveryState, PartitionChangeBuilder, PartitionRegistration,
 };
@@ -23,7 +23,7 @@ pub(crate) const UNCHECKED: [crate::Rule; 1] = [(
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     let record = &expected["partition_change_record"];
-    let mut bindings = Bindings::default();
+    let mut bindings = UuidBindings::default();
     let partition = partition(&input["partition"], record, &mut bindings);
     let acceptable = ints(&input["acceptable_leaders"]);
     let is_acceptable = |replica| acceptable.contains(&replica);
@@ -44,40 +44,40 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     builder.target_recovery_state = recovery_state(&input["target_leader_recovery_state"]);
     let assigned = input["set_directories"].as_object().and_then(|set| set.iter().next());
     builder.assigned_directory =
-        assigned.map(|(replica, id)| (replica.parse().expect("a replica"), bindings.ours(text(id))));
+        assigned.map(|(replica, id)| (replica.parse().expect("a replica"), bindings.our_uuid(text(id))));
     if input["partition"]["directories"].is_null() {
         // The entry doesn't record the directory that the test gives a new replica, so only its position is checked.
         let directories = record["directories"].as_array().into_iter().flatten();
         let mut placed = ints(&record["replicas"]).into_iter().zip(directories);
         let added = placed.find(|(replica, _)| !partition.replicas.contains(replica));
         builder.assigned_directory =
-            builder.assigned_directory.or(added.map(|(replica, id)| (replica, bindings.ours(text(id)))));
+            builder.assigned_directory.or(added.map(|(replica, id)| (replica, bindings.our_uuid(text(id)))));
     }
     if !expected["node"].is_null() {
         let result = builder.elect_leader();
-        same("leader", i64::from(result.node), int(&expected["node"]))?;
-        return same("unclean", result.unclean, expected["unclean"] == true);
+        check_eq("leader", i64::from(result.node), int(&expected["node"]))?;
+        return check_eq("unclean", result.unclean, expected["unclean"] == true);
     }
-    let topic_id = record["topicId"].as_str().map_or_else(Default::default, |id| bindings.ours(id));
+    let topic_id = record["topicId"].as_str().map_or_else(Default::default, |id| bindings.our_uuid(id));
     let partition_id = record["partitionId"].as_i64().unwrap_or_default() as i32;
     let defaults = input["default_directories"].as_object();
     let defaults: BTreeMap<i32, Uuid> = defaults.map_or_else(BTreeMap::new, |defaults| {
-        defaults.iter().map(|(id, dir)| (id.parse().expect("a broker"), bindings.ours(text(dir)))).collect()
+        defaults.iter().map(|(id, dir)| (id.parse().expect("a broker"), bindings.our_uuid(text(dir)))).collect()
     });
     let default_directory = |id| defaults.get(&id).copied().unwrap_or(DIRECTORY_UNASSIGNED);
     let Some(built) = builder.build(topic_id, partition_id, default_directory) else {
-        return same("record", &Value::Null, record);
+        return check_eq("record", &Value::Null, record);
     };
-    bindings.same("record", &to_json(&built.record), record)?;
+    bindings.check_eq("record", &to_json(&built.record), record)?;
     if let (Some(directories), MetadataRecord::PartitionChange(change)) =
         (expected["directories"].as_array(), &built.record)
     {
-        let kafkas: Vec<Uuid> = directories.iter().map(|id| bindings.ours(text(id))).collect();
-        same("directories after it", partition.merge(change).directories, kafkas)?;
+        let expected_dirs: Vec<Uuid> = directories.iter().map(|id| bindings.our_uuid(text(id))).collect();
+        check_eq("directories after it", partition.merge(change).directories, expected_dirs)?;
     }
     match &expected["record_version"] {
         Value::Null => Ok(()),
-        version => same("version", i64::from(built.version), int(version)),
+        version => check_eq("version", i64::from(built.version), int(version)),
     }
 }
 
@@ -86,8 +86,8 @@ pub(crate) fn elects_a_dead_last_leader(entry: &Value) -> bool {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     let partition = &input["partition"];
     let [last] = ints(&partition["last_known_elr"])[..] else { return false };
-    let nobody_else = [&input["target_isr"], &partition["elr"]].iter().all(|list| ints(list).is_empty());
-    if !nobody_else || input["elr_enabled"] != true || input["use_last_known_leader_in_balanced_recovery"] != true {
+    let has_no_other_candidate = [&input["target_isr"], &partition["elr"]].iter().all(|list| ints(list).is_empty());
+    if !has_no_other_candidate || input["elr_enabled"] != true || input["use_last_known_leader_in_balanced_recovery"] != true {
         return false;
     }
     let leader =
@@ -97,16 +97,16 @@ pub(crate) fn elects_a_dead_last_leader(entry: &Value) -> bool {
 
 /// Builds an entry's partition. If only the expected record has the replica directories, they're taken from there, so
 /// only their order is checked.
-pub(crate) fn partition(state: &Value, record: &Value, bindings: &mut Bindings) -> PartitionRegistration {
+pub(crate) fn partition(state: &Value, record: &Value, bindings: &mut UuidBindings) -> PartitionRegistration {
     let replicas = ints(&state["replicas"]);
-    let later = ints(&record["replicas"]);
+    let new_replicas = ints(&record["replicas"]);
     let mut directory = |replica: &i32| {
         if let Some(directories) = state["directories"].as_array() {
             let at = replicas.iter().position(|other| other == replica).expect("it is one of them");
-            return bindings.ours(text(&directories[at]));
+            return bindings.our_uuid(text(&directories[at]));
         }
-        let at = later.iter().position(|other| other == replica);
-        at.and_then(|at| record["directories"][at].as_str()).map_or(DIRECTORY_UNASSIGNED, |id| bindings.ours(id))
+        let at = new_replicas.iter().position(|other| other == replica);
+        at.and_then(|at| record["directories"][at].as_str()).map_or(DIRECTORY_UNASSIGNED, |id| bindings.our_uuid(id))
     };
     PartitionRegistration {
         directories: replicas.iter().map(&mut directory).collect(),

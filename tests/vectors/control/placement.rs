@@ -1,7 +1,7 @@
 //! `replica_placement_kraft_striped`: replica placements using the random generator from Kafka's tests.
 
 use super::{MockRandom, ints};
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::cluster::{UsableBroker, place_replicas};
 use serde_json::Value;
 
@@ -22,10 +22,10 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let partitions = int(&either("partitions", "num_partitions")) as usize;
     let placed = place_replicas(brokers, partitions, int(&input["replication_factor"]) as i16, &mut random);
     match entry["expected"]["message"].as_str() {
-        Some(message) => same("refusal", placed, Err(message.to_string())),
+        Some(message) => check_eq("refusal", placed, Err(message.to_string())),
         None => {
             let expected = entry["expected"]["replicas_by_partition"].as_array().ok_or("no replicas")?;
-            same("replicas", placed, Ok(expected.iter().map(ints).collect()))
+            check_eq("replicas", placed, Ok(expected.iter().map(ints).collect()))
         }
     }
 }

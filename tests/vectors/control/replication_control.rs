@@ -4,9 +4,9 @@
 
 use super::records::to_json;
 use super::requests;
-use super::state::{SESSION, Start, records};
-use super::{Bindings, MockRandom, partition_change};
-use crate::{int, same, text};
+use super::state::{SESSION_TIMEOUT, InitialState, records};
+use super::{UuidBindings, MockRandom, partition_change};
+use crate::{int, check_eq, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::cluster::{ApiError, ControllerRandom, Outcome, uuid_text};
 use kafka_terrarium::wire::VersionedRecord;
@@ -15,10 +15,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 /// The random generator's state at the start of each Kafka test.
-const RANDOM_AT_START: i64 = 17;
+const INITIAL_RANDOM_STATE: i64 = 17;
 
 /// Entries don't record how far the generator had advanced, so try up to this many draws.
-const MOST_DRAWS: usize = 100;
+const MAX_DRAWS: usize = 100;
 
 impl ControllerRandom for MockRandom {
     fn topic_id(&mut self) -> Uuid {
@@ -30,21 +30,21 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let op = text(&entry["input"]["op"]);
     match op {
         "partition_change" => partition_change::check(entry),
-        "createTopics" | "createPartitions" => placing(entry),
+        "createTopics" | "createPartitions" => check_placement(entry),
         _ => {
-            let mut start = Start::new(entry);
+            let mut state = InitialState::new(entry);
             let result = match op {
-                "alterPartition" => requests::alter_partition(&start, entry),
-                "alterPartitionReassignments" => Ok(requests::reassign(&start, entry)),
-                "electLeaders" => requests::elect_leaders(&start, entry),
-                "deleteTopics" => Ok(requests::delete_topics(&mut start, entry)),
-                "processBrokerHeartbeat" => requests::heartbeat(&mut start, entry),
-                "maybeFenceOneStaleBroker" => Ok(fence(&mut start, entry)),
-                "maybeElectUncleanLeaders" => Ok(to_value(start.controller.maybe_elect_unclean_leaders())),
-                "maybeBalancePartitionLeaders" => Ok(to_value(start.controller.maybe_balance_partition_leaders())),
+                "alterPartition" => requests::alter_partition(&state, entry),
+                "alterPartitionReassignments" => Ok(requests::reassign(&state, entry)),
+                "electLeaders" => requests::elect_leaders(&state, entry),
+                "deleteTopics" => Ok(requests::delete_topics(&mut state, entry)),
+                "processBrokerHeartbeat" => requests::heartbeat(&mut state, entry),
+                "maybeFenceOneStaleBroker" => Ok(fence(&mut state, entry)),
+                "maybeElectUncleanLeaders" => Ok(to_value(state.controller.maybe_elect_unclean_leaders())),
+                "maybeBalancePartitionLeaders" => Ok(to_value(state.controller.maybe_balance_partition_leaders())),
                 _ => return Err(format!("no such operation: {op}")),
             };
-            compare(entry, result, &mut start.bindings)
+            compare(entry, result, &mut state.bindings)
         }
     }
 }
@@ -53,54 +53,54 @@ fn to_value(outcome: Outcome<bool>) -> Outcome<Value> {
     Outcome { records: outcome.records, response: outcome.response.into() }
 }
 
-fn compare(entry: &Value, result: Result<Outcome<Value>, ApiError>, bindings: &mut Bindings) -> Result<(), String> {
+fn compare(entry: &Value, result: Result<Outcome<Value>, ApiError>, bindings: &mut UuidBindings) -> Result<(), String> {
     match result {
         Ok(outcome) => {
-            bindings.same("response", &outcome.response, &entry["expected"]["response"])?;
-            same_records(entry, &outcome.records, bindings)
+            bindings.check_eq("response", &outcome.response, &entry["expected"]["response"])?;
+            check_records(entry, &outcome.records, bindings)
         }
-        Err(refused) => {
-            same("error", refused.error.name(), text(&entry["expected"]["error"]))?;
-            same("message", refused.message.as_deref(), entry["expected"]["message"].as_str())
+        Err(rejection) => {
+            check_eq("error", rejection.error.name(), text(&entry["expected"]["error"]))?;
+            check_eq("message", rejection.message.as_deref(), entry["expected"]["message"].as_str())
         }
     }
 }
 
-fn same_records(entry: &Value, ours: &[VersionedRecord], bindings: &mut Bindings) -> Result<(), String> {
-    let kafkas = records(entry);
-    same("count of records", ours.len(), kafkas.len())?;
-    for (ours, kafkas) in ours.iter().zip(kafkas) {
-        same("record", ours.record.name(), text(&kafkas["type"]))?;
-        bindings.same(ours.record.name(), &to_json(&ours.record), &kafkas["record"])?;
+fn check_records(entry: &Value, actual: &[VersionedRecord], bindings: &mut UuidBindings) -> Result<(), String> {
+    let expected = records(entry);
+    check_eq("count of records", actual.len(), expected.len())?;
+    for (actual, expected) in actual.iter().zip(expected) {
+        check_eq("record", actual.record.name(), text(&expected["type"]))?;
+        bindings.check_eq(actual.record.name(), &to_json(&actual.record), &expected["record"])?;
     }
     Ok(())
 }
 
 /// Checks an operation that places replicas. It passes if it matches after any number of initial draws.
-fn placing(entry: &Value) -> Result<(), String> {
-    let mut random = MockRandom(RANDOM_AT_START);
-    let mut first = None;
-    for _ in 0..MOST_DRAWS {
-        let mut start = Start::new(entry);
-        let mut random_here = MockRandom(random.0);
+fn check_placement(entry: &Value) -> Result<(), String> {
+    let mut random = MockRandom(INITIAL_RANDOM_STATE);
+    let mut first_error = None;
+    for _ in 0..MAX_DRAWS {
+        let mut state = InitialState::new(entry);
+        let mut attempt_random = MockRandom(random.0);
         let result = if entry["input"]["op"] == "createTopics" {
             let request = requests::create_topics(entry);
-            let outcome = start.controller.create_topics(&request, &mut Default::default(), &mut random_here);
+            let outcome = state.controller.create_topics(&request, &mut Default::default(), &mut attempt_random);
             let response = create_topics_response(&outcome.response);
             Outcome { records: outcome.records, response }
         } else {
             let request = requests::create_partitions(entry);
-            let outcome = start.controller.create_partitions(&request, &mut Default::default(), &mut random_here);
+            let outcome = state.controller.create_partitions(&request, &mut Default::default(), &mut attempt_random);
             let response = create_partitions_response(&outcome.response);
             Outcome { records: outcome.records, response }
         };
-        match compare(entry, Ok(result), &mut start.bindings) {
+        match compare(entry, Ok(result), &mut state.bindings) {
             Ok(()) => return Ok(()),
-            Err(why) => first.get_or_insert(why),
+            Err(reason) => first_error.get_or_insert(reason),
         };
         random.next();
     }
-    Err(first.expect("one try at least"))
+    Err(first_error.expect("one try at least"))
 }
 
 /// Converts the response to Kafka's JSON, keeping only the configs that the test's controller defined.
@@ -130,13 +130,13 @@ fn create_partitions_response(response: &CreatePartitionsResponse) -> Value {
 }
 
 /// Fences the stale broker, which only the expected records identify.
-fn fence(start: &mut Start, entry: &Value) -> Outcome<Value> {
+fn fence(state: &mut InitialState, entry: &Value) -> Outcome<Value> {
     let fenced = records(entry).iter().find(|record| record["record"]["fenced"] == 1);
-    let now = SimTime::ZERO + SESSION * 2;
+    let now = SimTime::ZERO + SESSION_TIMEOUT * 2;
     if let Some(stale) = fenced.map(|record| int(&record["record"]["brokerId"]) as i32) {
-        let epoch = start.controller.brokers().registration(stale).expect("it is registered").epoch;
-        start.heartbeats.touch(stale, epoch, false, 0, SimTime::ZERO);
+        let epoch = state.controller.brokers().registration(stale).expect("it is registered").epoch;
+        state.heartbeats.touch(stale, epoch, false, 0, SimTime::ZERO);
     }
-    let outcome = start.controller.maybe_fence_stale_broker(&mut start.heartbeats, now);
+    let outcome = state.controller.maybe_fence_stale_broker(&mut state.heartbeats, now);
     Outcome { records: outcome.records, response: Value::Null }
 }

@@ -1,6 +1,6 @@
 //! Converts the entries' requests and responses to and from Kafka's JSON, and runs their operations.
 
-use super::state::Start;
+use super::state::InitialState;
 use crate::{int, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::cluster::{ApiError, HeartbeatReply, Outcome, uuid_text};
@@ -70,7 +70,7 @@ pub(crate) fn create_partitions(entry: &Value) -> CreatePartitionsRequest {
     CreatePartitionsRequest::default().with_timeout_ms(30_000).with_topics(list(&entry["input"]["topics"], topic))
 }
 
-pub(crate) fn alter_partition(start: &Start, entry: &Value) -> Result<Outcome<Value>, ApiError> {
+pub(crate) fn alter_partition(initial: &InitialState, entry: &Value) -> Result<Outcome<Value>, ApiError> {
     use alter_partition_request::{BrokerState, PartitionData, TopicData};
     let request = &entry["input"]["request"];
     let state = |s: &Value| {
@@ -85,17 +85,17 @@ pub(crate) fn alter_partition(start: &Start, entry: &Value) -> Result<Outcome<Va
             .with_leader_recovery_state(int(&p["leaderRecoveryState"]) as i8)
             .with_partition_epoch(index(&p["partitionEpoch"]))
     };
-    let mut bindings = super::Bindings::default();
+    let mut bindings = super::UuidBindings::default();
     let topic = |t: &Value| {
         TopicData::default()
-            .with_topic_id(bindings.ours(text(&t["topicId"])))
+            .with_topic_id(bindings.our_uuid(text(&t["topicId"])))
             .with_partitions(list(&t["partitions"], partition))
     };
     let request = AlterPartitionRequest::default()
         .with_broker_id(BrokerId(index(&request["brokerId"])))
         .with_broker_epoch(int(&request["brokerEpoch"]))
         .with_topics(list(&request["topics"], topic));
-    let outcome = start.controller.alter_partition(&request)?;
+    let outcome = initial.controller.alter_partition(&request)?;
     let partition = |p: &alter_partition_response::PartitionData| {
         let isr: Vec<i32> = p.isr.iter().map(|id| id.0).collect();
         json!({
@@ -113,7 +113,7 @@ pub(crate) fn alter_partition(start: &Start, entry: &Value) -> Result<Outcome<Va
     Ok(Outcome { records: outcome.records, response })
 }
 
-pub(crate) fn reassign(start: &Start, entry: &Value) -> Outcome<Value> {
+pub(crate) fn reassign(state: &InitialState, entry: &Value) -> Outcome<Value> {
     use alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
     let partition = |p: &Value| {
         let replicas = (!p["replicas"].is_null()).then(|| broker_ids(&p["replicas"]));
@@ -126,7 +126,7 @@ pub(crate) fn reassign(start: &Start, entry: &Value) -> Outcome<Value> {
     };
     let topics = list(&entry["input"]["request"]["topics"], topic);
     let request = AlterPartitionReassignmentsRequest::default().with_topics(topics);
-    let outcome = start.controller.alter_partition_reassignments(&request);
+    let outcome = state.controller.alter_partition_reassignments(&request);
     let partition = |p: &alter_partition_reassignments_response::ReassignablePartitionResponse| {
         json!({
             "partitionIndex": p.partition_index, "errorCode": p.error_code, "errorMessage": message(&p.error_message),
@@ -141,7 +141,7 @@ pub(crate) fn reassign(start: &Start, entry: &Value) -> Outcome<Value> {
     Outcome { records: outcome.records, response }
 }
 
-pub(crate) fn elect_leaders(start: &Start, entry: &Value) -> Result<Outcome<Value>, ApiError> {
+pub(crate) fn elect_leaders(state: &InitialState, entry: &Value) -> Result<Outcome<Value>, ApiError> {
     use elect_leaders_request::TopicPartitions;
     let request = &entry["input"]["request"];
     let topic = |t: &Value| {
@@ -151,7 +151,7 @@ pub(crate) fn elect_leaders(start: &Start, entry: &Value) -> Result<Outcome<Valu
     let request = ElectLeadersRequest::default()
         .with_election_type(int(&request["electionType"]) as i8)
         .with_topic_partitions((!topics.is_null()).then(|| list(topics, topic)));
-    let outcome = start.controller.elect_leaders(&request)?;
+    let outcome = state.controller.elect_leaders(&request)?;
     let partition = |p: &elect_leaders_response::PartitionResult| {
         json!({
             "partitionId": p.partition_id, "errorCode": p.error_code, "errorMessage": message(&p.error_message),
@@ -164,20 +164,20 @@ pub(crate) fn elect_leaders(start: &Start, entry: &Value) -> Result<Outcome<Valu
     Ok(Outcome { records: outcome.records, response })
 }
 
-pub(crate) fn delete_topics(start: &mut Start, entry: &Value) -> Outcome<Value> {
-    let asked = entry["input"]["ids"].as_array().expect("ids");
-    let ids: Vec<_> = asked.iter().map(|id| start.bindings.ours(text(id))).collect();
-    let outcome = start.controller.delete_topics_by_id(&ids);
-    let errors = asked.iter().zip(&outcome.response);
-    let response = errors.map(|(id, (_, error))| (text(id).to_string(), name_of(*error))).collect();
+pub(crate) fn delete_topics(state: &mut InitialState, entry: &Value) -> Outcome<Value> {
+    let requested = entry["input"]["ids"].as_array().expect("ids");
+    let ids: Vec<_> = requested.iter().map(|id| state.bindings.our_uuid(text(id))).collect();
+    let outcome = state.controller.delete_topics_by_id(&ids);
+    let errors = requested.iter().zip(&outcome.response);
+    let response = errors.map(|(id, (_, error))| (text(id).to_string(), error_name(*error))).collect();
     Outcome { records: outcome.records, response: Value::Object(response) }
 }
 
-fn name_of(error: ErrorCode) -> Value {
+fn error_name(error: ErrorCode) -> Value {
     error.name().into()
 }
 
-pub(crate) fn heartbeat(start: &mut Start, entry: &Value) -> Result<Outcome<Value>, ApiError> {
+pub(crate) fn heartbeat(state: &mut InitialState, entry: &Value) -> Result<Outcome<Value>, ApiError> {
     let request = &entry["input"]["request"];
     let request = BrokerHeartbeatRequest::default()
         .with_broker_id(BrokerId(index(&request["brokerId"])))
@@ -185,7 +185,7 @@ pub(crate) fn heartbeat(start: &mut Start, entry: &Value) -> Result<Outcome<Valu
         .with_current_metadata_offset(int(&request["currentMetadataOffset"]))
         .with_want_fence(request["wantFence"] == true)
         .with_want_shut_down(request["wantShutDown"] == true);
-    let outcome = start.controller.process_heartbeat(&request, &mut start.heartbeats, SimTime::ZERO)?;
+    let outcome = state.controller.process_heartbeat(&request, &mut state.heartbeats, SimTime::ZERO)?;
     Ok(Outcome { records: outcome.records, response: heartbeat_reply(&outcome.response).into() })
 }
 

@@ -4,7 +4,7 @@
 //! directories, and heartbeat times. These are inferred from the test's name or its expected output where possible, so
 //! the entry only verifies the rest.
 
-use super::{Bindings, ints, metadata_version};
+use super::{UuidBindings, ints, metadata_version};
 use crate::{int, text};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::cluster::{
@@ -19,45 +19,45 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// The `broker.session.timeout.ms` for these checks.
-pub(crate) const SESSION: SimDuration = SimDuration::from_secs(9);
+pub(crate) const SESSION_TIMEOUT: SimDuration = SimDuration::from_secs(9);
 
-pub(crate) struct Start {
+pub(crate) struct InitialState {
     pub(crate) controller: Controller,
     pub(crate) heartbeats: Heartbeats,
-    pub(crate) bindings: Bindings,
+    pub(crate) bindings: UuidBindings,
 }
 
 fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_string())
 }
 
-impl Start {
+impl InitialState {
     pub(crate) fn new(entry: &Value) -> Self {
         let state = &entry["input"]["state_before"];
         let mut settings = ControllerSettings::new(3000, "cluster");
         settings.default_replication_factor = 3;
-        let answer = entry["expected"].to_string();
+        let expected = entry["expected"].to_string();
         let static_unclean = r#""configSource":4,"isSensitive":false,"name":"unclean.leader.election.enable""#;
-        if answer.contains(static_unclean) || elects_uncleanly(entry) {
+        if expected.contains(static_unclean) || elects_uncleanly(entry) {
             settings.static_configs.insert("unclean.leader.election.enable".into(), "true".into());
         }
-        let mut start = Self {
+        let mut initial = Self {
             controller: Controller::new(settings),
-            heartbeats: Heartbeats::new(SESSION),
-            bindings: Bindings::default(),
+            heartbeats: Heartbeats::new(SESSION_TIMEOUT),
+            bindings: UuidBindings::default(),
         };
-        start.replay(FeatureLevelRecord {
+        initial.replay(FeatureLevelRecord {
             name: str_bytes("metadata.version"),
             feature_level: metadata_version(&state["metadata_version"]).0,
         });
-        let directories = start.directories(entry);
+        let directories = initial.infer_directories(entry);
         for (id, broker) in state["brokers"].as_object().expect("brokers") {
-            start.register(id.parse().expect("an id"), broker, &directories);
+            initial.register(id.parse().expect("an id"), broker, &directories);
         }
         for (name, topic) in state["topics"].as_object().expect("topics") {
-            start.create(name, topic, entry, &directories);
+            initial.create_topic(name, topic, entry, &directories);
         }
-        start
+        initial
     }
 
     fn replay(&mut self, record: impl Into<MetadataRecord>) {
@@ -81,11 +81,11 @@ impl Start {
             log_dirs,
             ..Default::default()
         });
-        self.heartbeats.touch(id, epoch, fenced, -1, SimTime::ZERO + SESSION);
+        self.heartbeats.touch(id, epoch, fenced, -1, SimTime::ZERO + SESSION_TIMEOUT);
     }
 
-    fn create(&mut self, name: &str, topic: &Value, entry: &Value, directories: &BTreeMap<i32, Uuid>) {
-        let topic_id = self.bindings.ours(text(&topic["id"]));
+    fn create_topic(&mut self, name: &str, topic: &Value, entry: &Value, directories: &BTreeMap<i32, Uuid>) {
+        let topic_id = self.bindings.our_uuid(text(&topic["id"]));
         self.replay(TopicRecord { name: str_bytes(name), topic_id });
         if text(&entry["source"]).contains("testEligibleLeaderReplicas") {
             // The entries don't record the topic's configs, so these are the values that the tests set.
@@ -124,13 +124,13 @@ impl Start {
     }
 
     /// Infers each broker's log directory from the expected records.
-    fn directories(&mut self, entry: &Value) -> BTreeMap<i32, Uuid> {
+    fn infer_directories(&mut self, entry: &Value) -> BTreeMap<i32, Uuid> {
         let mut found = BTreeMap::new();
         for record in records(entry) {
             let record = &record["record"];
             let ids = record["directories"].as_array().map(Vec::as_slice).unwrap_or_default();
             for (replica, id) in ints(&record["replicas"]).into_iter().zip(ids) {
-                found.insert(replica, self.bindings.ours(text(id)));
+                found.insert(replica, self.bindings.our_uuid(text(id)));
             }
         }
         found

@@ -2,7 +2,7 @@
 //!
 //! Kafka's records are replayed after each step, so the next step starts from the same state as Kafka's did.
 
-use crate::{hex, int, same, text};
+use crate::{hex, int, check_eq, text};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable};
 use kafka_terrarium::base::{SimDuration, SimTime};
@@ -11,12 +11,12 @@ use kafka_terrarium::wire::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 
 /// The `broker.session.timeout.ms` for these steps.
-const SESSION: SimDuration = SimDuration::from_secs(9);
+const SESSION_TIMEOUT: SimDuration = SimDuration::from_secs(9);
 
 /// A step's result, with its response in the entry's format.
-type Done = Result<Outcome<String>, ApiError>;
+type StepResult = Result<Outcome<String>, ApiError>;
 
-struct Stepping {
+struct Replay {
     controller: Controller,
     heartbeats: Heartbeats,
     /// The offset of the next record.
@@ -24,34 +24,34 @@ struct Stepping {
 }
 
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
-    let mut stepping = Stepping {
+    let mut replay = Replay {
         controller: Controller::new(ControllerSettings::new(3000, "cluster")),
-        heartbeats: Heartbeats::new(SESSION),
+        heartbeats: Heartbeats::new(SESSION_TIMEOUT),
         next_offset: 1,
     };
-    for (at, step) in entry["steps"].as_array().expect("steps").iter().enumerate() {
-        stepping.step(step).map_err(|why| format!("step {at}, {}: {why}", step["op"]))?;
+    for (index, step) in entry["steps"].as_array().expect("steps").iter().enumerate() {
+        replay.step(step).map_err(|error| format!("step {index}, {}: {error}", step["op"]))?;
     }
     Ok(())
 }
 
-impl Stepping {
+impl Replay {
     fn step(&mut self, step: &Value) -> Result<(), String> {
-        let kafkas = records(step);
+        let expected = records(step);
         if step["op"] != "given" {
-            match self.operate(step) {
+            match self.run_operation(step) {
                 Ok(outcome) => {
-                    same("error", &Value::Null, &step["error"])?;
-                    same("response", &*outcome.response, text(&step["response"]))?;
-                    same("records", in_order(&outcome.records), in_order(&kafkas))?;
+                    check_eq("error", &Value::Null, &step["error"])?;
+                    check_eq("response", &*outcome.response, text(&step["response"]))?;
+                    check_eq("records", sort_partition_changes(&outcome.records), sort_partition_changes(&expected))?;
                 }
-                Err(refused) => {
-                    same("error", refused.error.name(), step["error"].as_str().unwrap_or("none"))?;
-                    same("message", refused.message.as_deref(), step["message"].as_str())?;
+                Err(rejection) => {
+                    check_eq("error", rejection.error.name(), step["error"].as_str().unwrap_or("none"))?;
+                    check_eq("message", rejection.message.as_deref(), step["message"].as_str())?;
                 }
             }
         }
-        for record in kafkas {
+        for record in expected {
             self.controller.replay(&record.record, self.next_offset);
             self.heartbeats.replay(&record.record, self.controller.brokers());
             self.next_offset += 1;
@@ -59,7 +59,7 @@ impl Stepping {
         Ok(())
     }
 
-    fn operate(&mut self, step: &Value) -> Done {
+    fn run_operation(&mut self, step: &Value) -> StepResult {
         let version = step["version"].as_i64().unwrap_or_default() as i16;
         let now = SimTime::ZERO + SimDuration::from_millis(int(&step["now_ms"]) as u64);
         let state = &self.controller;
@@ -69,24 +69,24 @@ impl Stepping {
                 Ok(Outcome { records: outcome.records, response: outcome.response.to_string() })
             }
             "heartbeat" => self.heartbeat(step, now),
-            "alter_partition" => Ok(answer(state.alter_partition(&request(step))?, version)),
-            "reassign" => Ok(answer(state.alter_partition_reassignments(&request(step)), version)),
-            "elect" => Ok(answer(state.elect_leaders(&request(step))?, version)),
-            "assign_directories" => Ok(answer(state.assign_replicas_to_dirs(&request(step))?, version)),
+            "alter_partition" => Ok(encode_response(state.alter_partition(&request(step))?, version)),
+            "reassign" => Ok(encode_response(state.alter_partition_reassignments(&request(step)), version)),
+            "elect" => Ok(encode_response(state.elect_leaders(&request(step))?, version)),
+            "assign_directories" => Ok(encode_response(state.assign_replicas_to_dirs(&request(step))?, version)),
             "unregister" => {
                 let request: kafka_protocol::messages::UnregisterBrokerRequest = request(step);
                 let Outcome { records, response: () } = state.unregister_broker(request.broker_id.0)?;
                 Ok(Outcome { records, response: "done".into() })
             }
-            "fence" => Ok(told(state.maybe_fence_stale_broker(&mut self.heartbeats, now))),
-            "balance" => Ok(told(state.maybe_balance_partition_leaders())),
-            "unclean" => Ok(told(state.maybe_elect_unclean_leaders())),
+            "fence" => Ok(stringify_response(state.maybe_fence_stale_broker(&mut self.heartbeats, now))),
+            "balance" => Ok(stringify_response(state.maybe_balance_partition_leaders())),
+            "unclean" => Ok(stringify_response(state.maybe_elect_unclean_leaders())),
             other => panic!("no such operation: {other}"),
         }
     }
 
     /// Handles a heartbeat like the controller process, which also tracks the offset where a shutdown started.
-    fn heartbeat(&mut self, step: &Value, now: SimTime) -> Done {
+    fn heartbeat(&mut self, step: &Value, now: SimTime) -> StepResult {
         let request: kafka_protocol::messages::BrokerHeartbeatRequest = request(step);
         let outcome = self.controller.process_heartbeat(&request, &mut self.heartbeats, now)?;
         if outcome.response.in_controlled_shutdown {
@@ -102,14 +102,14 @@ fn request<T: Decodable>(step: &Value) -> T {
     T::decode::<bytes::Bytes>(&mut bytes, int(&step["version"]) as i16).expect("a request of Kafka's")
 }
 
-fn answer(outcome: Outcome<impl Encodable>, version: i16) -> Outcome<String> {
+fn encode_response(outcome: Outcome<impl Encodable>, version: i16) -> Outcome<String> {
     let mut bytes = BytesMut::new();
     outcome.response.encode(&mut bytes, version).expect("a response of that version");
     let digits = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     Outcome { records: outcome.records, response: digits }
 }
 
-fn told(outcome: Outcome<bool>) -> Outcome<String> {
+fn stringify_response(outcome: Outcome<bool>) -> Outcome<String> {
     Outcome { records: outcome.records, response: outcome.response.to_string() }
 }
 
@@ -119,12 +119,12 @@ fn records(step: &Value) -> Vec<VersionedRecord> {
 }
 
 /// Sorts the partition changes that happen together, because Kafka emits them in hash table order.
-fn in_order(records: &[VersionedRecord]) -> Vec<VersionedRecord> {
-    let place = |record: &VersionedRecord| match &record.record {
+fn sort_partition_changes(records: &[VersionedRecord]) -> Vec<VersionedRecord> {
+    let sort_key = |record: &VersionedRecord| match &record.record {
         MetadataRecord::PartitionChange(change) => Some((change.topic_id, change.partition_id)),
         _ => None,
     };
     let mut records = records.to_vec();
-    records.chunk_by_mut(|a, b| place(a).is_some() == place(b).is_some()).for_each(|run| run.sort_by_key(place));
+    records.chunk_by_mut(|a, b| sort_key(a).is_some() == sort_key(b).is_some()).for_each(|run| run.sort_by_key(sort_key));
     records
 }

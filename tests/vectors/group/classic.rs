@@ -8,7 +8,7 @@
 
 use super::json::{self, bytes};
 use super::lab::{Lab, config, context, empty_group, error};
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::broker::group::{GroupResponse, RequestContext};
 use kafka_terrarium::wire::StrBytes;
@@ -23,35 +23,35 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     // A group that exists at the start has no members.
     let records: Vec<_> = (!first.is_null()).then(|| empty_group(group_id)).into_iter().collect();
     let lab = Lab::new(config(&entry["input"]["configs"]), &records);
-    let mut run = Run { lab, held_back: BTreeMap::new(), announced: Vec::new(), is_made_stable: false };
+    let mut replay = Replay { lab, held_back: BTreeMap::new(), deferred_steps: Vec::new(), is_made_stable: false };
     for (number, step) in steps.iter().enumerate() {
         let group_id = step["request"].get("groupId").unwrap_or(group_id);
-        run.step(step, group_id).map_err(|why| format!("step {number}, {}: {why}", step["op"]))?;
+        replay.step(step, group_id).map_err(|error| format!("step {number}, {}: {error}", step["op"]))?;
     }
-    run.lab.commit_all();
-    if entry.get("truncated_after_steps").is_none() && !run.announced.is_empty() {
+    replay.lab.commit_all();
+    if entry.get("truncated_after_steps").is_none() && !replay.deferred_steps.is_empty() {
         // Responses after the last step come from unloading the coordinator, which isn't recorded as a step.
-        run.lab.unload();
-        run.check_announced()?;
+        replay.lab.unload();
+        replay.check_deferred()?;
     }
-    run.held_back.iter().try_for_each(|(request, expected)| same_answer(&run.lab, *request, expected))
+    replay.held_back.iter().try_for_each(|(request, expected)| check_response(&replay.lab, *request, expected))
 }
 
-struct Run<'a> {
+struct Replay<'a> {
     lab: Lab,
     /// Responses that are waiting for earlier writes.
     held_back: BTreeMap<u64, &'a Value>,
     /// Steps that declare a deferred response. They can appear before or after the step that produces it.
-    announced: Vec<&'a Value>,
+    deferred_steps: Vec<&'a Value>,
     /// Whether Kafka's test forced the group to be stable before its members synced. We sync the leader instead, and
     /// stop comparing the pending sync members.
     is_made_stable: bool,
 }
 
-impl<'a> Run<'a> {
+impl<'a> Replay<'a> {
     fn step(&mut self, step: &'a Value, group_id: &Value) -> Result<(), String> {
         if step["op"] == "expect_deferred_response" {
-            self.announced.push(step);
+            self.deferred_steps.push(step);
             return Ok(());
         }
         if let Some(t) = step["t"].as_i64() {
@@ -64,25 +64,25 @@ impl<'a> Run<'a> {
             if before["state"] == "Stable" && self.state(group_id)["state"] == "CompletingRebalance" {
                 self.make_stable(group_id);
             } else {
-                self.same_state(group_id, before)?;
+                self.check_state(group_id, before)?;
             }
         }
-        self.act(step, group_id)?;
-        self.check_announced()
+        self.apply_step(step, group_id)?;
+        self.check_deferred()
     }
 
-    fn act(&mut self, step: &'a Value, group_id: &Value) -> Result<(), String> {
+    fn apply_step(&mut self, step: &'a Value, group_id: &Value) -> Result<(), String> {
         let expected = &step["expected"];
         match text(&step["op"]) {
             "advance_time" => {
                 self.lab.now += SimDuration::from_millis(int(&step["ms"]) as u64);
                 self.lab.turn(None, |shard, turn| shard.poll(turn));
                 let groups = expected["groups_after"].as_object().ok_or("no groups after")?;
-                groups.iter().try_for_each(|(id, state)| self.same_state(&json!(id), state))
+                groups.iter().try_for_each(|(id, state)| self.check_state(&json!(id), state))
             }
             "log_append_completes" => {
                 // The entry records the state from before this step.
-                self.same_state(group_id, &expected["state_after"])?;
+                self.check_state(group_id, &expected["state_after"])?;
                 match step["for_request"].as_u64() {
                     Some(request) => self.lab.complete(request, step.get("append_error").map(error))?,
                     // A timer made these writes.
@@ -90,16 +90,16 @@ impl<'a> Run<'a> {
                 }
                 Ok(())
             }
-            op => self.request(op, step, group_id),
+            op => self.replay_request(op, step, group_id),
         }
     }
 
     /// Checks that the deferred responses declared since the last step arrived at the expected times.
-    fn check_announced(&mut self) -> Result<(), String> {
-        for step in std::mem::take(&mut self.announced) {
+    fn check_deferred(&mut self) -> Result<(), String> {
+        for step in std::mem::take(&mut self.deferred_steps) {
             let request = int(&step["for_request"]) as u64;
-            same_answer(&self.lab, request, &step["expected"]["response"])?;
-            same("when it was answered", self.lab.answered_ms[&request], int(&step["t"]))?;
+            check_response(&self.lab, request, &step["expected"]["response"])?;
+            check_eq("when it was answered", self.lab.response_times_ms[&request], int(&step["t"]))?;
         }
         Ok(())
     }
@@ -108,12 +108,12 @@ impl<'a> Run<'a> {
         json::group(self.lab.shard.group(&str_bytes(group_id)))
     }
 
-    fn same_state(&self, group_id: &Value, kafkas: &Value) -> Result<(), String> {
-        let mut kafkas = kafkas.clone();
-        if let Some(state) = kafkas.as_object_mut().filter(|_| self.is_made_stable) {
+    fn check_state(&self, group_id: &Value, expected: &Value) -> Result<(), String> {
+        let mut expected = expected.clone();
+        if let Some(state) = expected.as_object_mut().filter(|_| self.is_made_stable) {
             state.remove("pending_sync_members");
         }
-        json::covers("state", &self.state(group_id), &kafkas)
+        json::check_fields("state", &self.state(group_id), &expected)
     }
 
     /// Makes the group stable by syncing the leader with an empty assignment.
@@ -129,69 +129,69 @@ impl<'a> Run<'a> {
         self.is_made_stable = true;
     }
 
-    fn request(&mut self, op: &str, step: &'a Value, group_id: &Value) -> Result<(), String> {
+    fn replay_request(&mut self, op: &str, step: &'a Value, group_id: &Value) -> Result<(), String> {
         let (expected, request) = (&step["expected"], int(&step["request_id"]) as u64);
-        let client_id = self.draw_member_id(step);
+        let client_id = self.reuse_member_id(step);
         let context = context(request, &step["api_version"], &client_id);
-        serve(&mut self.lab, op, &context, &step["request"]);
-        self.same_state(group_id, &expected["state_after"])?;
+        dispatch_request(&mut self.lab, op, &context, &step["request"]);
+        self.check_state(group_id, &expected["state_after"])?;
         if expected["response"] == "deferred" {
-            return same("answered", self.lab.answers.contains_key(&request), false);
+            return check_eq("answered", self.lab.responses.contains_key(&request), false);
         }
         if let Some(records) = expected["log_records"].as_array() {
-            let ours = self.lab.appended(request).into_iter().map(|(_, value)| value.is_null());
-            let kafkas = records.iter().map(|record| record["tombstone"] == true);
-            same("records (tombstones)", ours.collect::<Vec<_>>(), kafkas.collect())?;
+            let actual = self.lab.records_json(request).into_iter().map(|(_, value)| value.is_null());
+            let recorded = records.iter().map(|record| record["tombstone"] == true);
+            check_eq("records (tombstones)", actual.collect::<Vec<_>>(), recorded.collect())?;
         }
         // The service turns the coordinator's exceptions into responses.
         let expected = if expected["response"].is_null() { expected } else { &expected["response"] };
-        if !self.lab.answers.contains_key(&request) && matches!(op, "heartbeat" | "leave_group") {
+        if !self.lab.responses.contains_key(&request) && matches!(op, "heartbeat" | "leave_group") {
             self.held_back.insert(request, expected);
             return Ok(());
         }
-        same_answer(&self.lab, request, expected)
+        check_response(&self.lab, request, expected)
     }
 
     /// Reuses the member ID that Kafka generated in a step, if any. Returns its client ID prefix.
-    fn draw_member_id(&mut self, step: &Value) -> String {
-        let known = |state: &Value| -> BTreeSet<String> {
+    fn reuse_member_id(&mut self, step: &Value) -> String {
+        let member_ids = |state: &Value| -> BTreeSet<String> {
             let members = state["members"].as_object().into_iter().flat_map(|members| members.keys().cloned());
             let pending = state["pending_join_members"].as_array().into_iter().flatten();
             members.chain(pending.map(|id| text(id).to_string())).collect()
         };
-        let before = known(&step["state_before"]);
-        let Some(drawn) = known(&step["expected"]["state_after"]).into_iter().find(|id| !before.contains(id)) else {
+        let before = member_ids(&step["state_before"]);
+        let Some(generated_id) = member_ids(&step["expected"]["state_after"]).into_iter().find(|id| !before.contains(id)) else {
             return "client".into();
         };
-        let (client_id, uuid) = drawn.split_at(drawn.len() - 36);
+        let (client_id, uuid) = generated_id.split_at(generated_id.len() - 36);
         // A pending member already has its ID when it joins.
         if let Ok(uuid) = uuid.parse::<Uuid>() {
-            self.lab.drawn.0 = uuid;
+            self.lab.next_member_id.0 = uuid;
         }
         client_id.trim_end_matches('-').to_string()
     }
 }
 
-fn same_answer(lab: &Lab, request: u64, expected: &Value) -> Result<(), String> {
-    let answer = lab.answers.get(&request).ok_or_else(|| format!("request {request} is not answered"))?;
+fn check_response(lab: &Lab, request: u64, expected: &Value) -> Result<(), String> {
+    let response = lab.responses.get(&request).ok_or_else(|| format!("request {request} is not answered"))?;
     let mut expected = expected.clone();
-    let mut ours = json::response(answer);
+    let mut actual = json::response(response);
     if expected.get("throws").is_some() {
         // A coordinator exception becomes the error of the response, or of each leaving member.
-        let leaves = matches!(answer, GroupResponse::Leave(_));
-        let errors = if leaves { ours["members"].as_array().into_iter().flatten().collect() } else { vec![&ours] };
-        return errors.iter().try_for_each(|ours| json::covers("error", &ours["error"], &expected["error"]));
+        let is_leave = matches!(response, GroupResponse::Leave(_));
+        let errors = if is_leave { actual["members"].as_array().into_iter().flatten().collect() } else { vec![&actual] };
+        return errors.iter().try_for_each(|actual| json::check_fields("error", &actual["error"], &expected["error"]));
     }
-    if matches!(answer, GroupResponse::Join(_)) {
+    if matches!(response, GroupResponse::Join(_)) {
         if expected["protocolName"] == "" {
             expected["protocolName"] = Value::Null;
         }
-        for side in [&mut ours, &mut expected] {
+        for side in [&mut actual, &mut expected] {
             let members = side["members"].as_array_mut();
             members.into_iter().for_each(|members| members.sort_by_key(|member| member["memberId"].to_string()));
         }
     }
-    json::covers(&format!("answer to request {request}"), &ours, &expected)
+    json::check_fields(&format!("answer to request {request}"), &actual, &expected)
 }
 
 fn str_bytes(value: &Value) -> StrBytes {
@@ -206,18 +206,18 @@ fn list<T>(value: &Value, read: impl FnMut(&Value) -> T) -> Vec<T> {
     value.as_array().map_or(Vec::new(), |list| list.iter().map(read).collect())
 }
 
-pub(super) fn serve(lab: &mut Lab, op: &str, context: &RequestContext, request: &Value) {
+pub(super) fn dispatch_request(lab: &mut Lab, op: &str, context: &RequestContext, request: &Value) {
     let id = Some(context.token.0);
     match op {
         "join_group" => {
-            let request = join(request);
+            let request = join_request(request);
             lab.turn(id, |shard, turn| shard.join_group(turn, context, &request));
         }
         "sync_group" => {
-            let request = sync(request);
+            let request = sync_request(request);
             // `KafkaApis` ensures that only older request versions omit the protocol type and name.
-            let names_none = request.protocol_type.is_none() || request.protocol_name.is_none();
-            let context = RequestContext { api_version: if names_none { 4 } else { 5 }, ..context.clone() };
+            let omits_protocol = request.protocol_type.is_none() || request.protocol_name.is_none();
+            let context = RequestContext { api_version: if omits_protocol { 4 } else { 5 }, ..context.clone() };
             lab.turn(id, |shard, turn| shard.sync_group(turn, &context, &request));
         }
         "heartbeat" => {
@@ -244,7 +244,7 @@ pub(super) fn serve(lab: &mut Lab, op: &str, context: &RequestContext, request: 
     }
 }
 
-fn join(request: &Value) -> JoinGroupRequest {
+fn join_request(request: &Value) -> JoinGroupRequest {
     let protocol = |protocol: &Value| {
         join_group_request::JoinGroupRequestProtocol::default()
             .with_name(str_bytes(&protocol["name"]))
@@ -261,7 +261,7 @@ fn join(request: &Value) -> JoinGroupRequest {
         .with_reason(optional(&request["reason"]))
 }
 
-fn sync(request: &Value) -> SyncGroupRequest {
+fn sync_request(request: &Value) -> SyncGroupRequest {
     let assignment = |assignment: &Value| {
         sync_group_request::SyncGroupRequestAssignment::default()
             .with_member_id(str_bytes(&assignment["memberId"]))

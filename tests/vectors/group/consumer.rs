@@ -8,7 +8,7 @@ use super::classic;
 use super::consumer_state as state;
 use super::json;
 use super::lab::{Lab, config, context};
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::broker::group::GroupResponse;
 use kafka_terrarium::broker::group::consumer::assignor::{Assign, ServerAssignor};
@@ -33,17 +33,17 @@ pub(crate) const UNCHECKED: [crate::Rule; 8] = [
         super::steps(entry).iter().any(|step| step["op"] == "leave_group")
     }),
     ("the test sets configs of the group that the entry does not name", |entry| {
-        let answers = super::steps(entry).iter().map(|step| &step["expected"]["response"]["heartbeatIntervalMs"]);
-        answers.filter_map(Value::as_i64).any(|interval_ms| interval_ms == 10_000)
+        let intervals = super::steps(entry).iter().map(|step| &step["expected"]["response"]["heartbeatIntervalMs"]);
+        intervals.filter_map(Value::as_i64).any(|interval_ms| interval_ms == 10_000)
     }),
     ("the entry has one symbol for two ids", |entry| {
-        let mut asked = super::steps(entry).iter().filter(|step| step["expected"].get("throws").is_some());
-        asked.any(|step| step["request"]["instanceId"].as_str().is_some_and(|id| id.starts_with('$')))
+        let mut failing_steps = super::steps(entry).iter().filter(|step| step["expected"].get("throws").is_some());
+        failing_steps.any(|step| step["request"]["instanceId"].as_str().is_some_and(|id| id.starts_with('$')))
     }),
     ("a member that the test makes by hand has no session there", |entry| {
         let steps = super::steps(entry);
         let members = steps[0]["state_before"]["members"].as_object().map_or(0, serde_json::Map::len);
-        members > 1 && steps[0]["op"] == "consumer_group_heartbeat" && steps.last().is_some_and(expires_one)
+        members > 1 && steps[0]["op"] == "consumer_group_heartbeat" && steps.last().is_some_and(expires_one_timer)
     }),
     ("the test takes a write back by hand", |entry| {
         let steps = super::steps(entry);
@@ -67,7 +67,7 @@ pub(crate) const UNCHECKED: [crate::Rule; 8] = [
     ),
 ];
 
-fn expires_one(step: &Value) -> bool {
+fn expires_one_timer(step: &Value) -> bool {
     step["expected"]["expired_timers"].as_array().is_some_and(|expired| expired.len() == 1)
 }
 
@@ -76,21 +76,21 @@ thread_local! {
     static TARGET: RefCell<Option<BTreeMap<String, Partitions>>> = const { RefCell::new(None) };
 }
 
-const GIVEN: Assign = |members, _, _| {
+const MOCK_ASSIGN: Assign = |members, _, _| {
     let target = TARGET.with_borrow(Clone::clone).ok_or("it fails")?;
-    let of = |member: &str, before: &Partitions| target.get(member).unwrap_or(before).clone();
-    Ok(members.iter().map(|member| of(member.member_id, &member.assigned)).collect())
+    let assignment_of = |member: &str, before: &Partitions| target.get(member).unwrap_or(before).clone();
+    Ok(members.iter().map(|member| assignment_of(member.member_id, &member.assigned)).collect())
 };
 
 /// Converts a symbolic topic or member ID to a UUID. For example, `$id7` becomes UUID 7.
-fn id(symbol: &str) -> Uuid {
+fn symbol_to_uuid(symbol: &str) -> Uuid {
     let number = symbol.strip_prefix("$id").and_then(|number| number.parse().ok());
     Uuid::from_u128(number.unwrap_or_else(|| panic!("{symbol} is no symbol")))
 }
 
 /// Replaces the UUIDs in our JSON with the entry's symbols.
-fn symbolic(ours: &Value) -> Value {
-    let mut text = ours.to_string();
+fn with_symbolic_ids(value: &Value) -> Value {
+    let mut text = value.to_string();
     for number in 1..100 {
         text = text.replace(&uuid_text(Uuid::from_u128(number)), &format!("$id{number}"));
     }
@@ -112,54 +112,54 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let steps = super::steps(entry);
     let first = &steps[0];
     let group_id = StrBytes::from_string(text(&first["request"]["groupId"]).to_owned());
-    let image = cluster(&entry["input"]["topics"]);
+    let image = cluster_image(&entry["input"]["topics"]);
     let mut config = config(&entry["input"]["configs"]);
-    let known = &entry["input"]["configs"];
-    config.consumer.heartbeat_interval_ms = int(&known["consumer_group_heartbeat_interval_ms"]) as i32;
-    config.consumer.session_timeout_ms = int(&known["consumer_group_session_timeout_ms"]) as i32;
-    config.consumer.max_size = int(&known["consumer_group_max_size"]) as i32;
-    config.consumer.migration_policy = match text(&known["consumer_group_migration_policy"]) {
+    let configs = &entry["input"]["configs"];
+    config.consumer.heartbeat_interval_ms = int(&configs["consumer_group_heartbeat_interval_ms"]) as i32;
+    config.consumer.session_timeout_ms = int(&configs["consumer_group_session_timeout_ms"]) as i32;
+    config.consumer.max_size = int(&configs["consumer_group_max_size"]) as i32;
+    config.consumer.migration_policy = match text(&configs["consumer_group_migration_policy"]) {
         "upgrade" => MigrationPolicy::Upgrade,
         "downgrade" => MigrationPolicy::Downgrade,
         "bidirectional" => MigrationPolicy::Bidirectional,
         _ => MigrationPolicy::Disabled,
     };
-    let assignors = known["consumer_group_assignors"].as_array().into_iter().flatten();
-    let named = |name: &Value| match text(name).split(':').next() {
-        Some("range") => ServerAssignor { name: "range", assign: GIVEN },
-        Some("no-op") => ServerAssignor { name: "no-op", assign: GIVEN },
-        _ => ServerAssignor { name: "uniform", assign: GIVEN },
+    let assignors = configs["consumer_group_assignors"].as_array().into_iter().flatten();
+    let assignor_named = |name: &Value| match text(name).split(':').next() {
+        Some("range") => ServerAssignor { name: "range", assign: MOCK_ASSIGN },
+        Some("no-op") => ServerAssignor { name: "no-op", assign: MOCK_ASSIGN },
+        _ => ServerAssignor { name: "uniform", assign: MOCK_ASSIGN },
     };
-    config.consumer.assignors = assignors.map(named).collect();
-    let records = start(entry, &group_id, &first["state_before"], &image);
+    config.consumer.assignors = assignors.map(assignor_named).collect();
+    let records = initial_records(entry, &group_id, &first["state_before"], &image);
     let lab = Lab::in_cluster(config, image, &records);
-    let mut run = Run { lab, announced: Vec::new() };
+    let mut replay = Replay { lab, deferred_steps: Vec::new() };
     for (number, step) in steps.iter().enumerate() {
-        run.step(step, &group_id).map_err(|why| format!("step {number}, {}: {why}", step["op"]))?;
+        replay.step(step, &group_id).map_err(|error| format!("step {number}, {}: {error}", step["op"]))?;
     }
-    run.lab.commit_all();
-    run.check_announced()
+    replay.lab.commit_all();
+    replay.check_deferred()
 }
 
-fn cluster(topics: &Value) -> ClusterImage {
-    let mut known = ReplicationControl::default();
+fn cluster_image(topics: &Value) -> ClusterImage {
+    let mut control = ReplicationControl::default();
     for (name, topic) in topics.as_object().into_iter().flatten() {
-        let topic_id = id(text(&topic["id"]));
-        known.replay_topic(&TopicRecord { name: StrBytes::from_string(name.clone()), topic_id });
+        let topic_id = symbol_to_uuid(text(&topic["id"]));
+        control.replay_topic(&TopicRecord { name: StrBytes::from_string(name.clone()), topic_id });
         for partition_id in 0..int(&topic["partitions"]) as i32 {
-            known.replay_partition(&PartitionRecord { topic_id, partition_id, ..Default::default() });
+            control.replay_partition(&PartitionRecord { topic_id, partition_id, ..Default::default() });
         }
     }
-    ClusterImage::of_topics(known, 0)
+    ClusterImage::of_topics(control, 0)
 }
 
 /// Returns the records that recreate the group's state before the first step.
-fn start(entry: &Value, group_id: &StrBytes, state: &Value, image: &ClusterImage) -> Vec<GroupRecord> {
+fn initial_records(entry: &Value, group_id: &StrBytes, state: &Value, image: &ClusterImage) -> Vec<GroupRecord> {
     // A member's classic protocol metadata only appears in a record from a later step.
     let records = super::steps(entry).iter().flat_map(|step| step["expected"]["log_records"].as_array()).flatten();
-    let of_members =
+    let member_records =
         records.filter(|record| record["type"] == "ConsumerGroupMemberMetadata" && record["tombstone"] == false);
-    let of_members: Vec<&Value> = of_members.collect();
+    let member_records: Vec<&Value> = member_records.collect();
     let classic = |member: &str| {
         // This test's member has an assignor that no step shows.
         if text(&entry["source"]).ends_with("IfProtocolIsNotSupported") {
@@ -170,7 +170,7 @@ fn start(entry: &Value, group_id: &StrBytes, state: &Value, image: &ClusterImage
         // A member that replaces a static member starts as a copy of it.
         let instance = &state["members"][member]["instance_id"];
         let is_copy = |record: &Value| !instance.is_null() && record["value"]["instanceId"] == *instance;
-        let record = of_members.iter().find(|record| record["key"]["memberId"] == member || is_copy(record))?;
+        let record = member_records.iter().find(|record| record["key"]["memberId"] == member || is_copy(record))?;
         Some(record["value"].clone())
     };
     match state["type"].as_str() {
@@ -181,30 +181,30 @@ fn start(entry: &Value, group_id: &StrBytes, state: &Value, image: &ClusterImage
             // A group with stale topic metadata has a different hash.
             let hash = image.metadata_hash(topics.iter()) + i64::from(!is_current);
             // A classic member's assignment shows which protocol version it uses.
-            let mut answers =
+            let mut assignments =
                 super::steps(entry).iter().filter_map(|step| step["expected"]["response"].get("assignment"));
-            let version = answers.find(|it| it.is_string()).map_or(3, |it| i16::from(json::bytes(it)[1]));
-            state::records(group_id, state, hash, version, &id, &classic)
+            let version = assignments.find(|it| it.is_string()).map_or(3, |it| i16::from(json::bytes(it)[1]));
+            state::records(group_id, state, hash, version, &symbol_to_uuid, &classic)
         }
         Some("classic") => vec![classic_group(group_id, state, &classic)],
         _ => Vec::new(),
     }
 }
 
-fn classic_group(group_id: &StrBytes, state: &Value, known: &dyn Fn(&str) -> Option<Value>) -> GroupRecord {
+fn classic_group(group_id: &StrBytes, state: &Value, member_metadata: &dyn Fn(&str) -> Option<Value>) -> GroupRecord {
     let optional = |value: &Value| value.as_str().map(|text| StrBytes::from_string(text.to_owned()));
     let members = state["members"].as_object().into_iter().flatten().map(|(member_id, member)| {
-        let known = known(member_id).unwrap_or_default();
+        let metadata = member_metadata(member_id).unwrap_or_default();
         let hex = text(&member["assignment_hex"]);
         let assignment = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("hex"));
         MemberMetadata {
             member_id: StrBytes::from_string(member_id.clone()),
             group_instance_id: optional(&member["instance_id"]),
-            client_id: optional(&known["clientId"]).unwrap_or_default(),
-            client_host: optional(&known["clientHost"]).unwrap_or_default(),
+            client_id: optional(&metadata["clientId"]).unwrap_or_default(),
+            client_host: optional(&metadata["clientHost"]).unwrap_or_default(),
             rebalance_timeout: int(&member["rebalance_timeout_ms"]) as i32,
             session_timeout: int(&member["session_timeout_ms"]) as i32,
-            subscription: json::bytes(&known["classicMemberMetadata"]["supportedProtocols"][0]["metadata"]),
+            subscription: json::bytes(&metadata["classicMemberMetadata"]["supportedProtocols"][0]["metadata"]),
             assignment: assignment.collect::<Vec<u8>>().into(),
         }
     });
@@ -219,23 +219,23 @@ fn classic_group(group_id: &StrBytes, state: &Value, known: &dyn Fn(&str) -> Opt
     GroupRecord::GroupMetadata(GroupMetadataKey { group: group_id.clone() }, Some(value))
 }
 
-struct Run<'a> {
+struct Replay<'a> {
     lab: Lab,
     /// Steps that declare a deferred response. They can appear before or after the step that produces it.
-    announced: Vec<&'a Value>,
+    deferred_steps: Vec<&'a Value>,
 }
 
-impl<'a> Run<'a> {
+impl<'a> Replay<'a> {
     fn step(&mut self, step: &'a Value, group_id: &StrBytes) -> Result<(), String> {
         if step["op"] == "expect_deferred_response" {
-            self.announced.push(step);
+            self.deferred_steps.push(step);
             return Ok(());
         }
         if let Some(t) = step["t"].as_i64() {
             self.lab.now = SimTime(t as u64 * 1_000);
         }
         if let Some(before) = step.get("state_before") {
-            self.same_state(group_id, before).map_err(|why| format!("before: {why}"))?;
+            self.check_state(group_id, before).map_err(|error| format!("before: {error}"))?;
         }
         let expected = &step["expected"];
         match text(&step["op"]) {
@@ -244,25 +244,25 @@ impl<'a> Run<'a> {
                 self.lab.turn(None, |shard, turn| shard.poll(turn));
                 self.lab.commit_all();
                 let groups = expected["groups_after"].as_object().ok_or("no groups after")?;
-                groups.values().try_for_each(|state| self.same_state(group_id, state))?;
+                groups.values().try_for_each(|state| self.check_state(group_id, state))?;
             }
             "log_append_completes" => {
                 // The entry records the state from before this step.
-                self.same_state(group_id, &expected["state_after"])?;
+                self.check_state(group_id, &expected["state_after"])?;
                 match step.get("append_error").map(super::lab::error) {
                     Some(error) => self.lab.complete(int(&step["for_request"]) as u64, Some(error))?,
                     None => self.lab.commit_all(),
                 }
             }
-            op => self.request(op, step, group_id)?,
+            op => self.replay_request(op, step, group_id)?,
         }
-        self.check_announced()
+        self.check_deferred()
     }
 
-    fn request(&mut self, op: &str, step: &Value, group_id: &StrBytes) -> Result<(), String> {
+    fn replay_request(&mut self, op: &str, step: &Value, group_id: &StrBytes) -> Result<(), String> {
         let (expected, request) = (&step["expected"], int(&step["request_id"]) as u64);
         set_target(expected);
-        self.lab.drawn.0 = new_id(step).unwrap_or_default();
+        self.lab.next_member_id.0 = generated_member_id(step).unwrap_or_default();
         let mut context = context(request, &step["api_version"], "client");
         if step["request"]["memberId"] == "" && op == "consumer_group_heartbeat" {
             // The coordinator only generates member IDs in version 0.
@@ -270,68 +270,68 @@ impl<'a> Run<'a> {
         }
         context.client_host = StrBytes::from_static_str("localhost/127.0.0.1");
         if op == "consumer_group_heartbeat" {
-            let asked = heartbeat(&step["request"]);
-            self.lab.turn(Some(request), |shard, turn| shard.consumer_group_heartbeat(turn, &context, &asked));
+            let heartbeat = heartbeat_request(&step["request"]);
+            self.lab.turn(Some(request), |shard, turn| shard.consumer_group_heartbeat(turn, &context, &heartbeat));
         } else {
-            classic::serve(&mut self.lab, op, &context, &step["request"]);
+            classic::dispatch_request(&mut self.lab, op, &context, &step["request"]);
         }
         if let Some(records) = expected["log_records"].as_array() {
-            same_records(&self.lab, request, records)?;
+            check_records(&self.lab, request, records)?;
         }
         if expected["response"] == "deferred" {
             return match expected.get("state_after") {
-                Some(state) => self.same_state(group_id, state),
+                Some(state) => self.check_state(group_id, state),
                 None => Ok(()),
             };
         }
         self.lab.commit_all();
         if expected.get("state_after").is_some() {
-            self.same_state(group_id, &expected["state_after"])?;
+            self.check_state(group_id, &expected["state_after"])?;
         }
         let expected = if expected["response"].is_null() { expected } else { &expected["response"] };
-        self.same_answer(request, expected)
+        self.check_response(request, expected)
     }
 
-    fn check_announced(&mut self) -> Result<(), String> {
-        let (done, waiting): (Vec<_>, Vec<_>) = std::mem::take(&mut self.announced)
+    fn check_deferred(&mut self) -> Result<(), String> {
+        let (done, waiting): (Vec<_>, Vec<_>) = std::mem::take(&mut self.deferred_steps)
             .into_iter()
-            .partition(|step| self.lab.answers.contains_key(&(int(&step["for_request"]) as u64)));
-        self.announced = waiting;
+            .partition(|step| self.lab.responses.contains_key(&(int(&step["for_request"]) as u64)));
+        self.deferred_steps = waiting;
         done.iter()
-            .try_for_each(|step| self.same_answer(int(&step["for_request"]) as u64, &step["expected"]["response"]))
+            .try_for_each(|step| self.check_response(int(&step["for_request"]) as u64, &step["expected"]["response"]))
     }
 
-    fn same_answer(&self, request: u64, expected: &Value) -> Result<(), String> {
-        let answer = self.lab.answers.get(&request).ok_or_else(|| format!("request {request} is not answered"))?;
-        let ours = match answer {
-            GroupResponse::ConsumerHeartbeat(answer) => state::heartbeat(answer),
+    fn check_response(&self, request: u64, expected: &Value) -> Result<(), String> {
+        let response = self.lab.responses.get(&request).ok_or_else(|| format!("request {request} is not answered"))?;
+        let actual = match response {
+            GroupResponse::ConsumerHeartbeat(response) => state::heartbeat(response),
             other => json::response(other),
         };
         let mut expected = expected.clone();
         if expected.get("throws").is_some() {
-            return json::covers("error", &ours["error"], &expected["error"]);
+            return json::check_fields("error", &actual["error"], &expected["error"]);
         }
         if expected["protocolName"] == "" {
             expected["protocolName"] = Value::Null;
         }
         sort(&mut expected);
-        let mut ours = symbolic(&ours);
-        sort(&mut ours);
-        json::covers(&format!("answer to request {request}"), &ours, &expected)
+        let mut actual = with_symbolic_ids(&actual);
+        sort(&mut actual);
+        json::check_fields(&format!("answer to request {request}"), &actual, &expected)
     }
 
-    fn same_state(&self, group_id: &StrBytes, kafkas: &Value) -> Result<(), String> {
-        let ours = match self.lab.shard.group(group_id) {
+    fn check_state(&self, group_id: &StrBytes, expected: &Value) -> Result<(), String> {
+        let actual = match self.lab.shard.group(group_id) {
             Some(group) => json::group(Some(group)),
             None => state::group(self.lab.shard.consumer_group(group_id)),
         };
-        let mut kafkas = kafkas.clone();
-        if let Some(state) = kafkas.as_object_mut() {
+        let mut expected = expected.clone();
+        if let Some(state) = expected.as_object_mut() {
             state.remove("subscription_topic_partitions");
             // The choice of leader depends on Java's hash order.
             state.remove("leader");
         }
-        json::covers("state", &symbolic(&ours), &kafkas)
+        json::check_fields("state", &with_symbolic_ids(&actual), &expected)
     }
 }
 
@@ -357,49 +357,49 @@ fn set_target(expected: &Value) {
         let topics = record["value"]["topicPartitions"].as_array().into_iter().flatten();
         let topics = topics.map(|topic| {
             let partitions = topic["partitions"].as_array().into_iter().flatten().map(|index| int(index) as i32);
-            (id(text(&topic["topicId"])), partitions.collect())
+            (symbol_to_uuid(text(&topic["topicId"])), partitions.collect())
         });
         (text(&record["key"]["memberId"]).to_owned(), topics.collect())
     });
     let target: BTreeMap<String, Partitions> = target.collect();
     // The assignor sees a generated member ID as a UUID, not as its symbol.
-    let drawn = target.iter().filter(|(member, _)| member.starts_with("$id"));
-    let drawn: Vec<(String, Partitions)> = drawn.map(|(member, of)| (uuid_text(id(member)), of.clone())).collect();
+    let generated = target.iter().filter(|(member, _)| member.starts_with("$id"));
+    let generated: Vec<(String, Partitions)> = generated.map(|(member, partitions)| (uuid_text(symbol_to_uuid(member)), partitions.clone())).collect();
     let fails = expected["error"] == "UNKNOWN_SERVER_ERROR";
-    TARGET.set((!fails).then(|| target.into_iter().chain(drawn).collect()));
+    TARGET.set((!fails).then(|| target.into_iter().chain(generated).collect()));
 }
 
 /// Returns the member ID that Kafka generated in a step.
-fn new_id(step: &Value) -> Option<Uuid> {
+fn generated_member_id(step: &Value) -> Option<Uuid> {
     let known = format!("{}{}", step["request"], step["state_before"]);
     let records = step["expected"]["log_records"].as_array().into_iter().flatten();
     let mut ids = records.filter_map(|record| record["key"]["memberId"].as_str()).map(str::to_owned);
-    let told = step["expected"]["response"]["memberId"].as_str().map(str::to_owned);
+    let response_id = step["expected"]["response"]["memberId"].as_str().map(str::to_owned);
     // A classic member ID ends with a hex UUID.
-    if let Some(uuid) = told.as_ref().and_then(|id| id.get(id.len().checked_sub(36)?..)?.parse().ok()) {
+    if let Some(uuid) = response_id.as_ref().and_then(|id| id.get(id.len().checked_sub(36)?..)?.parse().ok()) {
         return Some(uuid);
     }
     let is_new = |symbol: &String| symbol.starts_with('$') && !known.contains(&format!("\"{symbol}\""));
-    told.filter(is_new).or_else(|| ids.find(is_new)).map(|symbol| id(&symbol))
+    response_id.filter(is_new).or_else(|| ids.find(is_new)).map(|symbol| symbol_to_uuid(&symbol))
 }
 
 /// Compares records, allowing consecutive records of the same type in any order.
-fn same_records(lab: &Lab, request: u64, kafkas: &[Value]) -> Result<(), String> {
+fn check_records(lab: &Lab, request: u64, expected: &[Value]) -> Result<(), String> {
     let is_dropped =
         |record: &&Value| record["type"] == "ConsumerGroupPartitionMetadata" && record["tombstone"] == false;
-    let kafkas = kafkas.iter().filter(|record| !is_dropped(record)).map(|record| {
+    let expected = expected.iter().filter(|record| !is_dropped(record)).map(|record| {
         let mut record = record.clone();
         sort(&mut record);
         record
     });
-    let ours = lab.records(request).into_iter().map(|record| {
+    let actual = lab.records(request).into_iter().map(|record| {
         let (kind, key, value) = state::record(record).unwrap_or(("GroupMetadata", Value::Null, Value::Null));
         let mut record =
-            symbolic(&json!({"type": kind, "tombstone": record.is_tombstone(), "key": key, "value": value}));
+            with_symbolic_ids(&json!({"type": kind, "tombstone": record.is_tombstone(), "key": key, "value": value}));
         sort(&mut record);
         record
     });
-    let in_order = |records: Vec<Value>| {
+    let sort_runs = |records: Vec<Value>| {
         let mut runs: Vec<Vec<Value>> = Vec::new();
         for record in records {
             match runs
@@ -413,23 +413,23 @@ fn same_records(lab: &Lab, request: u64, kafkas: &[Value]) -> Result<(), String>
         runs.iter_mut().for_each(|run| run.sort_by_key(|record| record["key"].to_string()));
         runs.into_iter().flatten().collect::<Vec<Value>>()
     };
-    let (ours, kafkas) = (in_order(ours.collect()), in_order(kafkas.collect()));
+    let (actual, expected) = (sort_runs(actual.collect()), sort_runs(expected.collect()));
     let kinds = |records: &[Value]| -> Vec<String> {
         records
             .iter()
             .map(|record| format!("{}{}", if record["tombstone"] == true { "-" } else { "" }, text(&record["type"])))
             .collect()
     };
-    same("records", kinds(&ours), kinds(&kafkas))?;
-    ours.iter().zip(&kafkas).try_for_each(|(ours, kafkas)| json::covers("record", ours, kafkas))
+    check_eq("records", kinds(&actual), kinds(&expected))?;
+    actual.iter().zip(&expected).try_for_each(|(actual, expected)| json::check_fields("record", actual, expected))
 }
 
-fn heartbeat(request: &Value) -> ConsumerGroupHeartbeatRequest {
+fn heartbeat_request(request: &Value) -> ConsumerGroupHeartbeatRequest {
     let optional = |value: &Value| value.as_str().map(|text| StrBytes::from_string(text.to_owned()));
     let list = |value: &Value| value.as_array().cloned();
     let owned = |topic: &Value| {
         let partitions = topic["partitions"].as_array().into_iter().flatten().map(|index| int(index) as i32);
-        Owned::default().with_topic_id(id(text(&topic["topicId"]))).with_partitions(partitions.collect())
+        Owned::default().with_topic_id(symbol_to_uuid(text(&topic["topicId"]))).with_partitions(partitions.collect())
     };
     let names = |names: Vec<Value>| names.iter().filter_map(optional).map(TopicName).collect();
     ConsumerGroupHeartbeatRequest::default()

@@ -39,7 +39,7 @@ pub(super) fn group(group: Option<&ConsumerGroup>) -> Value {
     };
     let members = group.members().map(|member| {
         let topics: Vec<&str> = member.topics.iter().map(|topic| &**topic).collect();
-        let shown = json!({
+        let member_json = json!({
             "epoch": member.epoch, "previous_epoch": member.previous_epoch, "state": state(member),
             "instance_id": text(member.instance.as_ref()), "rack_id": text(member.rack.as_ref()),
             "rebalance_timeout_ms": member.rebalance_timeout_ms, "server_assignor": text(member.assignor.as_ref()),
@@ -48,7 +48,7 @@ pub(super) fn group(group: Option<&ConsumerGroup>) -> Value {
             "uses_classic_protocol": member.is_classic(),
             "target": partitions_json(&group.target(&member.member_id)),
         });
-        (member.member_id.to_string(), shown)
+        (member.member_id.to_string(), member_json)
     });
     json!({
         "type": "consumer", "state": group.state().name(), "group_epoch": group.epoch(),
@@ -87,19 +87,19 @@ pub(crate) fn record(record: &GroupRecord) -> Option<(&'static str, Value, Value
             ("ConsumerGroupPartitionMetadata", json!({"groupId": &*key.group_id}), value)
         }
         GroupRecord::ConsumerGroupMemberMetadata(key, value) => {
-            let classic = |it: &ClassicMemberMetadata| {
-                let protocols = it.supported_protocols.iter();
+            let classic = |metadata: &ClassicMemberMetadata| {
+                let protocols = metadata.supported_protocols.iter();
                 let protocols = protocols.map(|it| json!({"name": &*it.name, "metadata": base64(&it.metadata)}));
-                json!({"sessionTimeoutMs": it.session_timeout_ms, "supportedProtocols": protocols.collect::<Vec<_>>()})
+                json!({"sessionTimeoutMs": metadata.session_timeout_ms, "supportedProtocols": protocols.collect::<Vec<_>>()})
             };
-            let value = value.as_ref().map(|it| {
+            let value = value.as_ref().map(|value| {
                 json!({
-                    "instanceId": text(it.instance_id.as_ref()), "rackId": text(it.rack_id.as_ref()),
-                    "clientId": &*it.client_id, "clientHost": &*it.client_host,
-                    "subscribedTopicNames": texts(&it.subscribed_topic_names),
-                    "subscribedTopicRegex": text(it.subscribed_topic_regex.as_ref()),
-                    "rebalanceTimeoutMs": it.rebalance_timeout_ms, "serverAssignor": text(it.server_assignor.as_ref()),
-                    "classicMemberMetadata": it.classic_member_metadata.as_ref().map(classic),
+                    "instanceId": text(value.instance_id.as_ref()), "rackId": text(value.rack_id.as_ref()),
+                    "clientId": &*value.client_id, "clientHost": &*value.client_host,
+                    "subscribedTopicNames": texts(&value.subscribed_topic_names),
+                    "subscribedTopicRegex": text(value.subscribed_topic_regex.as_ref()),
+                    "rebalanceTimeoutMs": value.rebalance_timeout_ms, "serverAssignor": text(value.server_assignor.as_ref()),
+                    "classicMemberMetadata": value.classic_member_metadata.as_ref().map(classic),
                 })
             });
             ("ConsumerGroupMemberMetadata", member(&key.group_id, &key.member_id), value)
@@ -113,11 +113,11 @@ pub(crate) fn record(record: &GroupRecord) -> Option<(&'static str, Value, Value
             ("ConsumerGroupTargetAssignmentMember", member(&key.group_id, &key.member_id), value)
         }
         GroupRecord::ConsumerGroupCurrentMemberAssignment(key, value) => {
-            let value = value.as_ref().map(|it| {
+            let value = value.as_ref().map(|value| {
                 json!({
-                    "memberEpoch": it.member_epoch, "previousMemberEpoch": it.previous_member_epoch, "state": it.state,
-                    "assignedPartitions": topics(&it.assigned_partitions),
-                    "partitionsPendingRevocation": topics(&it.partitions_pending_revocation),
+                    "memberEpoch": value.member_epoch, "previousMemberEpoch": value.previous_member_epoch, "state": value.state,
+                    "assignedPartitions": topics(&value.assigned_partitions),
+                    "partitionsPendingRevocation": topics(&value.partitions_pending_revocation),
                 })
             });
             ("ConsumerGroupCurrentMemberAssignment", member(&key.group_id, &key.member_id), value)
@@ -169,18 +169,18 @@ fn member_records(
     let (group_id, member_id) = (group_id.clone(), StrBytes::from_string(member_id.to_owned()));
     let topics: Vec<StrBytes> =
         member["subscribed_topic_names"].as_array().into_iter().flatten().filter_map(optional).collect();
-    let known = classic(&member_id).unwrap_or_default();
+    let classic_record = classic(&member_id).unwrap_or_default();
     let uses_classic = member["uses_classic_protocol"] == true;
     let metadata = ConsumerGroupMemberMetadataValue {
         instance_id: optional(&member["instance_id"]),
         rack_id: optional(&member["rack_id"]),
-        client_id: optional(&known["clientId"]).unwrap_or(StrBytes::from_static_str("client")),
-        client_host: optional(&known["clientHost"]).unwrap_or(StrBytes::from_static_str("localhost/127.0.0.1")),
+        client_id: optional(&classic_record["clientId"]).unwrap_or(StrBytes::from_static_str("client")),
+        client_host: optional(&classic_record["clientHost"]).unwrap_or(StrBytes::from_static_str("localhost/127.0.0.1")),
         subscribed_topic_regex: optional(&member["subscribed_topic_regex"]),
         rebalance_timeout_ms: int(&member["rebalance_timeout_ms"]) as i32,
         server_assignor: optional(&member["server_assignor"]),
         classic_member_metadata: uses_classic
-            .then(|| classic_metadata(&known["classicMemberMetadata"], &topics, version)),
+            .then(|| classic_metadata(&classic_record["classicMemberMetadata"], &topics, version)),
         subscribed_topic_names: topics,
     };
     let state = ["STABLE", "UNREVOKED_PARTITIONS", "UNRELEASED_PARTITIONS"];
@@ -189,7 +189,7 @@ fn member_records(
         let partitions = partitions(value, id);
         partitions
             .iter()
-            .map(|(topic_id, of)| TopicPartitions { topic_id, partitions: of.iter().copied().collect() })
+            .map(|(topic_id, indexes)| TopicPartitions { topic_id, partitions: indexes.iter().copied().collect() })
             .collect()
     };
     let current = ConsumerGroupCurrentMemberAssignmentValue {
@@ -215,12 +215,12 @@ fn member_records(
     records
 }
 
-fn classic_metadata(known: &Value, topics: &[StrBytes], version: i16) -> ClassicMemberMetadata {
-    let protocols = known["supportedProtocols"].as_array().into_iter().flatten();
+fn classic_metadata(json: &Value, topics: &[StrBytes], version: i16) -> ClassicMemberMetadata {
+    let protocols = json["supportedProtocols"].as_array().into_iter().flatten();
     let mut supported: Vec<ClassicProtocol> = protocols
-        .map(|it| ClassicProtocol {
-            name: StrBytes::from_string(crate::text(&it["name"]).to_owned()),
-            metadata: bytes(&it["metadata"]),
+        .map(|protocol| ClassicProtocol {
+            name: StrBytes::from_string(crate::text(&protocol["name"]).to_owned()),
+            metadata: bytes(&protocol["metadata"]),
         })
         .collect();
     if supported.is_empty() {
@@ -228,6 +228,6 @@ fn classic_metadata(known: &Value, topics: &[StrBytes], version: i16) -> Classic
         let metadata = Subscription { topics, ..Subscription::default() }.encode(version);
         supported.push(ClassicProtocol { name: StrBytes::from_static_str("range"), metadata });
     }
-    let session_timeout_ms = known["sessionTimeoutMs"].as_i64().unwrap_or(5_000) as i32;
+    let session_timeout_ms = json["sessionTimeoutMs"].as_i64().unwrap_or(5_000) as i32;
     ClassicMemberMetadata { session_timeout_ms, supported_protocols: supported }
 }

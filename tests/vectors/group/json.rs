@@ -49,24 +49,24 @@ pub(super) fn record(record: &GroupRecord) -> (Value, Value) {
             });
             (json!({"group": &*key.group}), value.unwrap_or_default())
         }
-        of_consumers => {
-            let (_, key, value) = super::consumer_state::record(of_consumers).expect("a record of a consumer group");
+        consumer_record => {
+            let (_, key, value) = super::consumer_state::record(consumer_record).expect("a record of a consumer group");
             (key, value)
         }
     }
 }
 
 /// Checks that our JSON matches every field in Kafka's.
-pub(super) fn covers(what: &str, ours: &Value, kafkas: &Value) -> Result<(), String> {
-    match (ours, kafkas) {
+pub(super) fn check_fields(path: &str, actual: &Value, expected: &Value) -> Result<(), String> {
+    match (actual, expected) {
         (Value::Object(_), Value::Object(fields)) => {
-            fields.iter().try_for_each(|(name, value)| covers(&format!("{what}.{name}"), &ours[name], value))
+            fields.iter().try_for_each(|(name, value)| check_fields(&format!("{path}.{name}"), &actual[name], value))
         }
         (Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
-            (0..a.len()).try_for_each(|at| covers(&format!("{what}[{at}]"), &a[at], &b[at]))
+            (0..a.len()).try_for_each(|at| check_fields(&format!("{path}[{at}]"), &a[at], &b[at]))
         }
-        _ if ours == kafkas => Ok(()),
-        _ => Err(format!("{what} is {ours}, Kafka's {kafkas}")),
+        _ if actual == expected => Ok(()),
+        _ => Err(format!("{path} is {actual}, Kafka's {expected}")),
     }
 }
 

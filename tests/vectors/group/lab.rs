@@ -17,9 +17,9 @@ use uuid::Uuid;
 pub(super) const START_MS: i64 = 0;
 
 /// Supplies the member IDs that Kafka's test generated.
-pub(super) struct Drawn(pub(super) Uuid);
+pub(super) struct FixedMemberId(pub(super) Uuid);
 
-impl MemberIdRandom for Drawn {
+impl MemberIdRandom for FixedMemberId {
     fn member_uuid(&mut self) -> Uuid {
         self.0
     }
@@ -28,11 +28,10 @@ impl MemberIdRandom for Drawn {
 pub(super) struct Lab {
     pub(super) shard: GroupShard,
     pub(super) now: SimTime,
-    pub(super) drawn: Drawn,
+    pub(super) next_member_id: FixedMemberId,
     /// The responses, by request.
-    pub(super) answers: BTreeMap<u64, GroupResponse>,
-    /// The time of each response.
-    pub(super) answered_ms: BTreeMap<u64, i64>,
+    pub(super) responses: BTreeMap<u64, GroupResponse>,
+    pub(super) response_times_ms: BTreeMap<u64, i64>,
     /// The records of each write, and the request that made it (`None` for a timer).
     pub(super) writes: BTreeMap<WriteId, (Vec<GroupRecord>, Option<u64>)>,
 }
@@ -50,9 +49,9 @@ impl Lab {
         let mut lab = Self {
             shard,
             now: SimTime::ZERO,
-            drawn: Drawn(Uuid::nil()),
-            answers: BTreeMap::new(),
-            answered_ms: BTreeMap::new(),
+            next_member_id: FixedMemberId(Uuid::nil()),
+            responses: BTreeMap::new(),
+            response_times_ms: BTreeMap::new(),
             writes: BTreeMap::new(),
         };
         records.iter().for_each(|record| lab.shard.replay(record));
@@ -69,14 +68,14 @@ impl Lab {
         input: impl FnOnce(&mut GroupShard, &mut Turn<'_>) -> T,
     ) -> T {
         let mut effects = Vec::new();
-        let mut turn = Turn::new(self.now, START_MS, &mut self.drawn, &mut effects);
+        let mut turn = Turn::new(self.now, START_MS, &mut self.next_member_id, &mut effects);
         let result = input(&mut self.shard, &mut turn);
         for effect in effects {
             match effect {
                 Effect::Append { write, records, .. } => drop(self.writes.insert(write, (records, request))),
                 Effect::Respond { request, response } => {
-                    self.answered_ms.insert(request.0, (self.now.0 / 1_000) as i64);
-                    let before = self.answers.insert(request.0, response);
+                    self.response_times_ms.insert(request.0, (self.now.0 / 1_000) as i64);
+                    let before = self.responses.insert(request.0, response);
                     assert!(before.is_none(), "request {} is answered twice", request.0);
                 }
                 Effect::Event(_) => {}
@@ -99,7 +98,7 @@ impl Lab {
 
     /// Acknowledges a request's writes, or fails them with `error`.
     pub(super) fn complete(&mut self, request: u64, error: Option<ErrorCode>) -> Result<(), String> {
-        let mut writes = self.writes.iter().filter(|(_, (_, by))| *by == Some(request)).map(|(write, _)| *write);
+        let mut writes = self.writes.iter().filter(|(_, (_, writer))| *writer == Some(request)).map(|(write, _)| *write);
         let write = writes.next().ok_or_else(|| format!("request {request} has appended nothing"))?;
         self.turn(None, |shard, turn| match error {
             None => shard.committed(turn, write),
@@ -110,12 +109,12 @@ impl Lab {
 
     /// Returns the records that a request appended.
     pub(super) fn records(&self, request: u64) -> Vec<&GroupRecord> {
-        let by_request = self.writes.values().filter(|(_, by)| *by == Some(request));
+        let by_request = self.writes.values().filter(|(_, writer)| *writer == Some(request));
         by_request.flat_map(|(records, _)| records).collect()
     }
 
     /// Like `records`, but as JSON.
-    pub(super) fn appended(&self, request: u64) -> Vec<(Value, Value)> {
+    pub(super) fn records_json(&self, request: u64) -> Vec<(Value, Value)> {
         self.records(request).into_iter().map(json::record).collect()
     }
 }

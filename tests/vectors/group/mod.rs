@@ -9,7 +9,7 @@ pub(crate) mod offsets;
 pub(crate) mod records;
 pub(crate) mod server_assignors;
 
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::broker::group::coordinator_partition;
 use serde_json::Value;
 
@@ -24,18 +24,18 @@ pub(crate) const UNCHECKED_CLASSIC: [Rule; 3] = [
     ("the test puts the group by hand into a state that no request leads to: Dead, or Empty with members", |entry| {
         steps(entry).iter().any(|step| {
             let mut after = step["expected"]["groups_after"].as_object().into_iter().flatten();
-            is_made_by_hand(&step["state_before"]) || after.any(|(_, group)| is_made_by_hand(group))
+            is_forced_state(&step["state_before"]) || after.any(|(_, group)| is_forced_state(group))
         })
     }),
     ("the test begins a rebalance by hand that no request asks for", |entry| {
-        steps(entry).windows(2).any(|pair| begins_rebalance_by_hand(&pair[0], &pair[1]))
+        steps(entry).windows(2).any(|pair| forces_rebalance(&pair[0], &pair[1]))
     }),
 ];
 
 /// The reasons for skipping entries in `offset_management`.
 pub(crate) const UNCHECKED_OFFSETS: [Rule; 2] = [
     ("the test puts the group by hand into a state that no request leads to: Dead, or Empty with members", |entry| {
-        is_made_by_hand(&entry["input"]["group_state"])
+        is_forced_state(&entry["input"]["group_state"])
     }),
     (
         "the test sets by hand which topics a group without members is subscribed to, and the entry does not say",
@@ -51,14 +51,14 @@ fn steps(entry: &Value) -> &[Value] {
     entry["input"]["steps"].as_array().map_or(&[], Vec::as_slice)
 }
 
-fn is_made_by_hand(state: &Value) -> bool {
+fn is_forced_state(state: &Value) -> bool {
     let has_members = state["members"].as_object().is_some_and(|members| !members.is_empty());
     state["state"] == "Dead" || state["state"] == "Empty" && has_members
 }
 
 /// Returns `true` if a clock advance alone moves a group from CompletingRebalance back to PreparingRebalance without
 /// losing a member.
-fn begins_rebalance_by_hand(step: &Value, next: &Value) -> bool {
+fn forces_rebalance(step: &Value, next: &Value) -> bool {
     let before = &step["expected"]["state_after"];
     let after = next["expected"]["groups_after"].as_object().into_iter().flat_map(|groups| groups.values());
     before["state"] == "CompletingRebalance"
@@ -68,11 +68,11 @@ fn begins_rebalance_by_hand(step: &Value, next: &Value) -> bool {
 }
 
 /// `coordinator_partition`: checks which partition coordinates an ID.
-pub(crate) fn partition(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_partition(entry: &Value) -> Result<(), String> {
     let id = text(&entry["input"]["id"]);
     let partitions = entry["expected"]["partition_for_count"].as_object().ok_or("no partitions")?;
     partitions.iter().try_for_each(|(count, partition)| {
         let count = count.parse().map_err(|_| "not a count")?;
-        same("partition", i64::from(coordinator_partition(id, count)), int(partition))
+        check_eq("partition", i64::from(coordinator_partition(id, count)), int(partition))
     })
 }

@@ -14,51 +14,51 @@ use kafka_terrarium::wire::{GroupRecord, StrBytes};
 use serde_json::{Value, json};
 
 /// The token of the request under test. Setup requests come before it.
-const CHECKED: u64 = 1_000;
+const TESTED_REQUEST: u64 = 1_000;
 
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
-    let mut lab = start(input);
-    let context = context(CHECKED, &input["api_version"], "client");
+    let mut lab = create_lab(input);
+    let context = context(TESTED_REQUEST, &input["api_version"], "client");
     match text(&input["op"]) {
         "offset_commit" => {
-            let mut request = commit(&input["request"]).with_retention_time_ms(retention_ms(expected));
+            let mut request = commit_request(&input["request"]).with_retention_time_ms(retention_ms(expected));
             // Some entries only have the leader epoch in their records.
             let epoch = expected["log_records"][0]["value"]["leaderEpoch"].as_i64().unwrap_or(-1) as i32;
             let partitions = request.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
             partitions
                 .for_each(|partition| partition.committed_leader_epoch = partition.committed_leader_epoch.max(epoch));
-            lab.turn(Some(CHECKED), |shard, turn| shard.commit_offsets(turn, &context, &request));
+            lab.turn(Some(TESTED_REQUEST), |shard, turn| shard.commit_offsets(turn, &context, &request));
         }
         "txn_offset_commit" => {
-            let (request, asked) = (commit(&input["request"]), &input["request"]);
-            let producer = (int(&asked["producerId"]), int(&asked["producerEpoch"]) as i16);
-            lab.turn(Some(CHECKED), |shard, turn| {
+            let (request, request_json) = (commit_request(&input["request"]), &input["request"]);
+            let producer = (int(&request_json["producerId"]), int(&request_json["producerEpoch"]) as i16);
+            lab.turn(Some(TESTED_REQUEST), |shard, turn| {
                 shard.commit_offsets_in_transaction(turn, &context, &request, producer);
             });
         }
         "offset_delete" => {
-            let request = delete(&input["request"]);
-            lab.turn(Some(CHECKED), |shard, turn| shard.delete_offsets(turn, &context, &request));
+            let request = delete_request(&input["request"]);
+            lab.turn(Some(TESTED_REQUEST), |shard, turn| shard.delete_offsets(turn, &context, &request));
         }
         "offset_fetch" | "offset_fetch_all" => {
-            let all = input["op"] == "offset_fetch_all";
-            let request = fetch(&input["request"], all);
+            let is_fetch_all = input["op"] == "offset_fetch_all";
+            let request = fetch_request(&input["request"], is_fetch_all);
             if input["require_stable"] == true {
-                lab.turn(Some(CHECKED), |shard, turn| shard.fetch_stable_offsets(turn, &context, &request));
+                lab.turn(Some(TESTED_REQUEST), |shard, turn| shard.fetch_stable_offsets(turn, &context, &request));
             } else {
-                let answer = GroupResponse::OffsetFetch(lab.shard.fetch_offsets(&request));
-                lab.answers.insert(CHECKED, answer);
+                let response = GroupResponse::OffsetFetch(lab.shard.fetch_offsets(&request));
+                lab.responses.insert(TESTED_REQUEST, response);
             }
         }
         other => return Err(format!("no such operation: {other}")),
     }
-    same_records(&lab, &expected["log_records"])?;
+    check_records(&lab, &expected["log_records"])?;
     lab.commit_all();
-    let answer = json::response(lab.answers.get(&CHECKED).ok_or("not answered")?);
+    let actual = json::response(lab.responses.get(&TESTED_REQUEST).ok_or("not answered")?);
     match &expected["response"] {
-        Value::Null => refused(&answer, &expected["error"]),
-        response => json::covers("answer", &answer, response),
+        Value::Null => check_rejection(&actual, &expected["error"]),
+        response => json::check_fields("answer", &actual, response),
     }
 }
 
@@ -69,36 +69,36 @@ fn retention_ms(expected: &Value) -> i64 {
 }
 
 /// Checks that a coordinator exception became the error of the response, or of every partition in it.
-fn refused(answer: &Value, error: &Value) -> Result<(), String> {
-    if answer.get("error").is_some() {
-        return json::covers("error", &answer["error"], error);
+fn check_rejection(response: &Value, error: &Value) -> Result<(), String> {
+    if response.get("error").is_some() {
+        return json::check_fields("error", &response["error"], error);
     }
-    let topics = answer["topics"].as_array().into_iter().flatten();
+    let topics = response["topics"].as_array().into_iter().flatten();
     let mut partitions = topics.flat_map(|topic| topic["partitions"].as_array().into_iter().flatten());
-    partitions.try_for_each(|partition| json::covers("error", &partition["error"], error))
+    partitions.try_for_each(|partition| json::check_fields("error", &partition["error"], error))
 }
 
 /// Compares the request's records, ignoring the send time, which is specific to the test.
-fn same_records(lab: &Lab, expected: &Value) -> Result<(), String> {
-    let ours = lab.appended(CHECKED);
-    let kafkas = expected.as_array().map_or(&[][..], Vec::as_slice);
-    crate::same("number of records", ours.len(), kafkas.len())?;
-    for ((key, value), expected) in ours.iter().zip(kafkas) {
-        json::covers("key", key, &expected["key"])?;
-        let mut kafkas = expected["value"].clone();
-        if let Some(committed_ms) = kafkas["commitTimestamp"].as_i64() {
-            if let Some(expires_ms) = kafkas["expireTimestamp"].as_i64() {
-                kafkas["expireTimestamp"] = json!(expires_ms - committed_ms + START_MS);
+fn check_records(lab: &Lab, expected: &Value) -> Result<(), String> {
+    let actual = lab.records_json(TESTED_REQUEST);
+    let expected_records = expected.as_array().map_or(&[][..], Vec::as_slice);
+    crate::check_eq("number of records", actual.len(), expected_records.len())?;
+    for ((key, value), expected) in actual.iter().zip(expected_records) {
+        json::check_fields("key", key, &expected["key"])?;
+        let mut expected_value = expected["value"].clone();
+        if let Some(committed_ms) = expected_value["commitTimestamp"].as_i64() {
+            if let Some(expires_ms) = expected_value["expireTimestamp"].as_i64() {
+                expected_value["expireTimestamp"] = json!(expires_ms - committed_ms + START_MS);
             }
-            kafkas["commitTimestamp"] = json!(START_MS);
+            expected_value["commitTimestamp"] = json!(START_MS);
         }
-        json::covers("value", value, &kafkas)?;
+        json::check_fields("value", value, &expected_value)?;
     }
     Ok(())
 }
 
 /// Creates a shard with the entry's group and offsets.
-fn start(input: &Value) -> Lab {
+fn create_lab(input: &Value) -> Lab {
     let (group_id, state) = (&input["request"]["groupId"], &input["group_state"]);
     let mut records = Vec::new();
     match text_or(&state["state"], "") {
@@ -109,10 +109,10 @@ fn start(input: &Value) -> Lab {
         }
         "Empty" => records.push(empty_group(group_id)),
         // Start one generation earlier. Rejoining the members then brings the group to the entry's state.
-        "CompletingRebalance" => records.push(group(group_id, state, int(&state["generation"]) as i32 - 1)),
-        _ => records.push(group(group_id, state, int(&state["generation"]) as i32)),
+        "CompletingRebalance" => records.push(group_record(group_id, state, int(&state["generation"]) as i32 - 1)),
+        _ => records.push(group_record(group_id, state, int(&state["generation"]) as i32)),
     }
-    records.extend(offsets(group_id, &input["offsets_before"]["committed"]));
+    records.extend(offset_records(group_id, &input["offsets_before"]["committed"]));
     let mut config = GroupConfig::default();
     if input["request"].to_string().contains("\"toolarge\"") {
         // Kafka's test sets this, but the entry doesn't record it.
@@ -121,7 +121,7 @@ fn start(input: &Value) -> Lab {
     let mut lab = Lab::new(config, &records);
     for (producer_id, pending) in input["offsets_before"]["pending_txn_by_producer"].as_object().into_iter().flatten() {
         let producer_id = producer_id.parse().expect("a producer's id");
-        offsets(group_id, pending).iter().for_each(|offset| lab.shard.replay_in_transaction(offset, producer_id));
+        offset_records(group_id, pending).iter().for_each(|offset| lab.shard.replay_in_transaction(offset, producer_id));
     }
     if state["state"] == "CompletingRebalance" {
         complete_join(&mut lab, group_id, state);
@@ -130,18 +130,18 @@ fn start(input: &Value) -> Lab {
 }
 
 /// Builds the records for offsets keyed by topic and partition.
-fn offsets(group_id: &Value, offsets: &Value) -> Vec<GroupRecord> {
-    let of_topic = |(topic, partitions): (&String, &Value)| {
+fn offset_records(group_id: &Value, offsets: &Value) -> Vec<GroupRecord> {
+    let topic_records = |(topic, partitions): (&String, &Value)| {
         let partitions = partitions.as_object().into_iter().flatten();
         partitions
-            .map(|(index, offset)| committed(group_id, topic, index.parse().expect("a partition"), offset))
+            .map(|(index, offset)| offset_record(group_id, topic, index.parse().expect("a partition"), offset))
             .collect::<Vec<_>>()
     };
-    offsets.as_object().into_iter().flatten().flat_map(of_topic).collect()
+    offsets.as_object().into_iter().flatten().flat_map(topic_records).collect()
 }
 
-fn text_or<'a>(value: &'a Value, other: &'a str) -> &'a str {
-    value.as_str().unwrap_or(other)
+fn text_or<'a>(value: &'a Value, default_text: &'a str) -> &'a str {
+    value.as_str().unwrap_or(default_text)
 }
 
 fn str_bytes(value: &Value) -> StrBytes {
@@ -152,7 +152,7 @@ fn optional(value: &Value) -> Option<StrBytes> {
     (!value.is_null()).then(|| str_bytes(value))
 }
 
-fn group(group_id: &Value, state: &Value, generation: i32) -> GroupRecord {
+fn group_record(group_id: &Value, state: &Value, generation: i32) -> GroupRecord {
     let members = state["members"].as_object().into_iter().flatten().map(|(id, member)| MemberMetadata {
         member_id: StrBytes::from_string(id.clone()),
         group_instance_id: optional(&member["instance_id"]),
@@ -172,7 +172,7 @@ fn group(group_id: &Value, state: &Value, generation: i32) -> GroupRecord {
     GroupRecord::GroupMetadata(GroupMetadataKey { group: str_bytes(group_id) }, Some(value))
 }
 
-fn committed(group_id: &Value, topic: &str, partition: i32, offset: &Value) -> GroupRecord {
+fn offset_record(group_id: &Value, topic: &str, partition: i32, offset: &Value) -> GroupRecord {
     let topic = StrBytes::from_string(topic.to_string());
     let value = OffsetCommitValue {
         offset: int(&offset["offset"]),
@@ -213,7 +213,7 @@ fn complete_join(lab: &mut Lab, group_id: &Value, state: &Value) {
     lab.turn(Some(1), |shard, turn| shard.join_group(turn, &context, &request));
 }
 
-fn commit(request: &Value) -> OffsetCommitRequest {
+fn commit_request(request: &Value) -> OffsetCommitRequest {
     let partition = |partition: &Value| {
         OffsetCommitRequestPartition::default()
             .with_partition_index(int(&partition["partitionIndex"]) as i32)
@@ -236,7 +236,7 @@ fn commit(request: &Value) -> OffsetCommitRequest {
         .with_topics(list(&request["topics"], topic))
 }
 
-fn delete(request: &Value) -> OffsetDeleteRequest {
+fn delete_request(request: &Value) -> OffsetDeleteRequest {
     let partition = |partition: &Value| {
         OffsetDeleteRequestPartition::default().with_partition_index(int(&partition["partitionIndex"]) as i32)
     };
@@ -250,7 +250,7 @@ fn delete(request: &Value) -> OffsetDeleteRequest {
         .with_topics(list(&request["topics"], topic))
 }
 
-fn fetch(request: &Value, all: bool) -> OffsetFetchRequestGroup {
+fn fetch_request(request: &Value, is_fetch_all: bool) -> OffsetFetchRequestGroup {
     let topic = |topic: &Value| {
         OffsetFetchRequestTopics::default()
             .with_name(TopicName(str_bytes(&topic["name"])))
@@ -260,7 +260,7 @@ fn fetch(request: &Value, all: bool) -> OffsetFetchRequestGroup {
         .with_group_id(GroupId(str_bytes(&request["groupId"])))
         .with_member_id(optional(&request["memberId"]))
         .with_member_epoch(request["memberEpoch"].as_i64().unwrap_or(-1) as i32)
-        .with_topics((!all).then(|| list(&request["topics"], topic)))
+        .with_topics((!is_fetch_all).then(|| list(&request["topics"], topic)))
 }
 
 fn list<T>(value: &Value, read: impl FnMut(&Value) -> T) -> Vec<T> {

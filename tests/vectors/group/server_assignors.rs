@@ -1,7 +1,7 @@
 //! `server_assignors`: the output of Kafka's server-side consumer group assignors for the same input.
 
 use super::consumer_state::{partitions, partitions_json};
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::base::uuid_from_text;
 use kafka_terrarium::broker::group::consumer::assignor::{MemberSpec, ServerAssignor};
 use kafka_terrarium::wire::StrBytes;
@@ -24,16 +24,16 @@ pub(crate) const UNCHECKED: [crate::Rule; 2] = [
                     .as_object()
                     .into_iter()
                     .flatten()
-                    .map(|(_, of)| of.as_array().map_or(0, Vec::len) as i64)
+                    .map(|(_, indexes)| indexes.as_array().map_or(0, Vec::len) as i64)
                     .sum()
             };
             // The first member gets an extra partition that it didn't have, while another member goes without.
             let first = input["members_in_iteration_order"][0].as_str().unwrap_or_default();
-            let nobody_has_extra = members.clone().all(|(_, it)| size(&it["current_assignment"]) <= partitions / count);
+            let none_has_extra = members.clone().all(|(_, it)| size(&it["current_assignment"]) <= partitions / count);
             let first_gets_extra = size(&entry["expected"]["assignment"][first]) > partitions / count;
             input["assignor"] == "uniform"
                 && input["subscription_type"] == "Homogeneous"
-                && nobody_has_extra
+                && none_has_extra
                 && first_gets_extra
         },
     ),
@@ -65,12 +65,12 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     };
     let assigned = (assignor.assign)(&members, input["subscription_type"] == "Homogeneous", &counts);
     if expected.get("throws").is_some() {
-        return same("refused", assigned.is_err(), true);
+        return check_eq("refused", assigned.is_err(), true);
     }
-    for (member, ours) in members.iter().zip(assigned?) {
+    for (member, actual) in members.iter().zip(assigned?) {
         // Members with no partitions may be omitted.
-        let kafkas = expected["assignment"].get(&**member.member_id).cloned().unwrap_or_else(|| serde_json::json!({}));
-        same(member.member_id, partitions_json(&ours), kafkas)?;
+        let recorded = expected["assignment"].get(&**member.member_id).cloned().unwrap_or_else(|| serde_json::json!({}));
+        check_eq(member.member_id, partitions_json(&actual), recorded)?;
     }
     Ok(())
 }

@@ -1,25 +1,25 @@
 //! Checks each leader epoch cache operation, and how a follower finds where its log diverges from the leader's.
 
 use super::{entries, log_with, pairs};
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::storage::{EpochEnd, FetchPosition, LeaderEpochs, Log};
 use serde_json::{Value, json};
 
-pub(crate) fn cache(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_cache(entry: &Value) -> Result<(), String> {
     let mut epochs = LeaderEpochs::default();
     let operations = entry["input"]["ops"].as_array().ok_or("no operations")?;
     let results = entry["expected"]["results"].as_array().ok_or("no results")?;
     for (operation, expected) in operations.iter().zip(results) {
-        let ours = operate(&mut epochs, operation)?;
-        for (name, value) in ours.as_object().expect("an object") {
-            same(&format!("{name} after {operation}"), value, &expected[name])?;
+        let actual = run_operation(&mut epochs, operation)?;
+        for (name, value) in actual.as_object().expect("an object") {
+            check_eq(&format!("{name} after {operation}"), value, &expected[name])?;
         }
-        same(&format!("entries after {operation}"), entries(&epochs), pairs(&expected["entries"]))?;
+        check_eq(&format!("entries after {operation}"), entries(&epochs), pairs(&expected["entries"]))?;
     }
     Ok(())
 }
 
-fn operate(epochs: &mut LeaderEpochs, operation: &Value) -> Result<Value, String> {
+fn run_operation(epochs: &mut LeaderEpochs, operation: &Value) -> Result<Value, String> {
     let epoch = || int(&operation["epoch"]) as i32;
     match text(&operation["op"]) {
         "assign" => {
@@ -46,26 +46,26 @@ fn operate(epochs: &mut LeaderEpochs, operation: &Value) -> Result<Value, String
     Ok(json!({}))
 }
 
-pub(crate) fn truncation(entry: &Value) -> Result<(), String> {
+pub(crate) fn check_truncation(entry: &Value) -> Result<(), String> {
     let input = &entry["input"];
     let leader = log_with(&input["leader_epochs"], int(&input["leader_leo"]));
     let mut follower = log_with(&input["follower_epochs"], int(&input["follower_leo"]));
     follower.set_high_watermark(int(&input["follower_hw"]));
     for (mode, rounds) in [
-        ("offsets_for_leader_epoch_mode", by_asking as fn(&Log, &mut Log) -> Vec<Value>),
-        ("truncate_on_fetch_mode", by_fetching),
+        ("offsets_for_leader_epoch_mode", truncate_by_epoch_request as fn(&Log, &mut Log) -> Vec<Value>),
+        ("truncate_on_fetch_mode", truncate_on_fetch),
     ] {
         let (mut follower, expected) = (follower.clone(), &entry["expected"][mode]);
-        same(mode, json!(rounds(&leader, &mut follower)), expected["rounds"].clone())?;
-        same("log end offset", follower.log_end_offset(), int(&expected["follower_leo"]))?;
-        same("high watermark", follower.high_watermark(), int(&expected["follower_hw"]))?;
-        same("epochs", entries(follower.epochs()), pairs(&expected["follower_epochs"]))?;
+        check_eq(mode, json!(rounds(&leader, &mut follower)), expected["rounds"].clone())?;
+        check_eq("log end offset", follower.log_end_offset(), int(&expected["follower_leo"]))?;
+        check_eq("high watermark", follower.high_watermark(), int(&expected["follower_hw"]))?;
+        check_eq("epochs", entries(follower.epochs()), pairs(&expected["follower_epochs"]))?;
     }
     Ok(())
 }
 
 /// Sends OffsetForLeaderEpoch for the follower's last epoch and truncates, repeating until the logs agree.
-fn by_asking(leader: &Log, follower: &mut Log) -> Vec<Value> {
+fn truncate_by_epoch_request(leader: &Log, follower: &mut Log) -> Vec<Value> {
     let mut rounds = Vec::new();
     loop {
         let Some(epoch) = follower.epochs().latest() else {
@@ -75,20 +75,20 @@ fn by_asking(leader: &Log, follower: &mut Log) -> Vec<Value> {
             return rounds;
         };
         let reply = leader.end_offset_for_epoch(epoch);
-        let cut = follower.truncation_for(reply);
-        follower.truncate_to(cut.offset);
+        let truncation = follower.truncation_for(reply);
+        follower.truncate_to(truncation.offset);
         rounds.push(json!({
             "request_epoch": epoch, "reply_epoch": reply.epoch, "reply_end_offset": reply.end_offset,
-            "truncate_to": cut.offset, "completed": cut.completed,
+            "truncate_to": truncation.offset, "completed": truncation.completed,
         }));
-        if cut.completed {
+        if truncation.completed {
             return rounds;
         }
     }
 }
 
 /// Fetches, and truncates the follower whenever the leader returns a diverging epoch.
-fn by_fetching(leader: &Log, follower: &mut Log) -> Vec<Value> {
+fn truncate_on_fetch(leader: &Log, follower: &mut Log) -> Vec<Value> {
     let mut rounds = Vec::new();
     loop {
         let (offset, epoch) = (follower.log_end_offset(), follower.epochs().latest());
@@ -105,12 +105,12 @@ fn by_fetching(leader: &Log, follower: &mut Log) -> Vec<Value> {
             rounds.push(round);
             return rounds;
         };
-        let cut = follower.truncation_for(end);
-        follower.truncate_to(cut.offset);
+        let truncation = follower.truncation_for(end);
+        follower.truncate_to(truncation.offset);
         round["diverging_epoch"] = json!(end.epoch);
         round["diverging_end_offset"] = json!(end.end_offset);
-        round["truncate_to"] = json!(cut.offset);
-        round["completed"] = json!(cut.completed);
+        round["truncate_to"] = json!(truncation.offset);
+        round["completed"] = json!(truncation.completed);
         rounds.push(round);
     }
 }

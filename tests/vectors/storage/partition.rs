@@ -1,8 +1,8 @@
 //! Checks a partition's log: divergence, the high watermark after a restart, and appends before the log start offset.
 
 use super::{append, batch, empty_log, fill};
-use crate::control::{Bindings, partition_change};
-use crate::{int, same, text};
+use crate::control::{UuidBindings, partition_change};
+use crate::{int, check_eq, text};
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::broker::{Partition, TopicConfig};
 use kafka_terrarium::sim::{ClusterSpec, World};
@@ -14,20 +14,20 @@ use std::sync::Arc;
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let input = &entry["input"];
     if !input["leader_log"].is_null() {
-        divergence(input, &entry["expected"])
+        check_divergence(input, &entry["expected"])
     } else if !input["checkpointed_hw"].is_null() {
-        high_watermark(input, &entry["expected"])
+        check_high_watermark(input, &entry["expected"])
     } else if !entry["expected"]["last_caught_up_time"].is_null() {
-        follower_state(input, &entry["expected"])
+        check_follower_state(input, &entry["expected"])
     } else {
-        below_log_start(input, &entry["expected"])
+        check_append_below_log_start(input, &entry["expected"])
     }
 }
 
-fn divergence(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_divergence(input: &Value, expected: &Value) -> Result<(), String> {
     let mut log = empty_log();
     for part in input["leader_log"]["appends"].as_array().ok_or("no appends")? {
-        same("offset", log.log_end_offset(), int(&part["base"]))?;
+        check_eq("offset", log.log_end_offset(), int(&part["base"]))?;
         log.begin_leader_epoch(int(&part["epoch"]) as i32);
         append(&mut log, int(&part["count"]) as usize);
     }
@@ -35,15 +35,15 @@ fn divergence(input: &Value, expected: &Value) -> Result<(), String> {
     log.set_high_watermark(log.log_end_offset());
     log.advance_log_start(int(&input["log_start_offset"]));
     let last_epoch = input["last_fetched_epoch"].as_i64().map(|epoch| epoch as i32);
-    let ours = match log.check_fetch(int(&input["fetch_offset"]), last_epoch) {
+    let actual = match log.check_fetch(int(&input["fetch_offset"]), last_epoch) {
         FetchPosition::Sound => ("NONE", Value::Null),
         FetchPosition::OutOfRange => ("OFFSET_OUT_OF_RANGE", Value::Null),
         FetchPosition::Diverging(end) => ("NONE", json!({ "epoch": end.epoch, "end_offset": end.end_offset })),
     };
-    same("answer", ours, (text(&expected["error"]), expected["diverging_epoch"].clone()))
+    check_eq("answer", actual, (text(&expected["error"]), expected["diverging_epoch"].clone()))
 }
 
-fn high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
     let tp = TopicPartition::new("t", 0);
     let mut disk = Disk::default();
     disk.create(tp.clone(), 1 << 20);
@@ -57,11 +57,11 @@ fn high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
     disk.recover();
     let log = disk.log_mut(&tp).ok_or("no log")?;
     log.begin_leader_epoch(int(&input["becomes_leader_epoch"]) as i32);
-    same("log end offset", log.log_end_offset(), int(&input["leo"]))?;
-    same("high watermark", log.high_watermark(), int(&expected["hw"]))
+    check_eq("log end offset", log.log_end_offset(), int(&input["leo"]))?;
+    check_eq("high watermark", log.high_watermark(), int(&expected["hw"]))
 }
 
-fn below_log_start(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_append_below_log_start(input: &Value, expected: &Value) -> Result<(), String> {
     let mut log = empty_log();
     log.truncate_fully_and_start_at(int(&input["empty_log_start"]));
     let results = expected["results"].as_array().ok_or("no results")?;
@@ -69,7 +69,7 @@ fn below_log_start(input: &Value, expected: &Value) -> Result<(), String> {
         let base = int(&part["base"]);
         let bytes = records::stamp(&batch(int(&part["count"]) as usize), base, 0);
         let was_empty = log.log_start_offset() == log.log_end_offset();
-        let ours = match log.append_as_follower(&bytes, 0) {
+        let actual = match log.append_as_follower(&bytes, 0) {
             Err(AppendError::Unexpected { .. }) => "UnexpectedAppendOffset".to_string(),
             Ok(Some(_)) if was_empty => {
                 format!("ok: log start becomes {}, leo {}", log.log_start_offset(), log.log_end_offset())
@@ -77,32 +77,32 @@ fn below_log_start(input: &Value, expected: &Value) -> Result<(), String> {
             Ok(Some(_)) => format!("ok leo {}", log.log_end_offset()),
             other => format!("{other:?}"),
         };
-        same("result", ours.as_str(), text(expected))?;
+        check_eq("result", actual.as_str(), text(expected))?;
     }
     Ok(())
 }
 
 /// Checks what a leader knows about its follower after steps such as `t=500: F fetches 3`.
-fn follower_state(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_follower_state(input: &Value, expected: &Value) -> Result<(), String> {
     let numbers =
-        |words: &Value| -> Vec<u64> { text(words).split(['=', ':', ' ']).filter_map(|it| it.parse().ok()).collect() };
+        |value: &Value| -> Vec<u64> { text(value).split(['=', ':', ' ']).filter_map(|it| it.parse().ok()).collect() };
     let mut world = World::new(ClusterSpec::single(), 1);
     world.boot(SimTime(10_000_000));
     let broker = world.brokers().find_map(|(_, server)| server.broker()).ok_or("no broker")?;
     let config = Arc::new(TopicConfig::new(broker.metadata_image(), "t"));
     let state = json!({ "replicas": [1, 2], "isr": [1, 2], "leader": 1, "leader_epoch": 0, "partition_epoch": 0 });
-    let metadata = Arc::new(partition_change::partition(&state, &Value::Null, &mut Bindings::default()));
+    let metadata = Arc::new(partition_change::partition(&state, &Value::Null, &mut UuidBindings::default()));
     let mut log = empty_log();
     fill(&mut log, int(&input["leo"]));
     let mut partition = Partition::new(uuid::Uuid::nil(), metadata.clone(), config, LogId::default());
     partition.make_leader(1, metadata, &mut log, SimTime::ZERO);
-    for (nth, step) in input["steps"].as_array().ok_or("no steps")?.iter().enumerate() {
+    for (index, step) in input["steps"].as_array().ok_or("no steps")?.iter().enumerate() {
         let [ms, offset] = numbers(step)[..] else { return Err(format!("unknown step {step}")) };
         partition.follower_fetched(2, (0, offset as i64), 0, log.log_end_offset(), SimTime(ms * 1_000));
         let follower = partition.leader().and_then(|leader| leader.followers.get(&2)).ok_or("no follower")?;
-        same("log end offset", follower.log_end_offset, int(&expected["follower_leo"][nth]))?;
-        let caught_up = SimTime(numbers(&expected["last_caught_up_time"][nth])[0] * 1_000);
-        same("last caught up", follower.last_caught_up, Some(caught_up))?;
+        check_eq("log end offset", follower.log_end_offset, int(&expected["follower_leo"][index]))?;
+        let caught_up = SimTime(numbers(&expected["last_caught_up_time"][index])[0] * 1_000);
+        check_eq("last caught up", follower.last_caught_up, Some(caught_up))?;
     }
     Ok(())
 }

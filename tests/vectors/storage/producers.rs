@@ -1,6 +1,6 @@
 //! Checks how batches and transaction markers update a log's producer state.
 
-use crate::{int, same, text};
+use crate::{int, check_eq, text};
 use kafka_terrarium::storage::{
     EndMarker, Origin, ProducerAppend, ProducerEntry, RememberedBatch, SequencedBatch, Verification,
 };
@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
-    let mut append = append_of(input)?;
+    let mut append = parse_append(input)?;
     let before = &input["state_before"];
-    same("state before", state(&before["producer_id"], &append.new), before.clone())?;
+    check_eq("state before", state(&before["producer_id"], &append.new), before.clone())?;
     let completed = if input["marker"].is_null() {
-        append.batch(&batch_of(&input["batch"])).map(|()| None)
+        append.batch(&parse_batch(&input["batch"])).map(|()| None)
     } else {
         let marker = &input["marker"];
         let end = EndMarker {
@@ -22,9 +22,9 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
         append.marker(end, int(&marker["producer_epoch"]) as i16, int(&marker["offset"]), 0)
     };
     let error = completed.err().map_or("NONE", |error| error.name());
-    same("error", error, text(&expected["error"]))?;
+    check_eq("error", error, text(&expected["error"]))?;
     let Ok(completed) = completed else { return Ok(()) };
-    same("state", state(&before["producer_id"], &append.new), expected["state_after"].clone())?;
+    check_eq("state", state(&before["producer_id"], &append.new), expected["state_after"].clone())?;
     let completed = completed.map_or(Value::Null, |transaction| {
         json!({
             "producer_id": before["producer_id"],
@@ -33,11 +33,11 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
             "aborted": transaction.aborted,
         })
     });
-    same("completed transaction", &completed, expected.get("completed_txn").unwrap_or(&Value::Null))
+    check_eq("completed transaction", &completed, expected.get("completed_txn").unwrap_or(&Value::Null))
 }
 
 /// Builds an in-progress append from the previous producer state and the updates accumulated so far.
-fn append_of(input: &Value) -> Result<ProducerAppend, String> {
+fn parse_append(input: &Value) -> Result<ProducerAppend, String> {
     let before = &input["state_before"];
     let remembered = |batch: &Value| RememberedBatch {
         last_sequence: int(&batch["last_seq"]) as i32,
@@ -70,7 +70,7 @@ fn append_of(input: &Value) -> Result<ProducerAppend, String> {
     Ok(ProducerAppend { known, new, origin, verification })
 }
 
-fn batch_of(batch: &Value) -> SequencedBatch {
+fn parse_batch(batch: &Value) -> SequencedBatch {
     SequencedBatch {
         epoch: int(&batch["epoch"]) as i16,
         first_sequence: int(&batch["first_seq"]) as i32,

@@ -1,7 +1,7 @@
 //! Checks segment deletion and its interaction with the high watermark and leader epochs.
 
 use super::{append, batch, empty_log, entries, fill, pairs};
-use crate::{Rule, int, same, text};
+use crate::{Rule, int, check_eq, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::storage::{Log, LogConfig};
 use kafka_terrarium::wire::records::{self, Record};
@@ -22,31 +22,31 @@ const LATER_MS: i64 = 1_000_000_000_000;
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     match text(&entry["id"]) {
-        "retention-hw-bound" => by_high_watermark(input, expected),
-        "retention-never-above-hw" => never_above_high_watermark(input, expected),
-        "delete-records" => delete_records(input, expected),
-        "roll-time" => roll_by_time(input, expected),
+        "retention-hw-bound" => check_high_watermark_bound(input, expected),
+        "retention-never-above-hw" => check_never_above_high_watermark(input, expected),
+        "delete-records" => check_delete_records(input, expected),
+        "roll-time" => check_roll_by_time(input, expected),
         "roll-size" => {
-            let log = log_of(int(&input["appends"]), input, LogConfig::default());
-            same("segments", log.segments().len() as i64, int(&expected["segments"]))
+            let log = build_log(int(&input["appends"]), input, LogConfig::default());
+            check_eq("segments", log.segments().len() as i64, int(&expected["segments"]))
         }
-        "leader-epochs-after-delete" => epochs_after_delete(input, expected),
-        "leader-epochs-after-truncate" => epochs_after_truncate(input, expected),
-        "hw-maintenance" => high_watermarks(expected),
-        "hw-follower" => followers_high_watermark(input, expected),
-        _ => by_policy(input, expected),
+        "leader-epochs-after-delete" => check_epochs_after_delete(input, expected),
+        "leader-epochs-after-truncate" => check_epochs_after_truncate(input, expected),
+        "hw-maintenance" => check_high_watermarks(expected),
+        "hw-follower" => check_follower_high_watermark(input, expected),
+        _ => check_retention_policy(input, expected),
     }
 }
 
 /// Builds a log of single-record batches, with the entry's number of records per segment.
-fn log_of(records: i64, input: &Value, config: LogConfig) -> Log {
+fn build_log(records: i64, input: &Value, config: LogConfig) -> Log {
     let segment_bytes = batch(1).len() * int(&input["records_per_segment"]) as usize;
     let mut log = Log::with_config(Arc::new(LogConfig { segment_bytes, ..config }), SimTime::ZERO);
     fill(&mut log, records);
     log
 }
 
-fn by_policy(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_retention_policy(input: &Value, expected: &Value) -> Result<(), String> {
     let policies = input["cleanup.policy"].as_str().unwrap_or("delete");
     let bytes = input["retention_bytes_in_records"].as_i64().map_or(-1, |records| records * batch(1).len() as i64);
     let config = LogConfig {
@@ -55,19 +55,19 @@ fn by_policy(input: &Value, expected: &Value) -> Result<(), String> {
         retention_ms: input["retention.ms"].as_i64().unwrap_or(-1),
         ..LogConfig::default()
     };
-    let mut log = log_of(int(&input["records"]), input, config);
+    let mut log = build_log(int(&input["records"]), input, config);
     log.set_high_watermark(log.log_end_offset());
     if let Some(offset) = input["delete_records_to"].as_i64() {
         log.advance_log_start(offset);
     }
     log.delete_old_segments(if input["record_timestamp"] == "now" { 0 } else { LATER_MS });
-    same("segments", log.segments().len() as i64, int(&expected["segments_after"]))
+    check_eq("segments", log.segments().len() as i64, int(&expected["segments_after"]))
 }
 
-fn by_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_high_watermark_bound(input: &Value, expected: &Value) -> Result<(), String> {
     let config = LogConfig { retention_ms: int(&input["retention.ms"]), ..LogConfig::default() };
     let now_ms = int(&input["record_age_ms"]);
-    let mut log = log_of(0, input, config);
+    let mut log = build_log(0, input, config);
     for (epoch, start) in pairs(&input["leader_epochs"]) {
         fill(&mut log, start);
         log.begin_leader_epoch(epoch as i32);
@@ -75,46 +75,46 @@ fn by_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
     fill(&mut log, int(&input["records"]));
     log.delete_old_segments(now_ms);
     let state = json!({ "segments": log.segments().len(), "log_start_offset": log.log_start_offset() });
-    same("log without a high watermark", &state, &expected["no_hw"])?;
+    check_eq("log without a high watermark", &state, &expected["no_hw"])?;
     for high_watermark in 25..=30 {
         log.set_high_watermark(high_watermark);
         log.delete_old_segments(now_ms);
         let is_kept = log.segments().all(|segment| segment.next_offset() > high_watermark);
-        same("what is above the high watermark", (log.log_start_offset() <= high_watermark, is_kept), (true, true))?;
+        check_eq("what is above the high watermark", (log.log_start_offset() <= high_watermark, is_kept), (true, true))?;
     }
     log.set_high_watermark(log.log_end_offset());
     log.delete_old_segments(now_ms);
     let state = json!({ "segments": log.segments().len(), "epoch_entries": entries(log.epochs()) });
-    same("log", &state, &expected["hw_leo"])
+    check_eq("log", &state, &expected["hw_leo"])
 }
 
-fn never_above_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_never_above_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
     let config = LogConfig { retention_ms: 0, ..LogConfig::default() };
-    let mut log = log_of(int(&input["records"]), &json!({ "records_per_segment": 5 }), config);
+    let mut log = build_log(int(&input["records"]), &json!({ "records_per_segment": 5 }), config);
     for high_watermark in 0..=log.log_end_offset() {
         log.set_high_watermark(high_watermark);
         log.delete_old_segments(LATER_MS);
-        same("log start below the high watermark", log.log_start_offset() <= high_watermark, true)?;
+        check_eq("log start below the high watermark", log.log_start_offset() <= high_watermark, true)?;
     }
     let active = log.segments().last().expect("a log has one");
     let (segments, size) = (log.segments().len(), active.size());
     let state = json!({ "log_start_offset": log.log_start_offset(), "segments": segments, "active_size": size });
-    same("log", &state, &expected["final"])
+    check_eq("log", &state, &expected["final"])
 }
 
-fn delete_records(input: &Value, expected: &Value) -> Result<(), String> {
-    let mut log = log_of(int(&input["records"]), input, LogConfig::default());
+fn check_delete_records(input: &Value, expected: &Value) -> Result<(), String> {
+    let mut log = build_log(int(&input["records"]), input, LogConfig::default());
     log.set_high_watermark(log.log_end_offset());
     let after = input["delete_records_to"].as_array().ok_or("no offsets")?.iter().map(|offset| {
         log.advance_log_start(int(offset));
         log.delete_old_segments(0);
         json!({ "segments": log.segments().len(), "log_start_offset": log.log_start_offset() })
     });
-    same("log", &Value::from(after.collect::<Vec<_>>()), &expected["after"])
+    check_eq("log", &Value::from(after.collect::<Vec<_>>()), &expected["after"])
 }
 
-fn epochs_after_delete(input: &Value, expected: &Value) -> Result<(), String> {
-    let mut log = log_of(0, input, LogConfig::default());
+fn check_epochs_after_delete(input: &Value, expected: &Value) -> Result<(), String> {
+    let mut log = build_log(0, input, LogConfig::default());
     for (epoch, start) in pairs(&input["epochs"]) {
         fill(&mut log, start);
         log.begin_leader_epoch(epoch as i32);
@@ -123,13 +123,13 @@ fn epochs_after_delete(input: &Value, expected: &Value) -> Result<(), String> {
     log.set_high_watermark(log.log_end_offset());
     log.advance_log_start(int(&input["deleted_up_to"]));
     log.delete_old_segments(0);
-    same("epochs", entries(log.epochs()), pairs(&expected["epochs"]))
+    check_eq("epochs", entries(log.epochs()), pairs(&expected["epochs"]))
 }
 
-fn epochs_after_truncate(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_epochs_after_truncate(input: &Value, expected: &Value) -> Result<(), String> {
     let mut log = empty_log();
     for epoch in input["epochs"].as_array().ok_or("no epochs")? {
-        same("offset", log.log_end_offset(), int(&epoch[1]))?;
+        check_eq("offset", log.log_end_offset(), int(&epoch[1]))?;
         log.begin_leader_epoch(int(&epoch[0]) as i32);
         fill(&mut log, int(&epoch[1]) + int(&epoch[2]));
     }
@@ -137,15 +137,15 @@ fn epochs_after_truncate(input: &Value, expected: &Value) -> Result<(), String> 
         log.truncate_to(int(offset));
         log.epochs().entries().len()
     });
-    same("entries", &json!(counts.collect::<Vec<_>>()), &expected["epoch_entry_counts"])
+    check_eq("entries", &json!(counts.collect::<Vec<_>>()), &expected["epoch_entry_counts"])
 }
 
 /// Runs the steps that the entry describes in prose.
-fn high_watermarks(expected: &Value) -> Result<(), String> {
+fn check_high_watermarks(expected: &Value) -> Result<(), String> {
     let mut log = empty_log();
     let mut seen = vec![log.high_watermark()];
-    let mut step = |act: &dyn Fn(&mut Log)| {
-        act(&mut log);
+    let mut step = |action: &dyn Fn(&mut Log)| {
+        action(&mut log);
         seen.push(log.high_watermark());
     };
     let as_follower = |log: &mut Log| {
@@ -168,19 +168,19 @@ fn high_watermarks(expected: &Value) -> Result<(), String> {
     step(&|log| {
         log.truncate_fully_and_start_at(4);
     });
-    same("high watermarks", &json!(seen), &expected["high_watermarks"])
+    check_eq("high watermarks", &json!(seen), &expected["high_watermarks"])
 }
 
-fn followers_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_follower_high_watermark(input: &Value, expected: &Value) -> Result<(), String> {
     let mut log = empty_log();
     fill(&mut log, int(&input["leo"]));
     let leaders = input["leader_hw_sequence"].as_array().ok_or("no high watermarks")?;
     let moved: Vec<Option<i64>> = leaders.iter().map(|leader| log.update_high_watermark(int(leader))).collect();
-    same("moves", &json!(moved), &expected["updated_to"])
+    check_eq("moves", &json!(moved), &expected["updated_to"])
 }
 
 /// Runs the steps that the entry describes in prose. Times are in sleeps, each of which is just over `segment.ms`.
-fn roll_by_time(input: &Value, expected: &Value) -> Result<(), String> {
+fn check_roll_by_time(input: &Value, expected: &Value) -> Result<(), String> {
     let segment_ms = int(&input["segment.ms"]);
     let clock = |sleeps: i64| SimTime((sleeps * (segment_ms + 1) * 1_000) as u64);
     let mut log = Log::with_config(Arc::new(LogConfig { segment_ms, ..LogConfig::default() }), SimTime::ZERO);
@@ -199,5 +199,5 @@ fn roll_by_time(input: &Value, expected: &Value) -> Result<(), String> {
     log.set_clock(clock(6));
     log.append_as_follower(&bytes::Bytes::new(), 0).map_err(|error| format!("{error:?}"))?;
     counts.push(log.segments().len());
-    same("segments", &json!(counts), &expected["segments"])
+    check_eq("segments", &json!(counts), &expected["segments"])
 }

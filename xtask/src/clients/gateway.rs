@@ -21,14 +21,14 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// Starts a gateway on free ports, with `more` as extra arguments. The script and the log are saved in `folder`.
-    pub fn start(project: &Project, folder: &Path, script: &str, more: &[&OsStr]) -> Result<Self> {
+    /// Starts a gateway on free ports, with `extra_args` as extra arguments. The script and the log are saved in `folder`.
+    pub fn start(project: &Project, folder: &Path, script: &str, extra_args: &[&OsStr]) -> Result<Self> {
         let (file, log) = (folder.join("cluster.terra"), folder.join("gateway.log"));
         fs::write(&file, script).with_context(|| format!("writing {}", file.display()))?;
         let terrarium = project.terrarium("debug");
         let mut command =
             project.command(terrarium.to_str().context("invalid target directory: its path isn't UTF-8")?);
-        command.arg("gateway").arg(&file).args(["--listen", "127.0.0.1:0", "--until-eof"]).args(more);
+        command.arg("gateway").arg(&file).args(["--listen", "127.0.0.1:0", "--until-eof"]).args(extra_args);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(fs::File::create(&log)?);
         let mut child = command.spawn().context("cannot start the gateway")?;
         let stdin = child.stdin.take();
@@ -49,7 +49,7 @@ impl Gateway {
     }
 
     /// Stops the gateway. Fails if it reported a problem in its simulation.
-    pub fn end(mut self) -> Result<()> {
+    pub fn stop(mut self) -> Result<()> {
         drop(self.stdin.take());
         let status = self.child.wait()?;
         match status.success() {

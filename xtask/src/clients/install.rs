@@ -1,8 +1,8 @@
 //! Installs the clients into the target directory, each with its own package manager.
 
-use super::installed_in;
+use super::clients_dir;
 use crate::project::Project;
-use crate::steps::{is_there, run};
+use crate::steps::{succeeds, run};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,17 +16,17 @@ pub struct Client {
     /// Whether it installs quickly enough to be part of every test run.
     pub is_quick: bool,
     /// The scenarios that it doesn't support, with reasons. A name that ends in `*` is a prefix.
-    pub lacks: &'static [(&'static str, &'static str)],
+    pub unsupported: &'static [(&'static str, &'static str)],
 }
 
 impl Client {
     /// Returns why the client can't run a scenario, or `None` if it can.
-    pub fn why_not(&self, scenario: &str) -> Option<&'static str> {
-        self.lacks.iter().find(|(pattern, _)| fits(pattern, scenario)).map(|(_, reason)| *reason)
+    pub fn unsupported_reason(&self, scenario: &str) -> Option<&'static str> {
+        self.unsupported.iter().find(|(pattern, _)| matches_pattern(pattern, scenario)).map(|(_, reason)| *reason)
     }
 }
 
-pub fn fits(pattern: &str, scenario: &str) -> bool {
+pub fn matches_pattern(pattern: &str, scenario: &str) -> bool {
     pattern.strip_suffix('*').map_or(pattern == scenario, |prefix| scenario.starts_with(prefix))
 }
 
@@ -63,11 +63,11 @@ pub fn kafka_python(project: &Project) -> Result<Installed> {
 }
 
 pub fn kafkajs(project: &Project) -> Result<Installed> {
-    if !is_there(project.command("node").arg("--version")) {
+    if !succeeds(project.command("node").arg("--version")) {
         bail!("install Node.js 20 or later (Debian: nodejs and npm)");
     }
-    let folder = installed_in(project).join("kafkajs");
-    once(&folder, KAFKAJS, || {
+    let folder = clients_dir(project).join("kafkajs");
+    install_once(&folder, KAFKAJS, || {
         let mut npm = project.npm(&["install", "--no-save", "--no-audit", "--no-fund", "--prefix"]);
         run(npm.arg(&folder).arg(KAFKAJS))
     })?;
@@ -76,7 +76,7 @@ pub fn kafkajs(project: &Project) -> Result<Installed> {
 }
 
 pub fn rskafka(project: &Project) -> Result<Installed> {
-    let folder = installed_in(project).join("rskafka");
+    let folder = clients_dir(project).join("rskafka");
     let manifest = project.root.join(PROGRAMS).join("rskafka/Cargo.toml");
     let mut build = project.cargo(&["build", "--locked", "--manifest-path"]);
     run(build.arg(manifest).arg("--target-dir").arg(&folder))?;
@@ -91,13 +91,13 @@ pub fn java(project: &Project) -> Result<Installed> {
 
 /// Installs one release of Kafka's Java clients and tools from Maven Central.
 pub fn java_release(project: &Project, version: &str) -> Result<Installed> {
-    if !is_there(project.command("java").arg("-version")) || !is_there(project.command("mvn").arg("--version")) {
+    if !succeeds(project.command("java").arg("-version")) || !succeeds(project.command("mvn").arg("--version")) {
         bail!("install Java 17 or later and Maven (Debian: default-jre-headless and maven)");
     }
     let (pom, jars) =
-        (project.root.join(PROGRAMS).join("pom.xml"), installed_in(project).join(format!("java-{version}")));
+        (project.root.join(PROGRAMS).join("pom.xml"), clients_dir(project).join(format!("java-{version}")));
     let stamp = fs::read_to_string(&pom).with_context(|| format!("reading {}", pom.display()))?;
-    once(&jars, &stamp, || {
+    install_once(&jars, &stamp, || {
         let mut maven = project.command("mvn");
         maven.args(["-q", "-B", "-f"]).arg(&pom).args(["dependency:copy-dependencies", "-DincludeScope=runtime"]);
         maven.arg(format!("-Dkafka.version={version}"));
@@ -109,10 +109,10 @@ pub fn java_release(project: &Project, version: &str) -> Result<Installed> {
 
 /// Builds franz-go's fake broker, which the gateway is benchmarked against.
 pub fn kfake(project: &Project) -> Result<PathBuf> {
-    if !is_there(project.command("go").arg("version")) {
+    if !succeeds(project.command("go").arg("version")) {
         bail!("install Go 1.26 or later");
     }
-    let program = installed_in(project).join(format!("kfake{}", std::env::consts::EXE_SUFFIX));
+    let program = clients_dir(project).join(format!("kfake{}", std::env::consts::EXE_SUFFIX));
     let mut build = project.command("go");
     run(build
         .args(["build", "-mod=readonly", "-o"])
@@ -127,38 +127,38 @@ fn program(project: &Project, name: &str) -> Vec<PathBuf> {
 }
 
 pub fn python() -> Result<PathBuf> {
-    let is_python = |name: &&&str| is_there(std::process::Command::new(name).arg("--version"));
+    let is_python = |name: &&&str| succeeds(std::process::Command::new(name).arg("--version"));
     ["python3", "python"].iter().find(is_python).map(|name| PathBuf::from(*name)).context("install Python 3.9 or later")
 }
 
 /// Returns the path of a virtual environment's Python.
-pub fn python_of(venv: &Path) -> PathBuf {
+pub fn venv_python(venv: &Path) -> PathBuf {
     venv.join(if cfg!(windows) { "Scripts/python.exe" } else { "bin/python" })
 }
 
 /// Creates a virtual environment from requirements.txt, and returns its Python.
 fn venv(project: &Project) -> Result<PathBuf> {
-    let folder = installed_in(project).join("venv");
+    let folder = clients_dir(project).join("venv");
     let requirements = project.root.join(PROGRAMS).join("requirements.txt");
-    let wanted = fs::read_to_string(&requirements).with_context(|| format!("reading {}", requirements.display()))?;
-    once(&folder, &wanted, || {
-        let mut make = std::process::Command::new(python()?);
-        run(make.args(["-m", "venv", "--clear"]).arg(&folder))
+    let pinned = fs::read_to_string(&requirements).with_context(|| format!("reading {}", requirements.display()))?;
+    install_once(&folder, &pinned, || {
+        let mut create_venv = std::process::Command::new(python()?);
+        run(create_venv.args(["-m", "venv", "--clear"]).arg(&folder))
             .context("cannot create a Python virtual environment (Debian: install python3-venv)")?;
-        let mut pip = std::process::Command::new(python_of(&folder));
+        let mut pip = std::process::Command::new(venv_python(&folder));
         pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--only-binary=:all:", "-r"]);
         run(pip.arg(&requirements))
     })?;
-    Ok(python_of(&folder))
+    Ok(venv_python(&folder))
 }
 
-/// Runs `install`, unless the stamp file in `folder` shows that `what` is already installed.
-pub fn once(folder: &Path, what: &str, install: impl FnOnce() -> Result<()>) -> Result<()> {
+/// Runs `install`, unless the stamp file in `folder` shows that `version` is already installed.
+pub fn install_once(folder: &Path, version: &str, install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = folder.join("installed.txt");
-    if fs::read_to_string(&stamp).is_ok_and(|installed| installed == what) {
+    if fs::read_to_string(&stamp).is_ok_and(|installed| installed == version) {
         return Ok(());
     }
     fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
     install()?;
-    fs::write(&stamp, what).with_context(|| format!("writing {}", stamp.display()))
+    fs::write(&stamp, version).with_context(|| format!("writing {}", stamp.display()))
 }

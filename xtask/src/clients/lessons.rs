@@ -29,7 +29,7 @@ pub fn run_all(project: &Project) -> Result<Vec<String>> {
                 languages.push(language);
                 environment.extend(installed.environment);
             }
-            Err(why) => missing.push(format!("the lessons' {language} blocks: {why:#}")),
+            Err(error) => missing.push(format!("the lessons' {language} blocks: {error:#}")),
         }
     }
     if let (Ok(python), false) = (python, languages.is_empty()) {

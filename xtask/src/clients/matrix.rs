@@ -7,7 +7,7 @@ use super::suites::{self, Suite};
 pub struct Scenario {
     pub name: &'static str,
     /// The description for the table in the docs.
-    pub what: &'static str,
+    pub description: &'static str,
 }
 
 /// The default cluster: three brokers, a three-partition topic to read, a one-partition topic to write to during
@@ -20,7 +20,7 @@ kafka-topics.sh --create --topic copied --partitions 3 --replication-factor 3
 ";
 
 /// The cluster for the login scenario. alice is allowed to write, and bob isn't.
-const WITH_LOGINS: &str = "\
+const LOGIN_CLUSTER: &str = "\
 cluster --brokers 3 --set sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512 --set super.users=User:ANONYMOUS \
     --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
     --set 'listener.name.sasl_plaintext.plain.sasl.jaas.config=\
@@ -34,7 +34,7 @@ run 1s
 ";
 
 /// The cluster for the share group scenarios: a one-partition topic, and a group with a dead-letter queue.
-const WITH_SHARES: &str = "\
+const SHARE_CLUSTER: &str = "\
 cluster --brokers 3 --set share.coordinator.state.topic.num.partitions=1
 kafka-topics.sh --create --topic faulty --partitions 1 --replication-factor 3
 kafka-topics.sh --create --topic dlq.faulty --replication-factor 3 --config errors.deadletterqueue.group.enable=true
@@ -45,15 +45,15 @@ kafka-configs.sh --alter --group g --add-config share.auto.offset.reset=earliest
 /// Returns the script that sets up a scenario's cluster.
 pub fn script(scenario: &Scenario) -> String {
     let cluster = match scenario.name {
-        "login" => WITH_LOGINS,
-        name if name.starts_with("share-") => WITH_SHARES,
+        "login" => LOGIN_CLUSTER,
+        name if name.starts_with("share-") => SHARE_CLUSTER,
         _ => CLUSTER,
     };
     format!("> # {}\n{cluster}", scenario.name)
 }
 
-const fn scenario(name: &'static str, what: &'static str) -> Scenario {
-    Scenario { name, what }
+const fn scenario(name: &'static str, description: &'static str) -> Scenario {
+    Scenario { name, description }
 }
 
 pub const SCENARIOS: [Scenario; 32] = [
@@ -116,7 +116,7 @@ pub const CLIENTS: [Client; 7] = [
         version: "kcat 1.7.1 on librdkafka 2.0.2 (Debian 12)",
         install: install::kcat,
         is_quick: true,
-        lacks: &[
+        unsupported: &[
             ("create-topics", NO_ADMIN),
             ("transactions", NO_ABORT),
             ("copy", NO_ABORT),
@@ -131,28 +131,28 @@ pub const CLIENTS: [Client; 7] = [
         version: "confluent-kafka 2.16.1 on librdkafka (PyPI)",
         install: install::confluent,
         is_quick: true,
-        lacks: &[("share-admin", NO_ADMIN)],
+        unsupported: &[("share-admin", NO_ADMIN)],
     },
     Client {
         name: "kafka-python",
         version: "kafka-python 3.0.12 (PyPI)",
         install: install::kafka_python,
         is_quick: true,
-        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
+        unsupported: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
     },
     Client {
         name: "KafkaJS",
         version: "kafkajs 2.2.4 (npm)",
         install: install::kafkajs,
         is_quick: true,
-        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
+        unsupported: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
     },
     Client {
         name: "rskafka",
         version: "rskafka 0.6.0 (crates.io)",
         install: install::rskafka,
         is_quick: true,
-        lacks: &[
+        unsupported: &[
             ("auto-create", NO_ADMIN),
             ("acks", "it always writes with acks=all"),
             ("idempotence", "it has no idempotent producer"),
@@ -176,14 +176,14 @@ pub const CLIENTS: [Client; 7] = [
         version: "kafka-clients and kafka-tools 4.1.1 (Maven Central)",
         install: install::java,
         is_quick: false,
-        lacks: &[NO_SHARES],
+        unsupported: &[NO_SHARES],
     },
     Client {
         name: "Java 4.4",
         version: "kafka-clients and kafka-tools 4.4.0 (Maven Central)",
         install: |project| install::java_release(project, install::KAFKA_RELEASES[1]),
         is_quick: false,
-        lacks: &[],
+        unsupported: &[],
     },
 ];
 
@@ -204,9 +204,9 @@ pub const SUITES: [Suite; 3] = [
         script: "cluster --brokers 1 --controllers combined --set auto.create.topics.enable=false\n",
         prepare: suites::rskafka,
         environment: suites::rskafka_environment,
-        passes: 58,
-        fails: &[],
-        varies: &[],
+        expected_passes: 58,
+        known_failures: &[],
+        flaky: &[],
     },
     Suite {
         name: "rdkafka",
@@ -215,9 +215,9 @@ pub const SUITES: [Suite; 3] = [
                  broker 0 --host localhost --port 9092\n",
         prepare: suites::rdkafka,
         environment: suites::rdkafka_environment,
-        passes: 49,
-        fails: &[],
-        varies: &[
+        expected_passes: 49,
+        known_failures: &[],
+        flaky: &[
             (
                 "test_low_consumers::test_produce_consume_message_queue_nonempty_callback",
                 "it expects two records to arrive together; 2 of 25 runs fail on a real cluster",
@@ -238,12 +238,12 @@ pub const SUITES: [Suite; 3] = [
                  --set allow.everyone.if.no.acl.found=true\n",
         prepare: suites::kafka_python,
         environment: suites::kafka_python_environment,
-        passes: 55,
-        fails: &[
+        expected_passes: 55,
+        known_failures: &[
             ("test_ssl_integration::TestSSLConnection::test_legacy_kafka_client_ssl", "it starts a broker with TLS"),
             ("test_ssl_integration::TestSSLConnection::test_ssl_handshake", "it starts a broker with TLS"),
         ],
-        varies: &[],
+        flaky: &[],
     },
 ];
 
@@ -275,18 +275,18 @@ mod tests {
         }
         let mut reasons: Vec<&str> = Vec::new();
         text += &format!("\n| scenario | {} |\n|---|{}\n", client_names().join(" | "), "---|".repeat(CLIENTS.len()));
-        for Scenario { name, what } in &SCENARIOS {
-            text += &format!("| **{name}**: {what} |");
+        for Scenario { name, description } in &SCENARIOS {
+            text += &format!("| **{name}**: {description} |");
             for client in &CLIENTS {
-                let mark = match client.why_not(name) {
+                let mark = match client.unsupported_reason(name) {
                     None => "✓".to_owned(),
                     Some(reason) => {
                         let known = reasons.iter().position(|known| *known == reason);
-                        let at = known.unwrap_or_else(|| {
+                        let index = known.unwrap_or_else(|| {
                             reasons.push(reason);
                             reasons.len() - 1
                         });
-                        format!("– ({})", at + 1)
+                        format!("– ({})", index + 1)
                     }
                 };
                 text += &format!(" {mark} |");
@@ -294,8 +294,8 @@ mod tests {
             text.push('\n');
         }
         text.push('\n');
-        for (at, reason) in reasons.iter().enumerate() {
-            text += &format!("{}. {reason}\n", at + 1);
+        for (index, reason) in reasons.iter().enumerate() {
+            text += &format!("{}. {reason}\n", index + 1);
         }
         text
     }
@@ -303,15 +303,15 @@ mod tests {
     /// Returns the table of suites and the list of failing tests.
     fn suites() -> String {
         let mut text = String::from("| suite | what runs | pass | fail |\n|---|---|---|---|\n");
-        for Suite { name, version, passes, fails, .. } in &SUITES {
+        for Suite { name, version, expected_passes: passes, known_failures: fails, .. } in &SUITES {
             text += &format!("| {name} | {version} | {passes} | {} |\n", fails.len());
         }
         text += "\n";
         for suite in &SUITES {
-            for (test, reason) in suite.fails {
+            for (test, reason) in suite.known_failures {
                 text += &format!("- {}, `{test}`: {reason}\n", suite.name);
             }
-            for (test, reason) in suite.varies {
+            for (test, reason) in suite.flaky {
                 text += &format!("- {}, `{test}`, flaky: {reason}\n", suite.name);
             }
         }
@@ -344,22 +344,22 @@ mod tests {
             let digits = |cell: &str| cell.chars().filter(|c| c.is_ascii_digit() || *c == '.').collect::<String>();
             cells.map(|cell| digits(cell).parse().unwrap_or(f64::NAN)).collect()
         };
-        let (one, three) = (row("gateway, RF 1"), row("gateway, RF 3"));
+        let (rf1, rf3) = (row("gateway, RF 1"), row("gateway, RF 3"));
         let (real, mock) = (row("a real broker, RF 1"), row("librdkafka's mock, RF 1"));
-        let (written, read, first_answer_ms, memory) = (0, 2, 4, 5);
-        assert!(one[written] >= real[written] && one[read] >= real[read], "as fast as a real broker");
-        assert!(one[written] >= 0.5 * mock[written]);
-        assert!(three[written] >= 0.4 * one[written]);
-        assert!(one[first_answer_ms] < 100.0 && three[first_answer_ms] < 100.0);
-        assert!(one[memory] <= 1.5 && three[memory] <= 1.5);
+        let (written, read, first_response_ms, memory) = (0, 2, 4, 5);
+        assert!(rf1[written] >= real[written] && rf1[read] >= real[read], "as fast as a real broker");
+        assert!(rf1[written] >= 0.5 * mock[written]);
+        assert!(rf3[written] >= 0.4 * rf1[written]);
+        assert!(rf1[first_response_ms] < 100.0 && rf3[first_response_ms] < 100.0);
+        assert!(rf1[memory] <= 1.5 && rf3[memory] <= 1.5);
         assert!(row("kfake, RF 1")[written] > 0.0);
     }
 
     #[test]
     fn unsupported_scenarios_exist() {
         for client in &CLIENTS {
-            for (lacking, _) in client.lacks {
-                assert!(SCENARIOS.iter().any(|it| install::fits(lacking, it.name)), "{}: {lacking}", client.name);
+            for (pattern, _) in client.unsupported {
+                assert!(SCENARIOS.iter().any(|it| install::matches_pattern(pattern, it.name)), "{}: {pattern}", client.name);
             }
         }
     }

@@ -11,7 +11,7 @@ mod matrix;
 mod recordings;
 mod suites;
 
-pub use install::{java, once, python, python_of};
+pub use install::{java, install_once, python, venv_python};
 
 use crate::project::Project;
 use crate::report::Outcome;
@@ -29,7 +29,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// The timeout for one run. Only a hung run comes anywhere near it.
-const PATIENCE: Duration = Duration::from_secs(150);
+const RUN_TIMEOUT: Duration = Duration::from_secs(150);
 
 /// How many runs execute concurrently. Each has its own gateway and spends most of its time waiting.
 const CONCURRENT_RUNS: usize = 3;
@@ -47,21 +47,21 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
+    pub fn parse(arguments: &mut lexopt::Parser) -> Result<Self> {
         let mut options =
             Self { client: None, scenario: None, bench: false, lessons: false, recordings: false, suites: None };
         while let Some(argument) = arguments.next()? {
             match argument {
-                Long("client") => options.client = Some(known(&arguments.value()?.string()?, &matrix::client_names())?),
+                Long("client") => options.client = Some(validate_name(&arguments.value()?.string()?, &matrix::client_names())?),
                 Long("scenario") => {
-                    options.scenario = Some(known(&arguments.value()?.string()?, &matrix::scenario_names())?);
+                    options.scenario = Some(validate_name(&arguments.value()?.string()?, &matrix::scenario_names())?);
                 }
                 Long("bench") => options.bench = true,
                 Long("lessons") => options.lessons = true,
                 Long("recordings") => options.recordings = true,
                 Long("suites") => {
                     let name = arguments.optional_value().map(|name| name.string()).transpose()?;
-                    options.suites = Some(name.map(|name| known(&name, &matrix::suite_names())).transpose()?);
+                    options.suites = Some(name.map(|name| validate_name(&name, &matrix::suite_names())).transpose()?);
                 }
                 other => return Err(other.unexpected().into()),
             }
@@ -70,7 +70,7 @@ impl Options {
     }
 }
 
-fn known(name: &str, names: &[&str]) -> Result<String> {
+fn validate_name(name: &str, names: &[&str]) -> Result<String> {
     match names.contains(&name) {
         true => Ok(name.to_owned()),
         false => bail!("unknown name {name:?}: expected one of {}", names.join(", ")),
@@ -94,7 +94,7 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
         return suites::run_all(project, only.as_deref());
     }
     let chosen = |name: &str, only: &Option<String>| only.as_deref().is_none_or(|only| only == name);
-    let report = play(project, |client, scenario| {
+    let report = run_matrix(project, |client, scenario| {
         chosen(client.name, &options.client) && chosen(scenario.name, &options.scenario)
     })?;
     report.missing.iter().for_each(|missing| println!("{missing}"));
@@ -105,11 +105,11 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
 
 /// Runs the clients that install quickly, as part of `cargo xtask test`. The default tier runs only the combinations
 /// that [`matrix::is_in_default_tier`] picks. The full tier also runs the lessons' client code.
-pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
     let is_chosen = |client: &Client, scenario: &Scenario| {
         client.is_quick && (tier == Tier::Full || matrix::is_in_default_tier(client, scenario))
     };
-    let mut report = play(project, is_chosen)?;
+    let mut report = run_matrix(project, is_chosen)?;
     if !report.failed.is_empty() {
         bail!("{} of {} runs failed: {}", report.failed.len(), report.runs, report.failed.join(", "));
     }
@@ -135,11 +135,11 @@ fn bench(project: &Project) -> Result<()> {
     command.arg(project.root.join("tests/clients/bench.py")).arg(project.terrarium("release"));
     match install::kfake(project) {
         Ok(kfake) => drop(command.env("KFAKE", kfake)),
-        Err(why) => println!("skipping kfake: {why:#}"),
+        Err(error) => println!("skipping kfake: {error:#}"),
     }
     match install::java(project) {
         Ok(java) => drop(command.envs(java.environment)),
-        Err(why) => println!("skipping the real broker: {why:#}"),
+        Err(error) => println!("skipping the real broker: {error:#}"),
     }
     run(&mut command)
 }
@@ -152,21 +152,21 @@ struct Report {
     missing: Vec<String>,
 }
 
-fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Result<Report> {
+fn run_matrix(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Result<Report> {
     run(&mut project.build_terrarium())?;
     let mut report = Report::default();
     let mut clients = Vec::new();
     for client in &matrix::CLIENTS {
-        let plays = |scenario: &&Scenario| client.why_not(scenario.name).is_none() && is_chosen(client, scenario);
-        let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(plays).collect();
+        let should_run = |scenario: &&Scenario| client.unsupported_reason(scenario.name).is_none() && is_chosen(client, scenario);
+        let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(should_run).collect();
         if scenarios.is_empty() {
             continue;
         }
         let installed = step(&format!("{}: install", client.name), || Ok((client.install)(project)))?;
         let installed = match installed {
             Ok(installed) => installed,
-            Err(why) => {
-                report.missing.push(format!("{}: {why:#}", client.name));
+            Err(error) => {
+                report.missing.push(format!("{}: {error:#}", client.name));
                 continue;
             }
         };
@@ -178,12 +178,12 @@ fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Re
         runs.extend(scenarios.iter().map(|scenario| (*client, installed, *scenario)));
     }
     report.runs = runs.len();
-    report.failed = play_concurrently(project, &runs);
+    report.failed = run_concurrently(project, &runs);
     Ok(report)
 }
 
 /// Returns the names of the runs that failed. Each run prints its result in a single call, so output never interleaves.
-fn play_concurrently(project: &Project, runs: &[(&Client, &Installed, &Scenario)]) -> Vec<String> {
+fn run_concurrently(project: &Project, runs: &[(&Client, &Installed, &Scenario)]) -> Vec<String> {
     let queue = Mutex::new(runs.iter());
     let next = || queue.lock().expect("a client run panicked").next();
     let work = || {
@@ -191,10 +191,10 @@ fn play_concurrently(project: &Project, runs: &[(&Client, &Installed, &Scenario)
         while let Some((client, installed, scenario)) = next() {
             let name = format!("{} {}", client.name, scenario.name);
             let start = Instant::now();
-            let outcome = play_one(project, client, installed, scenario);
+            let outcome = run_scenario(project, client, installed, scenario);
             let seconds = start.elapsed().as_secs_f64();
             match outcome {
-                Ok(()) => println!("   {name}: ok, {seconds:.1} s ({})", scenario.what),
+                Ok(()) => println!("   {name}: ok, {seconds:.1} s ({})", scenario.description),
                 Err(error) => {
                     println!("   {name}: FAILED, {seconds:.1} s\n{error:#}");
                     failed.push(name);
@@ -209,8 +209,8 @@ fn play_concurrently(project: &Project, runs: &[(&Client, &Installed, &Scenario)
     })
 }
 
-fn play_one(project: &Project, client: &Client, installed: &Installed, scenario: &Scenario) -> Result<()> {
-    let folder = installed_in(project).join("runs").join(client.name).join(scenario.name);
+fn run_scenario(project: &Project, client: &Client, installed: &Installed, scenario: &Scenario) -> Result<()> {
+    let folder = clients_dir(project).join("runs").join(client.name).join(scenario.name);
     fs::create_dir_all(&folder).with_context(|| format!("creating {}", folder.display()))?;
     let gateway = Gateway::start(project, &folder, &matrix::script(scenario), &[])?;
     let log = folder.join("client.log");
@@ -220,24 +220,23 @@ fn play_one(project: &Project, client: &Client, installed: &Installed, scenario:
     command.env("BOOTSTRAP", &gateway.bootstrap).env("CONTROL", &gateway.control);
     command.envs(installed.environment.iter().map(|(key, value)| (key, value)));
     command.stdout(output.try_clone()?).stderr(output);
-    let ended = wait(command, PATIENCE);
-    let gateway = gateway.end();
-    ended.with_context(|| tail(&log))?;
+    let result = run_with_timeout(command, RUN_TIMEOUT);
+    let gateway = gateway.stop();
+    result.with_context(|| tail(&log))?;
     gateway
 }
 
-/// Runs a command with a timeout.
-fn wait(mut command: Command, patience: Duration) -> Result<()> {
+fn run_with_timeout(mut command: Command, timeout: Duration) -> Result<()> {
     let mut child = command.spawn().with_context(|| format!("cannot start {:?}", command.get_program()))?;
-    let end = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     loop {
         match child.try_wait()? {
             Some(status) if status.success() => return Ok(()),
             Some(status) => bail!("the client failed ({status})"),
-            None if Instant::now() > end => {
+            None if Instant::now() > deadline => {
                 child.kill()?;
                 child.wait()?;
-                bail!("the client timed out after {} s", patience.as_secs());
+                bail!("the client timed out after {} s", timeout.as_secs());
             }
             None => std::thread::sleep(Duration::from_millis(20)),
         }
@@ -252,6 +251,6 @@ fn tail(path: &std::path::Path) -> String {
 }
 
 /// Returns the directory for installed clients and their output.
-fn installed_in(project: &Project) -> PathBuf {
+fn clients_dir(project: &Project) -> PathBuf {
     project.target.join("clients")
 }

@@ -5,7 +5,7 @@
 //! log into a recording in tests/recordings/gateway, and compares it with the real cluster's.
 
 use super::gateway::Gateway;
-use super::{PATIENCE, install, installed_in, tail, wait};
+use super::{RUN_TIMEOUT, install, clients_dir, tail, run_with_timeout};
 use crate::project::Project;
 use crate::steps::{run, step};
 use anyhow::{Context, Result};
@@ -14,7 +14,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 /// Each scenario and its cluster. If a recording depends on which broker has which role, the script pins those roles.
-const STORIES: [(&str, &str); 10] = [
+const SCENARIOS: [(&str, &str); 10] = [
     (
         "first-record",
         "cluster --brokers 3 --controllers combined\n\
@@ -52,8 +52,8 @@ const STORIES: [(&str, &str); 10] = [
         "cluster --brokers 3 --controllers 1 --set replica.lag.time.max.ms=8000 --set auto.leader.rebalance.enable=false\n\
          kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=2\n",
     ),
-    ("group-classic-eager", GROUP),
-    ("group-cooperative", GROUP),
+    ("group-classic-eager", GROUP_CLUSTER),
+    ("group-cooperative", GROUP_CLUSTER),
     (
         "static-member",
         "cluster --brokers 1 --controllers combined --set offsets.topic.replication.factor=1\n\
@@ -70,7 +70,7 @@ const STORIES: [(&str, &str); 10] = [
 ];
 
 /// The cluster for the scenarios that follow a whole group.
-const GROUP: &str = "\
+const GROUP_CLUSTER: &str = "\
 cluster --brokers 1 --controllers combined --set offsets.topic.replication.factor=1
 kafka-topics.sh --create --topic t --partitions 3
 ";
@@ -78,15 +78,15 @@ kafka-topics.sh --create --topic t --partitions 3
 /// Runs and records every scenario, then compares the recordings.
 pub fn run_all(project: &Project) -> Result<()> {
     run(&mut project.build_terrarium())?;
-    let folder = installed_in(project).join("runs").join("stories");
-    for (name, script) in STORIES {
-        step(name, || play(project, &folder.join(name), name, script))?;
+    let folder = clients_dir(project).join("runs").join("stories");
+    for (name, script) in SCENARIOS {
+        step(name, || record_scenario(project, &folder.join(name), name, script))?;
     }
     let mut test = project.cargo(&["test", "--test=it", "recordings::gateway"]);
     run(test.env("UPDATE_STORIES", folder))
 }
 
-fn play(project: &Project, folder: &Path, name: &str, script: &str) -> Result<()> {
+fn record_scenario(project: &Project, folder: &Path, name: &str, script: &str) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
     let java = install::java(project)?;
     let wire = folder.join("wire.jsonl");
@@ -96,8 +96,8 @@ fn play(project: &Project, folder: &Path, name: &str, script: &str) -> Result<()
     command.arg(project.root.join("tests/clients/recordings.py")).arg(name).current_dir(folder);
     command.env("BOOTSTRAP", &gateway.bootstrap).env("CONTROL", &gateway.control).envs(java.environment);
     command.stdin(Stdio::null()).stdout(fs::File::create(&moments)?).stderr(fs::File::create(&errors)?);
-    let ended = wait(command, PATIENCE);
-    let gateway = gateway.end();
-    ended.with_context(|| tail(&errors))?;
+    let result = run_with_timeout(command, RUN_TIMEOUT);
+    let gateway = gateway.stop();
+    result.with_context(|| tail(&errors))?;
     gateway
 }

@@ -5,10 +5,10 @@
 //! fail, which keeps the list of known failures accurate.
 
 use super::gateway::Gateway;
-use super::install::{once, python, python_of};
-use super::{installed_in, tail, wait};
+use super::install::{install_once, python, venv_python};
+use super::{clients_dir, tail, run_with_timeout};
 use crate::project::Project;
-use crate::steps::{is_there, output, run, step};
+use crate::steps::{succeeds, output, run, step};
 use anyhow::{Context, Result, bail};
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,8 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The timeout for one suite.
-const PATIENCE: Duration = Duration::from_secs(600);
+const SUITE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A client's own test suite.
 pub struct Suite {
@@ -31,11 +30,11 @@ pub struct Suite {
     /// Returns the environment variables that point the tests at a bootstrap address.
     pub environment: fn(&str) -> Vec<(&'static str, String)>,
     /// The expected number of passing tests, not counting flaky ones.
-    pub passes: usize,
+    pub expected_passes: usize,
     /// Known failures, with reasons.
-    pub fails: &'static [(&'static str, &'static str)],
+    pub known_failures: &'static [(&'static str, &'static str)],
     /// Tests that are flaky even on a real cluster, with reasons.
-    pub varies: &'static [(&'static str, &'static str)],
+    pub flaky: &'static [(&'static str, &'static str)],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,22 +46,22 @@ enum Verdict {
 
 /// Runs all suites, or only the named one. Returns `false` if any result is unexpected.
 pub fn run_all(project: &Project, only: Option<&str>) -> Result<bool> {
-    let mut well = true;
+    let mut all_expected = true;
     for suite in super::matrix::SUITES.iter().filter(|suite| only.is_none_or(|only| only == suite.name)) {
         let command = step(&format!("{}: download and build", suite.name), || (suite.prepare)(project))?;
         println!("   {}: {}", suite.name, suite.version);
         let start = Instant::now();
-        let wrong = play(project, suite, command)?;
+        let unexpected = run_suite(project, suite, command)?;
         println!("   {}: {:.1} s", suite.name, start.elapsed().as_secs_f64());
-        wrong.iter().for_each(|wrong| println!("   unexpected: {wrong}"));
-        well &= wrong.is_empty();
+        unexpected.iter().for_each(|result| println!("   unexpected: {result}"));
+        all_expected &= unexpected.is_empty();
     }
-    Ok(well)
+    Ok(all_expected)
 }
 
 /// Runs a suite and returns its unexpected results.
-fn play(project: &Project, suite: &Suite, mut command: Command) -> Result<Vec<String>> {
-    let folder = installed_in(project).join("runs").join("suites").join(suite.name);
+fn run_suite(project: &Project, suite: &Suite, mut command: Command) -> Result<Vec<String>> {
+    let folder = clients_dir(project).join("runs").join("suites").join(suite.name);
     fs::create_dir_all(&folder).with_context(|| format!("creating {}", folder.display()))?;
     let gateway = Gateway::start(project, &folder, suite.script, &[])?;
     let log = folder.join("suite.log");
@@ -70,46 +69,46 @@ fn play(project: &Project, suite: &Suite, mut command: Command) -> Result<Vec<St
     command.envs((suite.environment)(&gateway.bootstrap)).stdin(Stdio::null());
     command.stdout(file.try_clone()?).stderr(file);
     // Any failing test makes the command fail. The expected failures are checked below.
-    let ended = wait(command, PATIENCE);
+    let result = run_with_timeout(command, SUITE_TIMEOUT);
     let text = String::from_utf8_lossy(&fs::read(&log)?).into_owned();
-    let verdicts = verdicts(&text);
+    let verdicts = parse_verdicts(&text);
     let count = |verdict| verdicts.values().filter(|found| **found == verdict).count();
     let (passed, failed, skipped) = (count(Verdict::Passed), count(Verdict::Failed), count(Verdict::Skipped));
     println!("   {}: {passed} passed, {failed} failed, {skipped} skipped", suite.name);
-    let mut wrong = compare(suite, &verdicts);
-    if let Err(error) = ended
+    let mut unexpected = unexpected_results(suite, &verdicts);
+    if let Err(error) = result
         && verdicts.is_empty()
     {
-        wrong.push(format!("{error:#}\n{}", tail(&log)));
+        unexpected.push(format!("{error:#}\n{}", tail(&log)));
     }
-    if let Err(error) = gateway.end() {
-        wrong.push(format!("{error:#}"));
+    if let Err(error) = gateway.stop() {
+        unexpected.push(format!("{error:#}"));
     }
-    Ok(wrong)
+    Ok(unexpected)
 }
 
-fn compare(suite: &Suite, verdicts: &BTreeMap<String, Verdict>) -> Vec<String> {
-    let listed = |name: &str| suite.fails.iter().any(|(listed, _)| *listed == name);
-    let steady = |name: &str| suite.varies.iter().all(|(varies, _)| *varies != name);
-    let mut wrong = Vec::new();
-    for (name, verdict) in verdicts.iter().filter(|(name, _)| steady(name)) {
+fn unexpected_results(suite: &Suite, verdicts: &BTreeMap<String, Verdict>) -> Vec<String> {
+    let is_known_failure = |name: &str| suite.known_failures.iter().any(|(is_known_failure, _)| *is_known_failure == name);
+    let is_stable = |name: &str| suite.flaky.iter().all(|(flaky, _)| *flaky != name);
+    let mut unexpected = Vec::new();
+    for (name, verdict) in verdicts.iter().filter(|(name, _)| is_stable(name)) {
         match verdict {
-            Verdict::Failed if !listed(name) => wrong.push(format!("{name} failed")),
-            Verdict::Passed if listed(name) => wrong.push(format!("{name} passed, but it's listed as a known failure")),
+            Verdict::Failed if !is_known_failure(name) => unexpected.push(format!("{name} failed")),
+            Verdict::Passed if is_known_failure(name) => unexpected.push(format!("{name} passed, but it's listed as a known failure")),
             _ => {}
         }
     }
-    let missing = suite.fails.iter().chain(suite.varies).filter(|(name, _)| !verdicts.contains_key(*name));
-    wrong.extend(missing.map(|(name, _)| format!("{name} is listed, but it didn't run")));
-    let passed = verdicts.iter().filter(|(name, verdict)| steady(name) && **verdict == Verdict::Passed).count();
-    if passed != suite.passes {
-        wrong.push(format!("{passed} tests passed, but expected {}", suite.passes));
+    let missing = suite.known_failures.iter().chain(suite.flaky).filter(|(name, _)| !verdicts.contains_key(*name));
+    unexpected.extend(missing.map(|(name, _)| format!("{name} is listed, but it didn't run")));
+    let passed = verdicts.iter().filter(|(name, verdict)| is_stable(name) && **verdict == Verdict::Passed).count();
+    if passed != suite.expected_passes {
+        unexpected.push(format!("{passed} tests passed, but expected {}", suite.expected_passes));
     }
-    wrong
+    unexpected
 }
 
 /// Parses each test's result from the output of `cargo test` or pytest, keyed by `file::test`.
-fn verdicts(output: &str) -> BTreeMap<String, Verdict> {
+fn parse_verdicts(output: &str) -> BTreeMap<String, Verdict> {
     let mut found = BTreeMap::new();
     let mut file = String::new();
     for line in output.lines() {
@@ -150,8 +149,8 @@ fn published_crate(project: &Project, name: &str) -> Result<PathBuf> {
     let source = Path::new(package["manifest_path"].as_str().context("missing manifest path in `cargo metadata`")?)
         .parent()
         .context("missing parent directory of the manifest")?;
-    let folder = installed_in(project).join("suites").join(name);
-    once(&folder, package["version"].as_str().context("missing version in `cargo metadata`")?, || {
+    let folder = clients_dir(project).join("suites").join(name);
+    install_once(&folder, package["version"].as_str().context("missing version in `cargo metadata`")?, || {
         copy(source, &folder)?;
         // Build it as a standalone package, with our toolchain.
         let toolchain = folder.join("rust-toolchain.toml");
@@ -181,10 +180,10 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
 
 /// Builds a crate's tests, and returns the command that runs the ones that need a cluster.
 fn cargo_tests(project: &Project, folder: &Path) -> Result<Command> {
-    let test = |more: &[&str]| {
+    let test = |extra_args: &[&str]| {
         let mut command = project.cargo(&["test", "--no-fail-fast", "--test", "*"]);
-        command.args(more).current_dir(folder);
-        command.env("CARGO_TARGET_DIR", installed_in(project).join("suites/target"));
+        command.args(extra_args).current_dir(folder);
+        command.env("CARGO_TARGET_DIR", clients_dir(project).join("suites/target"));
         command.env("CARGO_PROFILE_DEV_DEBUG", "false");
         command
     };
@@ -204,20 +203,20 @@ pub fn rdkafka(project: &Project) -> Result<Command> {
 }
 
 pub fn kafka_python(project: &Project) -> Result<Command> {
-    let folder = installed_in(project).join("suites").join("kafka-python");
+    let folder = clients_dir(project).join("suites").join("kafka-python");
     let requirements = project.root.join("tests/clients/suites/requirements.txt");
-    let wanted = fs::read_to_string(&requirements).with_context(|| format!("reading {}", requirements.display()))?;
+    let pinned = fs::read_to_string(&requirements).with_context(|| format!("reading {}", requirements.display()))?;
     let venv = folder.join("venv");
-    once(&folder, &wanted, || {
+    install_once(&folder, &pinned, || {
         run(Command::new(python()?).args(["-m", "venv", "--clear"]).arg(&venv))?;
         let pip = || {
-            let mut pip = Command::new(python_of(&venv));
+            let mut pip = Command::new(venv_python(&venv));
             pip.args(["-m", "pip", "--quiet", "--disable-pip-version-check"]);
             pip
         };
         run(pip().args(["install", "--only-binary=:all:", "-r"]).arg(&requirements))?;
         // The tests are only in the source distribution.
-        let package = wanted.lines().next().context("expected kafka-python on the first line of requirements.txt")?;
+        let package = pinned.lines().next().context("expected kafka-python on the first line of requirements.txt")?;
         let source = ["download", "--no-deps", "--no-binary=kafka-python", package, "--dest"];
         run(pip().args(source).arg(&folder))?;
         let archive =
@@ -225,11 +224,11 @@ pub fn kafka_python(project: &Project) -> Result<Command> {
         let unpack = "import sys, tarfile; tarfile.open(sys.argv[1]).extractall(sys.argv[2])";
         run(Command::new(python()?).args(["-c", unpack]).arg(archive).arg(&folder))?;
         // Add two files that are only in its repository. They would start brokers, but ours are already running.
-        let test = folder.join(source_folder(&wanted)?).join("test");
+        let test = folder.join(source_folder(&pinned)?).join("test");
         fs::write(test.join("__init__.py"), "")?;
         Ok(fs::write(test.join("service.py"), SERVICE)?)
     })?;
-    let mut command = Command::new(python_of(&venv));
+    let mut command = Command::new(venv_python(&venv));
     command.args([
         "-m",
         "pytest",
@@ -241,15 +240,15 @@ pub fn kafka_python(project: &Project) -> Result<Command> {
         "-p",
         "no:cacheprovider",
     ]);
-    command.current_dir(folder.join(source_folder(&wanted)?));
-    if !is_there(Command::new(python_of(&venv)).args(["-m", "pytest", "--version"])) {
+    command.current_dir(folder.join(source_folder(&pinned)?));
+    if !succeeds(Command::new(venv_python(&venv)).args(["-m", "pytest", "--version"])) {
         bail!("cannot start pytest");
     }
     Ok(command)
 }
 
-fn source_folder(wanted: &str) -> Result<String> {
-    Ok(wanted
+fn source_folder(requirements: &str) -> Result<String> {
+    Ok(requirements
         .lines()
         .next()
         .context("expected kafka-python on the first line of requirements.txt")?
@@ -302,7 +301,7 @@ mod tests {
             ("test_admin::test_groups", Verdict::Failed),
             ("test_admin::test_topics", Verdict::Passed),
         ];
-        let found = verdicts(output);
+        let found = parse_verdicts(output);
         assert_eq!(found.iter().map(|(name, verdict)| (name.as_str(), *verdict)).collect::<Vec<_>>(), expected);
     }
 }

@@ -1,10 +1,10 @@
 //! Installs the packages as a user would, into empty projects outside the checkout with no Rust on the `PATH`, and runs
 //! the tests, examples, and benchmark there.
 
-use super::{Packages, empty};
+use super::{Packages, empty_dir};
 use crate::pack::{self, Site};
 use crate::project::Project;
-use crate::steps::{is_there, output, run, step};
+use crate::steps::{succeeds, output, run, step};
 use crate::test::Tier;
 use crate::{browser, clients, setup};
 use anyhow::{Context, Result, ensure};
@@ -61,7 +61,7 @@ fn test_node(machine: &Machine, tier: Tier) -> Result<()> {
         node.args(paths.filter(|path| path.ends_with(".test.mjs")));
     }
     if tier == Tier::Full {
-        node.env("CHROME_PATH", browser::browser().context(browser::NO_BROWSER)?);
+        node.env("CHROME_PATH", browser::find_browser().context(browser::NO_BROWSER)?);
     }
     run(&mut node)
 }
@@ -79,7 +79,7 @@ pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
     let folder = machine.copy(&format!("{TESTS}/bench"))?;
     machine.node_project(&folder, Tier::Default)?;
     let mut bench = machine.command(machine.python_project(&folder, &PYTHON_CLIENTS)?, &folder);
-    if is_there(project.command("go").arg("version")) {
+    if succeeds(project.command("go").arg("version")) {
         // The throughput benchmark's module pins kfake's version.
         let mut build = project.command("go");
         build.args(["build", "-mod=readonly", "-o"]).arg(folder.join("kfake")).arg(folder.join("kfake.go"));
@@ -90,7 +90,7 @@ pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
     }
     match clients::java(project) {
         Ok(java) => drop(bench.envs(java.environment)),
-        Err(why) => println!("skipping the real brokers: {why:#}"),
+        Err(error) => println!("skipping the real brokers: {error:#}"),
     }
     run(bench.arg("startup.py"))
 }
@@ -105,13 +105,13 @@ struct Machine<'a> {
 
 impl<'a> Machine<'a> {
     fn new(project: &'a Project, packages: &'a Packages) -> Result<Self> {
-        let all = env::var_os("PATH").unwrap_or_default();
+        let host_path = env::var_os("PATH").unwrap_or_default();
         let has = |folder: &Path, name: &str| folder.join(format!("{name}{EXE_SUFFIX}")).exists();
         let has_rust = |folder: &PathBuf| has(folder, "cargo") || has(folder, "rustc");
         // A system-wide Rust shares its directory with programs that the tests need.
         let is_needed = |folder: &PathBuf| has(folder, "node") || has(folder, "sh");
-        let path = env::join_paths(env::split_paths(&all).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
-        let home = empty(env::temp_dir().join(format!("terrarium-packages-{}", process::id())))?;
+        let path = env::join_paths(env::split_paths(&host_path).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
+        let home = empty_dir(env::temp_dir().join(format!("terrarium-packages-{}", process::id())))?;
         Ok(Self { project, packages, home, path })
     }
 
@@ -146,8 +146,8 @@ impl<'a> Machine<'a> {
     fn python_project(&self, folder: &Path, others: &[&str]) -> Result<PathBuf> {
         self.copy_locks(["requirements.in", "constraints.txt"], folder)?;
         let python = setup::new_venv(&folder.join(".venv"))?;
-        run(self.enter(&mut setup::pip_install(&python), folder).arg("--no-index").arg(&self.packages.wheel))?;
-        run(self.enter(&mut setup::pip_install(&python), folder).arg("--constraint=constraints.txt").args(others))?;
+        run(self.configure(&mut setup::pip_install(&python), folder).arg("--no-index").arg(&self.packages.wheel))?;
+        run(self.configure(&mut setup::pip_install(&python), folder).arg("--constraint=constraints.txt").args(others))?;
         Ok(python)
     }
 
@@ -159,17 +159,17 @@ impl<'a> Machine<'a> {
 
     fn npm(&self, folder: &Path) -> Command {
         let mut npm = self.project.npm(&[]);
-        self.enter(&mut npm, folder);
+        self.configure(&mut npm, folder);
         npm
     }
 
     fn command(&self, program: impl AsRef<OsStr>, folder: &Path) -> Command {
         let mut command = Command::new(program);
-        self.enter(&mut command, folder);
+        self.configure(&mut command, folder);
         command
     }
 
-    fn enter<'c>(&self, command: &'c mut Command, folder: &Path) -> &'c mut Command {
+    fn configure<'c>(&self, command: &'c mut Command, folder: &Path) -> &'c mut Command {
         command.current_dir(folder).env("PATH", &self.path).env_remove("CARGO").env_remove("TERRARIUM_PAGE")
     }
 }

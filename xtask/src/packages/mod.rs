@@ -7,7 +7,7 @@ mod check;
 mod glibc;
 
 use crate::bindgen::{BindgenTarget, Job};
-use crate::pack::{self, Cargo, Kind, Site};
+use crate::pack::{self, CargoOutput, BuildOptions, Site};
 use crate::project::{GATEWAY_BIN, Project};
 use crate::report::Outcome;
 use crate::steps::{output, run, step};
@@ -65,8 +65,8 @@ pub fn run_all(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> 
 }
 
 /// The `packages` test part.
-pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
-    if let Some(skipped) = test::node_is_missing(project) {
+pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
+    if let Some(skipped) = test::skip_without_node(project) {
         return Ok(skipped);
     }
     if clients::python().is_err() {
@@ -76,10 +76,10 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
         return Ok(Outcome::Skipped("run `cargo xtask dist` and `cargo xtask packages --quick` instead".into()));
     }
     let packages = match tier {
-        Tier::Default => development(project)?,
-        Tier::Full if browser::browser().is_none() => return Ok(Outcome::Skipped(browser::NO_BROWSER.into())),
+        Tier::Default => build_development(project)?,
+        Tier::Full if browser::find_browser().is_none() => return Ok(Outcome::Skipped(browser::NO_BROWSER.into())),
         Tier::Full => {
-            dist::build(project, &dist::page(project)?)?;
+            dist::build(project, &dist::build_page(project)?)?;
             Packages::find(&dist::folder(project))?
         }
     };
@@ -88,9 +88,9 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
 }
 
 /// Builds the release packages around the page in a directory. Also returns the path of the wheel's binary.
-pub fn release(project: &Project, page: &Path) -> Result<(Packages, PathBuf)> {
-    let out = empty(project.target.join("packages/release"))?;
-    npm(project, true, page, &out)?;
+pub fn build_release(project: &Project, page: &Path) -> Result<(Packages, PathBuf)> {
+    let out = empty_dir(project.target.join("packages/release"))?;
+    build_npm_package(project, true, page, &out)?;
     let host = output(project.command("rustc").arg("--print=host-tuple"))?.trim().to_owned();
     let uses_glibc = host.ends_with("-linux-gnu");
     step("building the release binary and the wheel", || {
@@ -112,10 +112,10 @@ pub fn release(project: &Project, page: &Path) -> Result<(Packages, PathBuf)> {
 }
 
 /// Builds the development packages.
-fn development(project: &Project) -> Result<Packages> {
-    let (page, out) = (project.target.join("packages/page"), empty(project.target.join("packages/development"))?);
-    pack::write(&pack::pack(project, Kind::default(), Cargo::Inherit)?, &page)?;
-    npm(project, false, &page, &out)?;
+fn build_development(project: &Project) -> Result<Packages> {
+    let (page, out) = (project.target.join("packages/page"), empty_dir(project.target.join("packages/development"))?);
+    pack::write(&pack::build_site(project, BuildOptions::default(), CargoOutput::Inherit)?, &page)?;
+    build_npm_package(project, false, &page, &out)?;
     run(&mut project.build_terrarium())?;
     step("building the wheel", || {
         let folder = project.target.join("packages/launcher");
@@ -141,15 +141,15 @@ fn launcher(program: &Path, page: &Path) -> Site {
 }
 
 /// Writes the npm package's tarball to `out`.
-fn npm(project: &Project, release: bool, page: &Path, out: &Path) -> Result<()> {
+fn build_npm_package(project: &Project, release: bool, page: &Path, out: &Path) -> Result<()> {
     setup::npm_packages(project)?;
-    let built = pack::compile_bins(project, Kind { release, ..Kind::default() }, Cargo::Inherit, &[GATEWAY_BIN])?;
+    let built = pack::compile_bins(project, BuildOptions { release, ..BuildOptions::default() }, CargoOutput::Inherit, &[GATEWAY_BIN])?;
     step("building the npm package", || {
         let wasm = built.join(format!("{GATEWAY_BIN}.wasm"));
-        let optimise = release.then_some(&[][..]);
+        let wasm_opt_args = release.then_some(&[][..]);
         let wasm =
-            Job { bin: GATEWAY_BIN, wasm, target: BindgenTarget::Browser, optimise, names: false }.run(project)?;
-        let folder = empty(project.target.join("packages/node"))?;
+            Job { bin: GATEWAY_BIN, wasm, target: BindgenTarget::Browser, wasm_opt_args, keep_names: false }.run(project)?;
+        let folder = empty_dir(project.target.join("packages/node"))?;
         let flavor = if release { "release" } else { "development" };
         let mut build = project.command("node");
         run(build.arg("packages/node/build.mjs").arg(&folder).args([dist::VERSION, flavor]).arg(wasm).arg(page))?;
@@ -186,7 +186,7 @@ fn maturin(project: &Project, manifest: &Path, out: &Path) -> Result<Command> {
 }
 
 /// Creates a directory, or empties it.
-fn empty(folder: PathBuf) -> Result<PathBuf> {
+fn empty_dir(folder: PathBuf) -> Result<PathBuf> {
     pack::write(&Site::new(), &folder)?;
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     Ok(folder)

@@ -23,8 +23,8 @@ fn page(site: &Site, id: &str) -> Result<Page> {
         let picture = text(site, &format!("{ERRORS}pages/{scenario}.svg"))?;
         article = article.replace(&format!("data-picture=\"{scenario}\">"), &format!(">{picture}"));
     }
-    let title = plain(between(&article, "<h1>", "</h1>").context("missing heading")?);
-    let summary = plain(between(&article, "<p class=\"lead\">", "</p>").context("missing summary")?);
+    let title = plain_text(between(&article, "<h1>", "</h1>").context("missing heading")?);
+    let summary = plain_text(between(&article, "<p class=\"lead\">", "</p>").context("missing summary")?);
     let (file, query) = match id {
         "index" => ("errors.html".to_owned(), "errors".to_owned()),
         _ => (format!("error-{id}.html"), format!("error={id}")),
@@ -42,7 +42,7 @@ fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
 }
 
 /// Returns the text of some HTML.
-fn plain(html: &str) -> String {
+fn plain_text(html: &str) -> String {
     let text: String = html.split(['<', '>']).step_by(2).collect();
     text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 }

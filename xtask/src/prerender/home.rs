@@ -1,6 +1,6 @@
 //! The static home page: what the app's home page shows a new visitor.
 
-use super::{STARTUP, escaped, icon, items, prose, string};
+use super::{STARTUP, escape_html, icon, items, prose, string};
 use crate::outline::{MODULE_TITLES, Outline};
 use anyhow::{Context, Result};
 use serde_json::Value;
@@ -16,13 +16,13 @@ const SHAPES: [&str; 4] = [
 /// Renders the view. `paths` lists each path's lessons, and `frame` is a picture of the home page's cluster.
 pub fn view(lessons: &[Outline], paths: &Value, frame: &str) -> Result<String> {
     let parts = items(&paths["core"])?;
-    let mut tubes = String::new();
+    let mut core_parts = String::new();
     let mut core = Vec::new();
     for (number, part) in parts.iter().enumerate() {
         let ids = items(&part[1])?;
-        let find = |id: &Value| lessons.iter().find(|it| *id == it.id).with_context(|| format!("unknown lesson {id}"));
+        let find = |id: &Value| lessons.iter().find(|lesson| *id == lesson.id).with_context(|| format!("unknown lesson {id}"));
         let members = ids.iter().map(find).collect::<Result<Vec<_>>>()?;
-        tubes += &tube(number, string(&part[0])?, &members);
+        core_parts += &core_part(number, string(&part[0])?, &members);
         core.extend(members);
     }
     let track = |path: &str, symbol: &str, title: &str, about: &str| -> Result<String> {
@@ -39,7 +39,7 @@ pub fn view(lessons: &[Outline], paths: &Value, frame: &str) -> Result<String> {
         crash_icon = icon("crash", 24),
         broker_icon = icon("broker", 40),
         start = start_link(&core.first().context("the core path is empty")?.id, "core", "btn big primary"),
-        tubes = tubes,
+        tubes = core_parts,
         build = track(
             "build",
             "code",
@@ -59,7 +59,7 @@ fn start_link(id: &str, path: &str, class: &str) -> String {
 }
 
 /// One part of the core path.
-fn tube(part: usize, title: &str, lessons: &[&Outline]) -> String {
+fn core_part(part: usize, title: &str, lessons: &[&Outline]) -> String {
     let mut tiles = String::new();
     for (n, (Outline { id, title, minutes, .. }, shape)) in lessons.iter().zip(SHAPES).enumerate() {
         let (class, state) = if part + n == 0 { ("next", "Up next".into()) } else { ("", format!("{minutes} min")) };
@@ -75,13 +75,13 @@ fn tube(part: usize, title: &str, lessons: &[&Outline]) -> String {
     format!(
         r#"<div class="tube" style="--tint: var(--part-{})"><h3>{}<small>{} min</small></h3>{tiles}</div>"#,
         part * 2,
-        escaped(title),
+        escape_html(title),
         total_minutes(lessons)
     )
 }
 
-fn module(number: u32, title: &str, all: &[Outline], core: &[&Outline]) -> String {
-    let lessons: Vec<&Outline> = all.iter().filter(|lesson| lesson.module() == Some(number)).collect();
+fn module(number: u32, title: &str, all_lessons: &[Outline], core: &[&Outline]) -> String {
+    let lessons: Vec<&Outline> = all_lessons.iter().filter(|lesson| lesson.module() == Some(number)).collect();
     let link = |(position, lesson): (usize, &&Outline)| {
         let (id, title) = (&lesson.id, prose(&lesson.title));
         let tag = if core.contains(lesson) { "<small>Core</small>" } else { "" };
@@ -93,7 +93,7 @@ fn module(number: u32, title: &str, all: &[Outline], core: &[&Outline]) -> Strin
 <p><a class="link" href="?summary={number}">Summary</a><a class="link" href="?task={number}">Open task</a><a class="link" href="?handout={number}">Handout</a></p>
 </details>"#,
         (number - 1) % 8,
-        escaped(title),
+        escape_html(title),
         total_minutes(&lessons),
         (1..).zip(&lessons).map(link).collect::<String>()
     )

@@ -5,7 +5,7 @@ use anyhow::Result;
 use std::fmt::Write as _;
 
 /// Writes the enum of all records.
-pub(super) fn dispatch(out: &mut String, records: &[Record]) -> Result<()> {
+pub(super) fn write_enum(out: &mut String, records: &[Record]) -> Result<()> {
     writeln!(
         out,
         "\n/// A record of the metadata log.\n#[derive(Clone, Debug, PartialEq)]\npub enum MetadataRecord {{"
@@ -20,7 +20,7 @@ pub(super) fn dispatch(out: &mut String, records: &[Record]) -> Result<()> {
         format!("            Self::{}({pattern}) => {result},\n", short(record))
     };
     let keys = each(&|record| line(record, "_", &record.key.to_string()));
-    let maxima = each(&|record| line(record, "_", &record.max_version.to_string()));
+    let max_versions = each(&|record| line(record, "_", &record.max_version.to_string()));
     let names = each(&|record| line(record, "_", &format!("{:?}", record.name)));
     let puts = each(&|record| line(record, "record", "record.put(out, format)"));
     let gets = each(&|record| {
@@ -40,7 +40,7 @@ pub(super) fn dispatch(out: &mut String, records: &[Record]) -> Result<()> {
     /// The highest version that Kafka 4.1 has of the record.
     pub fn max_version(&self) -> i16 {{
         match self {{
-{maxima}        }}
+{max_versions}        }}
     }}
 
     /// Kafka's name of the record: `PartitionChangeRecord`.

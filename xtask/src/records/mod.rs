@@ -41,7 +41,7 @@ use super::record_codec::{Format, RecordError, Tags, Wire, only_in, read_tags};
 use bytes::{Bytes, BytesMut};
 use uuid::Uuid;
 ",
-        dispatch: metadata::dispatch,
+        dispatch: metadata::write_enum,
     },
     Log {
         schema: "xtask/data/group-records.json",
@@ -88,7 +88,7 @@ fn generate(log: &Log, schema: &str) -> Result<String> {
     let records = schema::read(schema)?;
     let mut out = log.head.to_owned();
     (log.dispatch)(&mut out, &records)?;
-    records.iter().try_for_each(|record| structs::record(&mut out, record))?;
+    records.iter().try_for_each(|record| structs::write_record(&mut out, record))?;
     Ok(out)
 }
 
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn converts_names_and_types_to_rust() {
-        assert_eq!(schema::snake("IsMigratingZkBroker"), "is_migrating_zk_broker");
+        assert_eq!(schema::snake_case("IsMigratingZkBroker"), "is_migrating_zk_broker");
         assert_eq!(schema::rust_type("[]int32").unwrap(), "Vec<i32>");
         assert!(schema::rust_type("int128").is_err());
     }

@@ -22,9 +22,9 @@ pub(super) struct Field {
 
 impl Field {
     /// Returns `true` if Kafka's default is the same as the type's Rust default.
-    pub(super) fn has_rusts_default(&self) -> bool {
-        let rusts = ["0", "0.0", "false", "None", "StrBytes::new()", "Bytes::new()", "Uuid::nil()", "Vec::new()"];
-        rusts.contains(&self.default.as_str())
+    pub(super) fn has_rust_default(&self) -> bool {
+        let rust_defaults = ["0", "0.0", "false", "None", "StrBytes::new()", "Bytes::new()", "Uuid::nil()", "Vec::new()"];
+        rust_defaults.contains(&self.default.as_str())
     }
 
     /// Returns the Rust condition for the versions that have this field, or `None` if they all do.
@@ -90,7 +90,7 @@ fn read_field(value: &Value, max_version: i16) -> Result<Field> {
     let base = rust_type(text(value, "type")?)?;
     let to = if versions.ends_with('+') { max_version } else { last_version(versions)? };
     Ok(Field {
-        name: snake(kafka_name),
+        name: snake_case(kafka_name),
         kafka_name: kafka_name.to_owned(),
         default: default_of(value, &base, nullable)?,
         kind: if nullable { format!("Option<{base}>") } else { base },
@@ -157,7 +157,7 @@ fn text<'a>(value: &'a Value, key: &str) -> Result<&'a str> {
     value[key].as_str().with_context(|| format!("missing {key}"))
 }
 
-pub(super) fn snake(name: &str) -> String {
+pub(super) fn snake_case(name: &str) -> String {
     let mut out = String::new();
     for c in name.chars() {
         if c.is_ascii_uppercase() && !out.is_empty() {

@@ -5,13 +5,13 @@ use anyhow::Result;
 use std::fmt::Write as _;
 
 /// Writes a record's struct, followed by its nested structs.
-pub(super) fn record(out: &mut String, record: &Record) -> Result<()> {
+pub(super) fn write_record(out: &mut String, record: &Record) -> Result<()> {
     let doc = format!("`{}`: api key {}, versions 0 to {}.", record.name, record.key, record.max_version);
-    structure(out, &record.name, &doc, &record.fields, record.flexible_from.is_some())
+    write_struct(out, &record.name, &doc, &record.fields, record.flexible_from.is_some())
 }
 
-fn structure(out: &mut String, name: &str, doc: &str, fields: &[Field], flexible: bool) -> Result<()> {
-    let derived = fields.iter().all(Field::has_rusts_default);
+fn write_struct(out: &mut String, name: &str, doc: &str, fields: &[Field], flexible: bool) -> Result<()> {
+    let derived = fields.iter().all(Field::has_rust_default);
     let default = if derived { ", Default" } else { "" };
     writeln!(out, "\n/// {doc}\n#[derive(Clone, Debug{default}, PartialEq)]\npub struct {name} {{")?;
     for field in fields {
@@ -33,15 +33,15 @@ fn structure(out: &mut String, name: &str, doc: &str, fields: &[Field], flexible
         write!(out, "        }}\n    }}\n}}\n\n")?;
     }
     writeln!(out, "impl Wire for {name} {{")?;
-    put(out, fields, flexible)?;
-    get(out, fields, flexible)?;
+    write_put(out, fields, flexible)?;
+    write_get(out, fields, flexible)?;
     writeln!(out, "}}")?;
     for field in fields.iter().filter(|field| !field.fields.is_empty()) {
         let is_list = field.kind.contains("Vec<");
         let element = field.kind.trim_start_matches("Option<").trim_start_matches("Vec<").trim_end_matches('>');
-        let what = if is_list { "An element of" } else { "What is in" };
-        let doc = format!("{what} `{}` in [`{name}`].", field.kafka_name);
-        structure(out, element, &doc, &field.fields, flexible)?;
+        let prefix = if is_list { "An element of" } else { "What is in" };
+        let doc = format!("{prefix} `{}` in [`{name}`].", field.kafka_name);
+        write_struct(out, element, &doc, &field.fields, flexible)?;
         if field.nullable && !is_list {
             writeln!(out, "\nnullable_structure!({element});")?;
         }
@@ -61,17 +61,17 @@ fn is_default(field: &Field) -> String {
     }
 }
 
-fn put(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
+fn write_put(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
     writeln!(out, "    fn put(&self, out: &mut BytesMut, format: Format) {{")?;
     for field in fields.iter().filter(|field| field.tag.is_none()) {
         let name = &field.name;
         match field.condition() {
             None => writeln!(out, "        self.{name}.put(out, format);")?,
-            Some(there) if field.ignorable => {
-                writeln!(out, "        if {there} {{\n            self.{name}.put(out, format);\n        }}")?;
+            Some(condition) if field.ignorable => {
+                writeln!(out, "        if {condition} {{\n            self.{name}.put(out, format);\n        }}")?;
             }
-            Some(there) => {
-                writeln!(out, "        if only_in({there}, {}, {name:?}) {{", is_default(field))?;
+            Some(condition) => {
+                writeln!(out, "        if only_in({condition}, {}, {name:?}) {{", is_default(field))?;
                 writeln!(out, "            self.{name}.put(out, format);\n        }}")?;
             }
         }
@@ -83,7 +83,7 @@ fn put(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
         (true, true) => writeln!(out, "        Tags::default().finish(out, format);")?,
         (true, false) => {
             writeln!(out, "        let mut tags = Tags::default();")?;
-            tagged.into_iter().try_for_each(|field| put_tagged(out, field))?;
+            tagged.into_iter().try_for_each(|field| write_put_tagged(out, field))?;
             writeln!(out, "        tags.finish(out, format);")?;
         }
     }
@@ -91,7 +91,7 @@ fn put(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
     Ok(())
 }
 
-fn put_tagged(out: &mut String, field: &Field) -> Result<()> {
+fn write_put_tagged(out: &mut String, field: &Field) -> Result<()> {
     let (name, tag, default) = (&field.name, field.tag.expect("the field is tagged"), &field.default);
     let differs = match default.as_str() {
         "None" => format!("self.{name}.is_some()"),
@@ -106,14 +106,14 @@ fn put_tagged(out: &mut String, field: &Field) -> Result<()> {
             return Ok(());
         }
         None => writeln!(out, "        if {differs} {{")?,
-        Some(there) if field.ignorable => writeln!(out, "        if {there} && {differs} {{")?,
-        Some(there) => writeln!(out, "        if {differs} && only_in({there}, false, {name:?}) {{")?,
+        Some(condition) if field.ignorable => writeln!(out, "        if {condition} && {differs} {{")?,
+        Some(condition) => writeln!(out, "        if {differs} && only_in({condition}, false, {name:?}) {{")?,
     }
     writeln!(out, "            tags.add({tag}, &self.{name}, format);\n        }}")?;
     Ok(())
 }
 
-fn get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
+fn write_get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
     let tagged: Vec<&Field> = fields.iter().filter(|field| field.tag.is_some()).collect();
     writeln!(out, "    fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {{")?;
     let is_mut = if tagged.is_empty() { "" } else { "mut " };
@@ -123,7 +123,7 @@ fn get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
         let value = match (field.tag, field.condition()) {
             (Some(_), _) => field.default.clone(),
             (None, None) => "Wire::get(input, format)?".to_owned(),
-            (None, Some(there)) => format!("if {there} {{ Wire::get(input, format)? }} else {{ {} }}", field.default),
+            (None, Some(condition)) => format!("if {condition} {{ Wire::get(input, format)? }} else {{ {} }}", field.default),
         };
         debug_assert!(!field.nullable || field.kind.starts_with("Option<"));
         writeln!(out, "            {}: {value},", field.name)?;
@@ -132,7 +132,7 @@ fn get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
         (false, _) => return Ok(writeln!(out, "        }})\n    }}")?),
         (true, []) => writeln!(out, "        }};\n        read_tags(input, format, |_, _| Ok(()))?;")?,
         (true, [field]) => {
-            let guard = field.condition().map_or(String::new(), |there| format!(" && {there}"));
+            let guard = field.condition().map_or(String::new(), |condition| format!(" && {condition}"));
             let (tag, name) = (field.tag.expect("the field is tagged"), &field.name);
             writeln!(out, "        }};\n        read_tags(input, format, |tag, value| {{")?;
             writeln!(out, "            if tag == {tag}{guard} {{")?;
@@ -142,7 +142,7 @@ fn get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
         (true, several) => {
             writeln!(out, "        }};\n        read_tags(input, format, |tag, value| {{\n            match tag {{")?;
             for field in several {
-                let guard = field.condition().map_or(String::new(), |there| format!(" if {there}"));
+                let guard = field.condition().map_or(String::new(), |condition| format!(" if {condition}"));
                 let (tag, name) = (field.tag.expect("the field is tagged"), &field.name);
                 writeln!(out, "                {tag}{guard} => record.{name} = Wire::get(value, format)?,")?;
             }

@@ -9,7 +9,7 @@ enum AllowedImports {
     /// Every module above it in the list.
     Above,
     /// Every module above it, except these.
-    AboveBut(&'static [&'static str]),
+    AboveExcept(&'static [&'static str]),
     /// Only these modules.
     Only(&'static [&'static str]),
 }
@@ -23,19 +23,19 @@ const LAYERS: [(&str, AllowedImports); 28] = [
     ("network", AllowedImports::Above),
     // ZooKeeper is independent of Kafka.
     ("zookeeper", AllowedImports::Only(&["base", "machine", "wire"])),
-    ("storage", AllowedImports::AboveBut(&["network"])),
+    ("storage", AllowedImports::AboveExcept(&["network"])),
     ("check", AllowedImports::Above),
     // Raft only knows about a cluster's voters and its log.
-    ("quorum", AllowedImports::AboveBut(&["check"])),
+    ("quorum", AllowedImports::AboveExcept(&["check"])),
     ("cluster", AllowedImports::Above),
     ("controller", AllowedImports::Above),
     // A broker only sees a controller through its responses and the metadata log.
-    ("broker", AllowedImports::AboveBut(&["controller"])),
+    ("broker", AllowedImports::AboveExcept(&["controller"])),
     // ZooKeeper mode doesn't use Raft.
-    ("zk_mode", AllowedImports::AboveBut(&["controller", "quorum"])),
+    ("zk_mode", AllowedImports::AboveExcept(&["controller", "quorum"])),
     ("server", AllowedImports::Above),
     // Like a real client, it only sees a cluster through the protocol.
-    ("client", AllowedImports::AboveBut(&["broker", "cluster", "controller", "quorum", "server", "storage"])),
+    ("client", AllowedImports::AboveExcept(&["broker", "cluster", "controller", "quorum", "server", "storage"])),
     ("mirror", AllowedImports::Only(&["base", "client", "machine", "wire"])),
     // A Connect worker is a client process.
     ("connect", AllowedImports::Only(&["base", "client", "machine", "network", "wire"])),
@@ -63,12 +63,12 @@ fn layer_of(path: &str) -> Option<usize> {
 }
 
 fn is_allowed(importer: usize, imported: &str) -> bool {
-    let (name, may) = &LAYERS[importer];
+    let (name, allowed) = &LAYERS[importer];
     let above = || LAYERS[..importer].iter().any(|(layer, _)| *layer == imported);
-    let listed = match may {
+    let listed = match allowed {
         AllowedImports::Above => above(),
-        AllowedImports::AboveBut(except) => above() && !except.contains(&imported),
-        AllowedImports::Only(these) => these.contains(&imported),
+        AllowedImports::AboveExcept(except) => above() && !except.contains(&imported),
+        AllowedImports::Only(modules) => modules.contains(&imported),
     };
     listed || *name == imported
 }
@@ -78,12 +78,12 @@ fn is_allowed(importer: usize, imported: &str) -> bool {
 fn imported(path: &str, text: &str) -> BTreeSet<String> {
     let code: Vec<&str> = text.lines().map(without_comment).collect();
     let code = code.join("\n");
-    let mut found = after(&code, "crate::");
-    found.extend(after(&code, "kafka_terrarium::"));
+    let mut found = names_after(&code, "crate::");
+    found.extend(names_after(&code, "kafka_terrarium::"));
     // At this depth, `super::…::` is the crate root.
     let depth = path.trim_end_matches("/mod.rs").matches('/').count();
     let is_layer = |name: &String| layer_of(name).is_some();
-    found.extend(after(&code, &"super::".repeat(depth + 1)).into_iter().filter(is_layer));
+    found.extend(names_after(&code, &"super::".repeat(depth + 1)).into_iter().filter(is_layer));
     found
 }
 
@@ -93,10 +93,10 @@ fn without_comment(line: &str) -> &str {
 }
 
 /// Returns the first name after each occurrence of `prefix`, or all the first names in a braced group.
-fn after(code: &str, prefix: &str) -> BTreeSet<String> {
+fn names_after(code: &str, prefix: &str) -> BTreeSet<String> {
     let whole_word = |at: usize| !code[..at].ends_with(|c: char| c.is_alphanumeric() || c == '_' || c == ':');
-    let places = code.match_indices(prefix).filter(|(at, _)| whole_word(*at));
-    places.flat_map(|(at, _)| first_names(&code[at + prefix.len()..])).collect()
+    let occurrences = code.match_indices(prefix).filter(|(at, _)| whole_word(*at));
+    occurrences.flat_map(|(at, _)| first_names(&code[at + prefix.len()..])).collect()
 }
 
 fn first_names(path: &str) -> Vec<String> {

@@ -3,13 +3,13 @@
 use crate::{assert_none, sources};
 
 /// A file with more lines than this probably covers more than one subject.
-const LONGEST: usize = 800;
+const MAX_FILE_LINES: usize = 800;
 
 /// A module header has to say at least what the module contains, why it's designed that way, and what it relies on.
-const SHORTEST_ESSAY: usize = 3;
+const MIN_HEADER_LINES: usize = 3;
 
 /// The paths that contain the project's own text files.
-const PLACES: [&str; 25] = [
+const CHECKED_PATHS: [&str; 25] = [
     "crates",
     "src",
     "tests",
@@ -69,36 +69,36 @@ fn is_generated(text: &str) -> bool {
 fn violations(path: &str, text: &str) -> Vec<String> {
     let mut found = Vec::new();
     let source = is_source(path) && !is_generated(text);
-    if source && text.lines().count() > LONGEST {
-        found.push(format!("{path}: {} lines, but the limit is {LONGEST}", text.lines().count()));
+    if source && text.lines().count() > MAX_FILE_LINES {
+        found.push(format!("{path}: {} lines, but the limit is {MAX_FILE_LINES}", text.lines().count()));
     }
     for (index, line) in text.lines().enumerate() {
-        let mut complain = |what: &str| found.push(format!("{path}:{}: {what}", index + 1));
+        let mut report = |problem: &str| found.push(format!("{path}:{}: {problem}", index + 1));
         if source && line.contains('\t') {
-            complain("a tab");
+            report("a tab");
         }
         if source && line.ends_with(char::is_whitespace) {
-            complain("trailing whitespace");
+            report("trailing whitespace");
         }
         for word in UNFINISHED.iter().filter(|word| line.contains(**word)) {
-            complain(&format!("unfinished: {word}"));
+            report(&format!("unfinished: {word}"));
         }
         for path in MACHINE_PATHS.iter().filter(|path| line.contains(**path)) {
-            complain(&format!("machine-specific path: {path}"));
+            report(&format!("machine-specific path: {path}"));
         }
     }
     found
 }
 
 /// Checks that a top-level module starts with a long enough header.
-fn essay_violation(path: &str, text: &str) -> Option<String> {
+fn header_violation(path: &str, text: &str) -> Option<String> {
     let module = path.strip_prefix("crates/").and_then(|rest| rest.split_once('/')).map_or(path, |(_, rest)| rest);
     let module = module.strip_prefix("src/")?.strip_suffix(".rs")?;
-    let opens_a_module = !module.contains('/') || (module.ends_with("/mod") && module.matches('/').count() == 1);
-    let essay = text.lines().take_while(|line| line.starts_with("//!")).filter(|line| line.len() > 4).count();
-    let least = if module == "lib" || !has_layers(path) { 1 } else { SHORTEST_ESSAY };
-    (opens_a_module && essay < least)
-        .then(|| format!("{path}: its `//!` has {essay} lines, but needs at least {least}"))
+    let is_module_root = !module.contains('/') || (module.ends_with("/mod") && module.matches('/').count() == 1);
+    let header_lines = text.lines().take_while(|line| line.starts_with("//!")).filter(|line| line.len() > 4).count();
+    let min_lines = if module == "lib" || !has_layers(path) { 1 } else { MIN_HEADER_LINES };
+    (is_module_root && header_lines < min_lines)
+        .then(|| format!("{path}: its `//!` has {header_lines} lines, but needs at least {min_lines}"))
 }
 
 /// Returns `true` if a file's crate is made of layers. In other crates, a top-level module is just one small part.
@@ -108,19 +108,19 @@ fn has_layers(path: &str) -> bool {
 
 #[test]
 fn every_file_is_tidy() {
-    let files = PLACES.iter().flat_map(|place| sources(place));
+    let files = CHECKED_PATHS.iter().flat_map(|path| sources(path));
     assert_none(&files.flat_map(|(path, text)| violations(&path, &text)).collect::<Vec<_>>());
 }
 
 #[test]
 fn every_top_level_module_has_a_header() {
     let files = [sources("src"), sources("crates")].concat();
-    assert_none(&files.iter().filter_map(|(path, text)| essay_violation(path, text)).collect::<Vec<_>>());
+    assert_none(&files.iter().filter_map(|(path, text)| header_violation(path, text)).collect::<Vec<_>>());
 }
 
 #[test]
 fn planted_untidiness_is_caught() {
-    let long = "x\n".repeat(LONGEST + 1);
+    let long = "x\n".repeat(MAX_FILE_LINES + 1);
     let mut planted = vec![long.clone(), "a\tb".into(), "a ".into()];
     planted.extend(UNFINISHED.iter().chain(&MACHINE_PATHS).map(|word| format!("// {word}")));
     for text in planted {
@@ -132,15 +132,15 @@ fn planted_untidiness_is_caught() {
 
 #[test]
 fn a_missing_header_is_caught() {
-    let essay = "//! What it contains.\n//! Why it exists.\n//!\n//! What it relies on.\n";
-    for (path, text, wrong) in [
+    let header = "//! What it contains.\n//! Why it exists.\n//!\n//! What it relies on.\n";
+    for (path, text, is_violation) in [
         ("src/sim/mod.rs", "use std::fmt;", true),
         ("src/sim.rs", "//! The world.\n", true),
-        ("src/sim/mod.rs", essay, false),
+        ("src/sim/mod.rs", header, false),
         ("src/sim/world.rs", "use std::fmt;", false),
         ("src/sim/net/mod.rs", "use std::fmt;", false),
         ("src/lib.rs", "//! Kafka Terrarium.\n", false),
     ] {
-        assert_eq!(essay_violation(path, text).is_some(), wrong, "{path}: {text}");
+        assert_eq!(header_violation(path, text).is_some(), is_violation, "{path}: {text}");
     }
 }

@@ -1,6 +1,6 @@
 //! A persistent ordered map.
 
-use super::{Chunk, Chunks, IntoIter, Iter, MOST, into_iter};
+use super::{Chunk, Chunks, IntoIter, Iter, MAX_CHUNK_LEN, into_iter};
 use std::borrow::Borrow;
 use std::fmt;
 use std::ops::{Bound, Index, IndexMut, RangeBounds};
@@ -39,16 +39,16 @@ impl<K, V> OrdMap<K, V> {
 
     /// Iterates over the entries in key order.
     pub fn iter(&self) -> MapIter<'_, K, V> {
-        MapIter(Iter::over(self.chunks()))
+        MapIter(Iter::new(self.chunks()))
     }
 
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator + Clone {
-        Iter::over(self.chunks()).map(|(key, _)| key)
+        Iter::new(self.chunks()).map(|(key, _)| key)
     }
 
     /// Iterates over the values in key order.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + ExactSizeIterator + Clone {
-        Iter::over(self.chunks()).map(|(_, value)| value)
+        Iter::new(self.chunks()).map(|(_, value)| value)
     }
 
     /// Returns the entry with the smallest key.
@@ -67,24 +67,24 @@ impl<K: Ord, V> OrdMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (at, chunk) = match self.chunks() {
+        let (chunk_index, chunk) = match self.chunks() {
             [] => return (0, Err(0)),
-            [one] => (0, one),
+            [only_chunk] => (0, only_chunk),
             chunks => {
                 // A key that sorts before all others belongs in the first chunk.
-                let at = chunks[1..].partition_point(|chunk| chunk[0].0.borrow().cmp(key).is_le());
-                (at, &chunks[at])
+                let chunk_index = chunks[1..].partition_point(|chunk| chunk[0].0.borrow().cmp(key).is_le());
+                (chunk_index, &chunks[chunk_index])
             }
         };
-        (at, chunk.binary_search_by(|(it, _)| it.borrow().cmp(key)))
+        (chunk_index, chunk.binary_search_by(|(it, _)| it.borrow().cmp(key)))
     }
 
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
-        let (at, place) = self.find(key);
-        place.ok().map(|n| &self.chunks()[at][n].1)
+        let (chunk_index, position) = self.find(key);
+        position.ok().map(|n| &self.chunks()[chunk_index][n].1)
     }
 
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
@@ -107,19 +107,19 @@ impl<K: Ord, V> OrdMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        // The first position at or after a key, or strictly after it if `behind` is set.
-        let place = |key: &Q, behind: bool| {
-            let (at, found) = self.find(key);
-            (at, found.map_or_else(|n| n, |n| n + usize::from(behind)))
+        // The first position at or after a key, or strictly after it if `is_after` is set.
+        let position = |key: &Q, is_after: bool| {
+            let (chunk_index, found) = self.find(key);
+            (chunk_index, found.map_or_else(|n| n, |n| n + usize::from(is_after)))
         };
         let from = match bounds.start_bound() {
-            Bound::Included(key) => place(key, false),
-            Bound::Excluded(key) => place(key, true),
+            Bound::Included(key) => position(key, false),
+            Bound::Excluded(key) => position(key, true),
             Bound::Unbounded => (0, 0),
         };
         let to = match bounds.end_bound() {
-            Bound::Included(key) => place(key, true),
-            Bound::Excluded(key) => place(key, false),
+            Bound::Included(key) => position(key, true),
+            Bound::Excluded(key) => position(key, false),
             Bound::Unbounded => (self.chunks().len(), 0),
         };
         MapIter(Iter::between(self.chunks(), from, to))
@@ -127,74 +127,74 @@ impl<K: Ord, V> OrdMap<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
-    fn slot(&mut self, at: usize, n: usize) -> &mut (K, V) {
-        &mut Arc::make_mut(&mut self.chunks.as_mut_slice()[at])[n]
+    fn slot(&mut self, chunk_index: usize, n: usize) -> &mut (K, V) {
+        &mut Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index])[n]
     }
 
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        let (at, place) = self.find(key);
-        place.ok().map(|n| &mut self.slot(at, n).1)
+        let (chunk_index, position) = self.find(key);
+        position.ok().map(|n| &mut self.slot(chunk_index, n).1)
     }
 
     /// Shares the last chunk, if it's full, with other maps that have an equal chunk. `share` receives the chunk and
     /// its index, and returns the shared allocation.
     pub fn share_last_chunk(&mut self, share: impl FnOnce(usize, Arc<Vec<(K, V)>>) -> Arc<Vec<(K, V)>>) {
-        let nth = self.chunks().len().saturating_sub(1);
-        if self.chunks().last().is_some_and(|chunk| chunk.len() == MOST) {
-            let last = &mut self.chunks.as_mut_slice()[nth];
-            *last = share(nth, last.clone());
+        let last_index = self.chunks().len().saturating_sub(1);
+        if self.chunks().last().is_some_and(|chunk| chunk.len() == MAX_CHUNK_LEN) {
+            let last = &mut self.chunks.as_mut_slice()[last_index];
+            *last = share(last_index, last.clone());
         }
     }
 
     /// Inserts a value and returns the previous one, if any.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         // Fast path: keys often arrive in ascending order.
-        let place = match self.chunks().last() {
+        let position = match self.chunks().last() {
             Some(last) if last[last.len() - 1].0 < key => (self.chunks().len() - 1, Err(last.len())),
             _ => self.find(&key),
         };
-        match place {
-            (at, Ok(n)) => Some(std::mem::replace(&mut self.slot(at, n).1, value)),
-            (at, Err(n)) => {
-                self.put(at, n, (key, value));
+        match position {
+            (chunk_index, Ok(n)) => Some(std::mem::replace(&mut self.slot(chunk_index, n).1, value)),
+            (chunk_index, Err(n)) => {
+                self.insert_at(chunk_index, n, (key, value));
                 None
             }
         }
     }
 
     /// Inserts an entry for a new key and returns its position.
-    fn put(&mut self, at: usize, n: usize, entry: (K, V)) -> (usize, usize) {
+    fn insert_at(&mut self, chunk_index: usize, n: usize, entry: (K, V)) -> (usize, usize) {
         self.len += 1;
         let chunks = self.chunks.as_mut_slice();
-        let all = chunks.len();
-        let Some(chunk) = chunks.get_mut(at) else {
+        let chunk_count = chunks.len();
+        let Some(chunk) = chunks.get_mut(chunk_index) else {
             self.chunks.insert(0, Arc::new(vec![entry]));
             return (0, 0);
         };
-        if chunk.len() < MOST {
+        if chunk.len() < MAX_CHUNK_LEN {
             let chunk = Arc::make_mut(chunk);
             // Grow slowly. A large cluster has hundreds of thousands of maps, and most stay small.
             if chunk.len() == chunk.capacity() {
                 chunk.reserve_exact((chunk.len() / 2).max(1));
             }
             chunk.insert(n, entry);
-            return (at, n);
+            return (chunk_index, n);
         }
         // When appending, start a new chunk instead of splitting, so chunks stay full.
-        if n == MOST && at + 1 == all {
-            let mut chunk = Vec::with_capacity(MOST);
+        if n == MAX_CHUNK_LEN && chunk_index + 1 == chunk_count {
+            let mut chunk = Vec::with_capacity(MAX_CHUNK_LEN);
             chunk.push(entry);
-            self.chunks.insert(all, Arc::new(chunk));
-            return (all, 0);
+            self.chunks.insert(chunk_count, Arc::new(chunk));
+            return (chunk_count, 0);
         }
-        let upper = Arc::make_mut(chunk).split_off(MOST / 2);
-        self.chunks.insert(at + 1, Arc::new(upper));
-        let (at, n) = if n > MOST / 2 { (at + 1, n - MOST / 2) } else { (at, n) };
-        Arc::make_mut(&mut self.chunks.as_mut_slice()[at]).insert(n, entry);
-        (at, n)
+        let upper = Arc::make_mut(chunk).split_off(MAX_CHUNK_LEN / 2);
+        self.chunks.insert(chunk_index + 1, Arc::new(upper));
+        let (chunk_index, n) = if n > MAX_CHUNK_LEN / 2 { (chunk_index + 1, n - MAX_CHUNK_LEN / 2) } else { (chunk_index, n) };
+        Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index]).insert(n, entry);
+        (chunk_index, n)
     }
 
     /// Removes an entry and returns its value.
@@ -210,33 +210,33 @@ impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (at, Ok(n)) = self.find(key) else { return None };
+        let (chunk_index, Ok(n)) = self.find(key) else { return None };
         self.len -= 1;
         let chunks = self.chunks.as_mut_slice();
-        let taken = Arc::make_mut(&mut chunks[at]).remove(n);
-        let left = chunks[at].len();
-        if left == 0 {
-            self.chunks.remove(at);
-        } else if chunks.get(at + 1).is_some_and(|next| left + next.len() <= MOST / 2) {
-            let next = self.chunks.remove(at + 1);
-            Arc::make_mut(&mut self.chunks.as_mut_slice()[at]).extend(next.iter().cloned());
+        let removed = Arc::make_mut(&mut chunks[chunk_index]).remove(n);
+        let remaining = chunks[chunk_index].len();
+        if remaining == 0 {
+            self.chunks.remove(chunk_index);
+        } else if chunks.get(chunk_index + 1).is_some_and(|next| remaining + next.len() <= MAX_CHUNK_LEN / 2) {
+            let next = self.chunks.remove(chunk_index + 1);
+            Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index]).extend(next.iter().cloned());
         }
-        Some(taken)
+        Some(removed)
     }
 
     /// Keeps only the entries for which `keep` returns `true`.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
-        let mut at = 0;
-        while let Some(chunk) = self.chunks.as_mut_slice().get_mut(at) {
+        let mut chunk_index = 0;
+        while let Some(chunk) = self.chunks.as_mut_slice().get_mut(chunk_index) {
             self.len -= chunk.len();
             let kept = Arc::make_mut(chunk);
             kept.retain_mut(|(key, value)| keep(key, value));
-            let left = kept.len();
-            self.len += left;
-            if left == 0 {
-                self.chunks.remove(at);
+            let remaining = kept.len();
+            self.len += remaining;
+            if remaining == 0 {
+                self.chunks.remove(chunk_index);
             } else {
-                at += 1;
+                chunk_index += 1;
             }
         }
     }
@@ -252,8 +252,8 @@ impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
 
     /// Returns the entry for `key`, for insertion or in-place modification.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        let (at, place) = self.find(&key);
-        Entry { map: self, key, at, place }
+        let (chunk_index, position) = self.find(&key);
+        Entry { map: self, key, chunk_index, position }
     }
 }
 
@@ -261,18 +261,18 @@ impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
 pub struct Entry<'a, K, V> {
     map: &'a mut OrdMap<K, V>,
     key: K,
-    at: usize,
-    place: Result<usize, usize>,
+    chunk_index: usize,
+    position: Result<usize, usize>,
 }
 
 impl<'a, K: Ord + Clone, V: Clone> Entry<'a, K, V> {
     /// Returns the value, first inserting the result of `value` if the entry is vacant.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        let (at, n) = match self.place {
-            Ok(n) => (self.at, n),
-            Err(n) => self.map.put(self.at, n, (self.key, value())),
+        let (chunk_index, n) = match self.position {
+            Ok(n) => (self.chunk_index, n),
+            Err(n) => self.map.insert_at(self.chunk_index, n, (self.key, value())),
         };
-        &mut self.map.slot(at, n).1
+        &mut self.map.slot(chunk_index, n).1
     }
 
     pub fn or_insert(self, value: V) -> &'a mut V {
@@ -369,7 +369,7 @@ impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for OrdMap<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(items: I) -> Self {
         let mut items = items.into_iter();
         let Some(first) = items.next() else { return Self::new() };
-        let mut chunk = Vec::with_capacity((items.size_hint().0 + 1).min(MOST));
+        let mut chunk = Vec::with_capacity((items.size_hint().0 + 1).min(MAX_CHUNK_LEN));
         chunk.push(first);
         let mut out = Self { chunks: Chunks::One(Arc::new(chunk)), len: 1 };
         out.extend(items);
@@ -406,66 +406,66 @@ mod tests {
     fn behaves_like_a_btree_map() {
         for seed in 0..30 {
             let mut rng = Rng::stream(seed, "a map");
-            let span = [8, 60, 900][seed as usize % 3];
-            let (mut map, mut like) = (OrdMap::new(), BTreeMap::new());
-            let mut copies = Vec::new();
+            let key_range = [8, 60, 900][seed as usize % 3];
+            let (mut map, mut expected) = (OrdMap::new(), BTreeMap::new());
+            let mut snapshots = Vec::new();
             for step in 0..3_000_u32 {
-                let key = rng.below(span) as i64;
+                let key = rng.below(key_range) as i64;
                 match rng.below(9) {
-                    0..4 => assert_eq!(map.insert(key, step), like.insert(key, step)),
-                    4..7 => assert_eq!(map.remove(&key), like.remove(&key)),
+                    0..4 => assert_eq!(map.insert(key, step), expected.insert(key, step)),
+                    4..7 => assert_eq!(map.remove(&key), expected.remove(&key)),
                     7 => {
                         *map.entry(key).or_insert(7) += 1;
-                        *like.entry(key).or_insert(7) += 1;
+                        *expected.entry(key).or_insert(7) += 1;
                     }
-                    _ => assert_eq!(map.get_mut(&key).map(std::mem::take), like.get_mut(&key).map(std::mem::take)),
+                    _ => assert_eq!(map.get_mut(&key).map(std::mem::take), expected.get_mut(&key).map(std::mem::take)),
                 }
-                assert_eq!((map.len(), map.get(&key)), (like.len(), like.get(&key)));
+                assert_eq!((map.len(), map.get(&key)), (expected.len(), expected.get(&key)));
                 if step % 300 == 0 {
-                    copies.push((map.clone(), like.clone()));
+                    snapshots.push((map.clone(), expected.clone()));
                 }
             }
-            copies.push((map, like));
-            copies.iter().for_each(|(map, like)| looked_at(map, like, span as i64));
+            snapshots.push((map, expected));
+            snapshots.iter().for_each(|(map, expected)| assert_same_contents(map, expected, key_range as i64));
         }
     }
 
-    fn looked_at(map: &OrdMap<i64, u32>, like: &BTreeMap<i64, u32>, span: i64) {
-        assert!(map.iter().eq(like) && map.iter().rev().eq(like.iter().rev()));
-        assert!(map.keys().eq(like.keys()) && map.values().eq(like.values()));
+    fn assert_same_contents(map: &OrdMap<i64, u32>, expected: &BTreeMap<i64, u32>, key_range: i64) {
+        assert!(map.iter().eq(expected) && map.iter().rev().eq(expected.iter().rev()));
+        assert!(map.keys().eq(expected.keys()) && map.values().eq(expected.values()));
         let ends = (map.iter().next(), map.iter().next_back());
-        assert_eq!(ends, (like.first_key_value(), like.last_key_value()));
+        assert_eq!(ends, (expected.first_key_value(), expected.last_key_value()));
         assert_eq!((map.get_min().map(|(k, v)| (k, v)), map.get_max().map(|(k, v)| (k, v))), ends);
-        for from in (-1..span).step_by(7) {
-            let to = from + span / 3;
-            assert!(map.range(from..to).eq(like.range(from..to)));
-            assert_eq!(map.get_prev(&to), like.range(..=to).next_back());
-            assert!(map.range(..=to).rev().eq(like.range(..=to).rev()));
+        for from in (-1..key_range).step_by(7) {
+            let to = from + key_range / 3;
+            assert!(map.range(from..to).eq(expected.range(from..to)));
+            assert_eq!(map.get_prev(&to), expected.range(..=to).next_back());
+            assert!(map.range(..=to).rev().eq(expected.range(..=to).rev()));
             let after = (Bound::Excluded(from), Bound::Unbounded);
-            assert!(map.range::<i64>(after).eq(like.range::<i64, _>(after)));
+            assert!(map.range::<i64>(after).eq(expected.range::<i64, _>(after)));
         }
-        let (mut map, mut like) = (map.clone(), like.clone());
+        let (mut map, mut expected) = (map.clone(), expected.clone());
         map.retain(|key, value| {
             *value += 1;
             key % 3 == 0
         });
-        like.retain(|key, value| {
+        expected.retain(|key, value| {
             *value += 1;
             key % 3 == 0
         });
-        assert!(map.iter().eq(&like) && map.len() == like.len());
-        assert!(map.clone().into_iter().eq(like.clone()));
-        assert_eq!(map, like.into_iter().collect());
+        assert!(map.iter().eq(&expected) && map.len() == expected.len());
+        assert!(map.clone().into_iter().eq(expected.clone()));
+        assert_eq!(map, expected.into_iter().collect());
     }
 
     #[test]
     fn equal_chunks_are_shared_until_one_map_changes() {
-        let mut kept = crate::Interner::new(10);
+        let mut interner = crate::Interner::new(10);
         let [mut a, mut b] = [(); 2].map(|()| {
             let mut map = OrdMap::new();
-            for n in 0..MOST + 1 {
+            for n in 0..MAX_CHUNK_LEN + 1 {
                 map.insert(n, n);
-                map.share_last_chunk(|nth, chunk| kept.keep(nth as u64, chunk));
+                map.share_last_chunk(|index, chunk| interner.keep(index as u64, chunk));
             }
             map
         });
@@ -481,7 +481,7 @@ mod tests {
 
     #[test]
     fn appending_in_order_keeps_chunks_full() {
-        let map: OrdMap<usize, ()> = (0..10 * MOST).map(|n| (n, ())).collect();
+        let map: OrdMap<usize, ()> = (0..10 * MAX_CHUNK_LEN).map(|n| (n, ())).collect();
         assert_eq!(map.chunks().len(), 10);
     }
 }

@@ -17,8 +17,7 @@ pub use vector::Vector;
 use std::slice;
 use std::sync::Arc;
 
-/// The maximum number of items in a chunk.
-const MOST: usize = 32;
+const MAX_CHUNK_LEN: usize = 32;
 
 type Chunk<T> = Arc<Vec<T>>;
 
@@ -42,8 +41,8 @@ impl<T> Chunks<T> {
     fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::None, Self::None) => true,
-            (Self::One(one), Self::One(other)) => Arc::ptr_eq(one, other),
-            (Self::Many(many), Self::Many(other)) => Arc::ptr_eq(many, other),
+            (Self::One(chunk), Self::One(other)) => Arc::ptr_eq(chunk, other),
+            (Self::Many(chunks), Self::Many(other)) => Arc::ptr_eq(chunks, other),
             _ => false,
         }
     }
@@ -59,7 +58,7 @@ impl<T> Chunks<T> {
     fn insert(&mut self, at: usize, chunk: Chunk<T>) {
         match std::mem::replace(self, Self::None) {
             Self::None => *self = Self::One(chunk),
-            Self::One(one) => *self = Self::Many(Arc::new(if at == 0 { vec![chunk, one] } else { vec![one, chunk] })),
+            Self::One(existing) => *self = Self::Many(Arc::new(if at == 0 { vec![chunk, existing] } else { vec![existing, chunk] })),
             Self::Many(mut chunks) => {
                 Arc::make_mut(&mut chunks).insert(at, chunk);
                 *self = Self::Many(chunks);
@@ -74,11 +73,11 @@ impl<T> Chunks<T> {
             return chunk;
         };
         let chunks = Arc::make_mut(chunks);
-        let taken = chunks.remove(at);
+        let removed = chunks.remove(at);
         if let [_] = &**chunks {
             *self = Self::One(chunks.remove(0));
         }
-        taken
+        removed
     }
 
     /// Keeps only the first `len` chunks.
@@ -120,17 +119,17 @@ pub struct Iter<'a, T> {
 }
 
 impl<'a, T> Iter<'a, T> {
-    fn over(chunks: &'a [Chunk<T>]) -> Self {
+    fn new(chunks: &'a [Chunk<T>]) -> Self {
         Self { front: [].iter(), chunks: chunks.iter(), back: [].iter() }
     }
 
     /// Iterates from `from` up to, but not including, `to`. Each is a chunk index and a position in that chunk.
     fn between(chunks: &'a [Chunk<T>], from: (usize, usize), to: (usize, usize)) -> Self {
         if from >= to || from.0 >= chunks.len() {
-            return Self::over(&[]);
+            return Self::new(&[]);
         }
         if from.0 == to.0 {
-            return Self { front: chunks[from.0][from.1..to.1].iter(), ..Self::over(&[]) };
+            return Self { front: chunks[from.0][from.1..to.1].iter(), ..Self::new(&[]) };
         }
         Self {
             front: chunks[from.0][from.1..].iter(),
@@ -179,8 +178,8 @@ impl<'a, T> Iterator for Iter<'a, T> {
 
     fn size_hint(&self) -> (usize, Option<usize>) {
         let chunks: usize = self.chunks.as_slice().iter().map(|chunk| chunk.len()).sum();
-        let left = self.front.len() + chunks + self.back.len();
-        (left, Some(left))
+        let remaining = self.front.len() + chunks + self.back.len();
+        (remaining, Some(remaining))
     }
 }
 

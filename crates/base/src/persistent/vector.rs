@@ -7,7 +7,7 @@ use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 
 /// The number of items per chunk. Only the first and last chunks may have fewer.
-const FULL: usize = 64;
+const CHUNK_LEN: usize = 64;
 
 /// A double-ended sequence that is cheap to clone. See the parent module.
 pub struct Vector<T> {
@@ -33,17 +33,17 @@ impl<T> Vector<T> {
     }
 
     pub fn iter(&self) -> Iter<'_, T> {
-        Iter::over(self.chunks())
+        Iter::new(self.chunks())
     }
 
     /// Returns the chunk that contains item `n`, and the item's position in it.
-    fn place(&self, n: usize) -> Option<(usize, usize)> {
-        let first = self.chunks().first().filter(|_| n < self.len)?.len();
-        Some(n.checked_sub(first).map_or((0, n), |n| (1 + n / FULL, n % FULL)))
+    fn locate(&self, n: usize) -> Option<(usize, usize)> {
+        let first_len = self.chunks().first().filter(|_| n < self.len)?.len();
+        Some(n.checked_sub(first_len).map_or((0, n), |n| (1 + n / CHUNK_LEN, n % CHUNK_LEN)))
     }
 
     pub fn get(&self, n: usize) -> Option<&T> {
-        self.place(n).map(|(at, n)| &self.chunks()[at][n])
+        self.locate(n).map(|(chunk_index, n)| &self.chunks()[chunk_index][n])
     }
 
     pub fn front(&self) -> Option<&T> {
@@ -103,44 +103,44 @@ impl<T: Clone> Vector<T> {
     pub fn push_back(&mut self, item: T) {
         self.len += 1;
         let chunks = self.chunks.as_mut_slice();
-        let all = chunks.len();
-        match chunks.last_mut().filter(|last| last.len() < FULL) {
+        let chunk_count = chunks.len();
+        match chunks.last_mut().filter(|last| last.len() < CHUNK_LEN) {
             Some(last) => Arc::make_mut(last).push(item),
-            None => self.chunks.insert(all, Arc::new(vec![item])),
+            None => self.chunks.insert(chunk_count, Arc::new(vec![item])),
         }
     }
 
     pub fn push_front(&mut self, item: T) {
         self.len += 1;
-        match self.chunks.as_mut_slice().first_mut().filter(|first| first.len() < FULL) {
+        match self.chunks.as_mut_slice().first_mut().filter(|first| first.len() < CHUNK_LEN) {
             Some(first) => Arc::make_mut(first).insert(0, item),
             None => self.chunks.insert(0, Arc::new(vec![item])),
         }
     }
 
     pub fn pop_front(&mut self) -> Option<T> {
-        self.take_end(|_| 0, |_| 0)
+        self.pop_at(|_| 0, |_| 0)
     }
 
     pub fn pop_back(&mut self) -> Option<T> {
-        self.take_end(|chunks| chunks - 1, |items| items - 1)
+        self.pop_at(|chunks| chunks - 1, |items| items - 1)
     }
 
-    fn take_end(&mut self, chunk: impl Fn(usize) -> usize, item: impl Fn(usize) -> usize) -> Option<T> {
+    fn pop_at(&mut self, pick_chunk: impl Fn(usize) -> usize, pick_item: impl Fn(usize) -> usize) -> Option<T> {
         self.len = self.len.checked_sub(1)?;
         let chunks = self.chunks.as_mut_slice();
-        let at = chunk(chunks.len());
-        let place = item(chunks[at].len());
-        let taken = Arc::make_mut(&mut chunks[at]).remove(place);
-        if chunks[at].is_empty() {
-            self.chunks.remove(at);
+        let chunk_index = pick_chunk(chunks.len());
+        let position = pick_item(chunks[chunk_index].len());
+        let removed = Arc::make_mut(&mut chunks[chunk_index]).remove(position);
+        if chunks[chunk_index].is_empty() {
+            self.chunks.remove(chunk_index);
         }
-        Some(taken)
+        Some(removed)
     }
 
     pub fn get_mut(&mut self, n: usize) -> Option<&mut T> {
-        let (at, n) = self.place(n)?;
-        Some(&mut Arc::make_mut(&mut self.chunks.as_mut_slice()[at])[n])
+        let (chunk_index, n) = self.locate(n)?;
+        Some(&mut Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index])[n])
     }
 
     pub fn front_mut(&mut self) -> Option<&mut T> {
@@ -157,11 +157,11 @@ impl<T: Clone> Vector<T> {
 
     /// Keeps only the first `len` items.
     pub fn truncate(&mut self, len: usize) {
-        let Some((at, n)) = self.place(len) else { return };
+        let Some((chunk_index, n)) = self.locate(len) else { return };
         self.len = len;
-        self.chunks.truncate(at + usize::from(n > 0));
+        self.chunks.truncate(chunk_index + usize::from(n > 0));
         if n > 0 {
-            Arc::make_mut(&mut self.chunks.as_mut_slice()[at]).truncate(n);
+            Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index]).truncate(n);
         }
     }
 
@@ -185,9 +185,9 @@ impl<T: Clone> Vector<T> {
     /// Panics if `n` is out of bounds.
     pub fn remove(&mut self, n: usize) -> T {
         let mut tail = self.split_off(n);
-        let taken = tail.pop_front().expect("the index is in bounds");
+        let removed = tail.pop_front().expect("the index is in bounds");
         self.append(tail);
-        taken
+        removed
     }
 
     /// Appends the items of `other`.
@@ -294,55 +294,55 @@ mod tests {
     fn behaves_like_a_vec_deque() {
         for seed in 0..30 {
             let mut rng = Rng::stream(seed, "a sequence");
-            let (mut it, mut like) = (Vector::new(), VecDeque::new());
-            let mut copies = Vec::new();
+            let (mut vector, mut expected) = (Vector::new(), VecDeque::new());
+            let mut snapshots = Vec::new();
             for step in 0..2_000_u32 {
-                let n = rng.below(like.len() as u64 + 2) as usize;
+                let n = rng.below(expected.len() as u64 + 2) as usize;
                 match rng.below(24) {
                     0..12 => {
-                        it.push_back(step);
-                        like.push_back(step);
+                        vector.push_back(step);
+                        expected.push_back(step);
                     }
                     12..15 => {
-                        it.push_front(step);
-                        like.push_front(step);
+                        vector.push_front(step);
+                        expected.push_front(step);
                     }
-                    15..18 => assert_eq!(it.pop_front(), like.pop_front()),
-                    18..20 => assert_eq!(it.pop_back(), like.pop_back()),
-                    20 => assert_eq!(it.get_mut(n).map(std::mem::take), like.get_mut(n).map(std::mem::take)),
-                    21 if step % 2 == 0 && n <= like.len() => {
-                        it.insert(n, step);
-                        like.insert(n, step);
+                    15..18 => assert_eq!(vector.pop_front(), expected.pop_front()),
+                    18..20 => assert_eq!(vector.pop_back(), expected.pop_back()),
+                    20 => assert_eq!(vector.get_mut(n).map(std::mem::take), expected.get_mut(n).map(std::mem::take)),
+                    21 if step % 2 == 0 && n <= expected.len() => {
+                        vector.insert(n, step);
+                        expected.insert(n, step);
                     }
-                    21 if n < like.len() => assert_eq!(Some(it.remove(n)), like.remove(n)),
+                    21 if n < expected.len() => assert_eq!(Some(vector.remove(n)), expected.remove(n)),
                     22 if step % 5 == 0 => {
-                        it.truncate(n);
-                        like.truncate(n);
+                        vector.truncate(n);
+                        expected.truncate(n);
                     }
-                    _ => assert!(it.iter().skip(n).eq(like.iter().skip(n))),
+                    _ => assert!(vector.iter().skip(n).eq(expected.iter().skip(n))),
                 }
                 assert_eq!(
-                    (it.len(), it.get(n), it.front(), it.back()),
-                    (like.len(), like.get(n), like.front(), like.back())
+                    (vector.len(), vector.get(n), vector.front(), vector.back()),
+                    (expected.len(), expected.get(n), expected.front(), expected.back())
                 );
                 if step % 200 == 0 {
-                    copies.push((it.clone(), like.clone()));
+                    snapshots.push((vector.clone(), expected.clone()));
                 }
             }
-            copies.push((it, like));
-            for (it, like) in copies {
-                assert!(it.iter().eq(&like) && it.iter().rev().eq(like.iter().rev()));
-                assert!(it.clone().into_iter().eq(like.clone()));
-                assert!(it.iter().rev().skip(70).eq(like.iter().rev().skip(70)));
-                assert!(it.chunks().iter().rev().skip(1).rev().skip(1).all(|chunk| chunk.len() == FULL));
+            snapshots.push((vector, expected));
+            for (vector, expected) in snapshots {
+                assert!(vector.iter().eq(&expected) && vector.iter().rev().eq(expected.iter().rev()));
+                assert!(vector.clone().into_iter().eq(expected.clone()));
+                assert!(vector.iter().rev().skip(70).eq(expected.iter().rev().skip(70)));
+                assert!(vector.chunks().iter().rev().skip(1).rev().skip(1).all(|chunk| chunk.len() == CHUNK_LEN));
             }
         }
     }
 
     #[test]
     fn binary_search_finds_the_partition_point() {
-        let it: Vector<u32> = (0..500).collect();
-        assert!((0..=500).all(|n| it.partition_point(|item| *item < n) == n as usize));
+        let vector: Vector<u32> = (0..500).collect();
+        assert!((0..=500).all(|n| vector.partition_point(|item| *item < n) == n as usize));
         let even: Vector<u32> = (0..500).map(|n| 2 * n).collect();
         assert_eq!((even.binary_search_by_key(&14, |n| *n), even.binary_search_by_key(&15, |n| *n)), (Ok(7), Err(8)));
     }

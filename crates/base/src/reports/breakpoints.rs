@@ -28,9 +28,12 @@ impl<B> Hit<B> {
     }
 
     /// Returns the message for a hit with no `run` to stop, for example while a tool is waiting for a response.
-    pub fn in_passing(&self) -> String {
+    pub fn message_without_stopping(&self) -> String {
         format!("Breakpoint at {}: {}", self.at, self.sentence)
     }
+
+    #[deprecated(note = "renamed to `message_without_stopping`")]
+    pub fn in_passing(&self) -> String { self.message_without_stopping() }
 }
 
 impl<B> fmt::Display for Hit<B> {

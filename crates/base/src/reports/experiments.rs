@@ -1,6 +1,6 @@
 //! An experiment: a script with parameters, the ones to vary, and the metrics to report.
 //!
-//! The script is the source of truth. To change an experiment, edit its fields and call [`Experiment::written`]. The
+//! The script is the source of truth. To change an experiment, edit its fields and call [`Experiment::to_script`]. The
 //! engine then parses and validates the result like any other script.
 
 use super::{Measure, RunMetrics, Series, Unit};
@@ -84,7 +84,7 @@ impl Parameter {
 /// Returns whether a parameter has this value in any variant.
 pub fn uses_value(experiment: &Experiment, name: &str, value: &str) -> bool {
     match experiment.vary.iter().find(|(varied, _)| varied == name) {
-        Some((_, values)) => values.iter().any(|own| own.trim() == value),
+        Some((_, values)) => values.iter().any(|candidate| candidate.trim() == value),
         None => experiment.parameter(name).is_some_and(|parameter| parameter.value == value),
     }
 }
@@ -119,38 +119,38 @@ impl Experiment {
         self.variants() * self.seeds as usize
     }
 
-    /// Returns the variant and the seed of the `nth` run. Every variant gets its first seed before any gets its second.
-    pub fn run(&self, nth: usize) -> (usize, u64) {
-        (nth % self.variants(), (nth / self.variants()) as u64 + 1)
+    /// Returns the variant and the seed of the `index` run. Every variant gets its first seed before any gets its second.
+    pub fn run(&self, index: usize) -> (usize, u64) {
+        (index % self.variants(), (index / self.variants()) as u64 + 1)
     }
 
     /// Returns the varied parameters with their values in a variant. The first parameter changes fastest.
     pub fn settings(&self, mut variant: usize) -> Vec<(&Parameter, &str)> {
-        let mut all = Vec::new();
+        let mut settings = Vec::new();
         for (name, values) in self.vary.iter().filter(|(_, values)| !values.is_empty()) {
-            all.extend(self.parameter(name).map(|it| (it, &*values[variant % values.len()])));
+            settings.extend(self.parameter(name).map(|it| (it, &*values[variant % values.len()])));
             variant /= values.len();
         }
-        all
+        settings
     }
 
     /// Returns the script with the current values, variants, and seeds.
-    pub fn written(&self) -> String {
-        self.with(&[])
+    pub fn to_script(&self) -> String {
+        self.script_with(&[])
     }
 
     /// Returns the script that runs one variant.
     pub fn variant_script(&self, variant: usize) -> String {
-        self.with(&self.settings(variant))
+        self.script_with(&self.settings(variant))
     }
 
-    fn with(&self, settings: &[(&Parameter, &str)]) -> String {
+    fn script_with(&self, settings: &[(&Parameter, &str)]) -> String {
         let mut lines: Vec<String> = self.script.lines().map(str::to_owned).collect();
         for Parameter { name, value, place: (line, from, to), .. } in &self.parameters {
             let value = settings.iter().find(|(it, _)| it.name == *name).map_or(value.trim(), |(_, value)| value);
             let Some(line) = lines.get_mut(*line as usize) else { continue };
-            let byte = |column: &u32| line.char_indices().nth(*column as usize).map_or(line.len(), |(at, _)| at);
-            let range = byte(from)..byte(to);
+            let byte_offset = |column: &u32| line.char_indices().nth(*column as usize).map_or(line.len(), |(at, _)| at);
+            let range = byte_offset(from)..byte_offset(to);
             line.replace_range(range, &quoted(value));
         }
         let mut command = format!("experiment --seeds {}", self.seeds);
@@ -160,9 +160,12 @@ impl Experiment {
         let report: Vec<&str> = self.report.iter().map(|it| it.quantity().name).collect();
         let charts: Vec<&str> = self.charts.iter().map(|it| it.quantity().name).collect();
         command += &format!(" --report {} --chart {}", report.join(","), charts.join(","));
-        let (first, past) = self.lines.map_or((lines.len(), lines.len()), |(a, b)| (a as usize, b as usize + 1));
-        lines.drain(first..past);
-        lines.insert(first, command);
+        let (start, end) = self.lines.map_or((lines.len(), lines.len()), |(a, b)| (a as usize, b as usize + 1));
+        lines.drain(start..end);
+        lines.insert(start, command);
         lines.join("\n") + "\n"
     }
+
+    #[deprecated(note = "renamed to `to_script`")]
+    pub fn written(&self) -> String { self.to_script() }
 }

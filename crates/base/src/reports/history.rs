@@ -6,7 +6,7 @@ use std::fmt;
 
 /// The result of checking a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Judgement {
+pub struct HistoryAnalysis {
     /// The number of values that were sent and acknowledged.
     pub sent: usize,
     /// The number of values that clients received from polls.
@@ -45,17 +45,15 @@ pub struct AnomalyExample {
     /// The end times of the operations involved, in microseconds.
     pub times_us: Vec<u64>,
 }
-#[deprecated(note = "renamed to `AnomalyExample`")]
-pub type Told = AnomalyExample;
 
-impl fmt::Display for Judgement {
+impl fmt::Display for HistoryAnalysis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} values sent, {} read", self.sent, self.read)?;
         for kind in &self.kinds {
             writeln!(f, "{}: {}{}. {}", kind.name, kind.count, kind.allowed(), kind.meaning)?;
-            for told in &kind.examples {
-                let at: Vec<String> = told.times_us.iter().map(|us| SimTime(*us).to_string()).collect();
-                writeln!(f, "  {} ({})", told.text, at.join(", "))?;
+            for example in &kind.examples {
+                let times: Vec<String> = example.times_us.iter().map(|us| SimTime(*us).to_string()).collect();
+                writeln!(f, "  {} ({})", example.text, times.join(", "))?;
             }
         }
         if let Some(lag) = &self.worst_lag {
@@ -67,8 +65,8 @@ impl fmt::Display for Judgement {
         for key in &self.out_of_reach {
             writeln!(f, "cannot check {key} for lost records: it is currently unreadable")?;
         }
-        let good = if self.is_good() { "no anomalies" } else { "anomalies" };
-        writeln!(f, "{good} that violate Kafka's guarantees")
+        let verdict = if self.is_good() { "no anomalies" } else { "anomalies" };
+        writeln!(f, "{verdict} that violate Kafka's guarantees")
     }
 }
 
@@ -83,7 +81,7 @@ impl AnomalyGroup {
     }
 }
 
-impl Judgement {
+impl HistoryAnalysis {
     /// Returns `true` if no anomaly violates Kafka's guarantees.
     pub fn is_good(&self) -> bool {
         self.kinds.iter().all(|kind| kind.is_allowed)

@@ -69,16 +69,16 @@ impl Loss {
         let Some(shown) = current.first() else {
             return Some(format!("{}, but a later election restored them", first.without_count()));
         };
-        let mut all = (*shown).clone();
-        current[1..].iter().for_each(|loss| all.add_causes(loss));
+        let mut merged = (*shown).clone();
+        current[1..].iter().for_each(|loss| merged.add_causes(loss));
         let others = match Self::partitions(losses).len() - 1 {
             0 => String::new(),
             1 => " and from 1 other partition".into(),
             n => format!(" and from {n} other partitions"),
         };
-        let alone =
-            if all.single_replica { "; only one replica was in sync (min.insync.replicas=1 or acks=1)" } else { "" };
-        Some(format!("{} {}{others}, {}{alone}", Self::counted(Self::total(losses)), shown.place(), all.cause()))
+        let single_replica_note =
+            if merged.single_replica { "; only one replica was in sync (min.insync.replicas=1 or acks=1)" } else { "" };
+        Some(format!("{} {}{others}, {}{single_replica_note}", Self::counted(Self::total(losses)), shown.describe_location(), merged.cause()))
     }
 
     /// Returns the number of records currently lost across `losses`.
@@ -88,11 +88,11 @@ impl Loss {
 
     /// Returns the partitions that currently have lost records, sorted.
     pub fn partitions(losses: &[Self]) -> Vec<TopicPartition> {
-        let mut all: Vec<_> =
+        let mut partitions: Vec<_> =
             losses.iter().filter(|loss| loss.records > 0).map(|loss| loss.partition.clone()).collect();
-        all.order();
-        all.dedup();
-        all
+        partitions.order();
+        partitions.dedup();
+        partitions
     }
 
     /// Returns text such as `3 acknowledged records were lost`.
@@ -105,7 +105,7 @@ impl Loss {
 
     /// Describes the loss without its count, for text that is written once and can't follow the count as it changes.
     pub fn without_count(&self) -> String {
-        format!("acknowledged records were lost {}, {}", self.place(), self.cause())
+        format!("acknowledged records were lost {}, {}", self.describe_location(), self.cause())
     }
 
     /// Returns the cause as the end of a sentence, such as `due to acks=1`.
@@ -113,16 +113,16 @@ impl Loss {
         due_to(&self.causes)
     }
 
-    fn place(&self) -> String {
+    fn describe_location(&self) -> String {
         format!("from {} starting at offset {}", self.partition, self.offsets.start)
     }
 
     /// Adds more records that the same partition lost in the same epoch.
-    pub fn add(&mut self, more: &Self) {
-        self.offsets = self.offsets.start.min(more.offsets.start)..self.offsets.end.max(more.offsets.end);
-        self.epochs.start = self.epochs.start.min(more.epochs.start);
-        self.records += more.records;
-        self.add_causes(more);
+    pub fn add(&mut self, other: &Self) {
+        self.offsets = self.offsets.start.min(other.offsets.start)..self.offsets.end.max(other.offsets.end);
+        self.epochs.start = self.epochs.start.min(other.epochs.start);
+        self.records += other.records;
+        self.add_causes(other);
     }
 
     fn add_causes(&mut self, other: &Self) {

@@ -51,7 +51,7 @@ macro_rules! quantities {
             /// # Errors
             /// Returns a message that lists the valid names.
             pub fn named(name: &str) -> Result<Self, String> {
-                let found = Self::ALL.into_iter().find(|it| it.quantity().name == name);
+                let found = Self::ALL.into_iter().find(|measure| measure.quantity().name == name);
                 found.ok_or_else(|| format!("unknown metric `{name}`: expected one of {}", [$($name,)*].join(", ")))
             }
         }
@@ -134,10 +134,10 @@ impl RunMetrics {
 
     /// Returns a series' value in the interval that contains `at`, or `None` if there is none.
     pub fn value_at(&self, series: Series, at: SimTime) -> Option<u64> {
-        let nth = (at.0.saturating_sub(1) / self.step.0.max(1)) as usize;
+        let index = (at.0.saturating_sub(1) / self.step.0.max(1)) as usize;
         // The last interval is still open, so the one before it is the latest.
-        let nth = if at <= self.end { nth.min(self.samples.len().saturating_sub(1)) } else { nth };
-        let value = self.samples.get(nth)?[series as usize];
+        let index = if at <= self.end { index.min(self.samples.len().saturating_sub(1)) } else { index };
+        let value = self.samples.get(index)?[series as usize];
         (value > 0 || series.quantity().unit != Unit::Time).then_some(value)
     }
 }
@@ -163,11 +163,11 @@ impl Unit {
 
     /// Formats a value for a file, exactly. Times are in seconds, and [`NEVER`] is empty.
     pub fn exact(self, value: u64) -> String {
-        let decimal = |text: String| text.trim_end_matches('0').trim_end_matches('.').to_owned();
+        let trim_zeros = |text: String| text.trim_end_matches('0').trim_end_matches('.').to_owned();
         match self {
             Self::Time if value == NEVER => String::new(),
-            Self::Time => decimal(format!("{}.{:06}", value / 1_000_000, value % 1_000_000)),
-            Self::Rate => decimal(format!("{}.{:03}", value / 1_000, value % 1_000)),
+            Self::Time => trim_zeros(format!("{}.{:06}", value / 1_000_000, value % 1_000_000)),
+            Self::Rate => trim_zeros(format!("{}.{:03}", value / 1_000, value % 1_000)),
             Self::Records | Self::Count => value.to_string(),
         }
     }

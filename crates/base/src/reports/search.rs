@@ -31,15 +31,15 @@ impl FaultKind {
 
     /// Returns the name used on the command line.
     pub fn name(self) -> &'static str {
-        self.words().0
+        self.name_and_description().0
     }
 
     /// Returns a short description.
     pub fn about(self) -> &'static str {
-        self.words().1
+        self.name_and_description().1
     }
 
-    fn words(self) -> (&'static str, &'static str) {
+    fn name_and_description(self) -> (&'static str, &'static str) {
         match self {
             Self::Stop => ("stop", "a node shuts down gracefully"),
             Self::Slow => ("slow", "a network link slows down"),
@@ -61,8 +61,6 @@ pub struct SearchGoal {
     /// The expression that becomes true when the property is violated.
     pub never: String,
 }
-#[deprecated(note = "renamed to `SearchGoal`")]
-pub type Promise = SearchGoal;
 
 /// The limits of a search.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,8 +120,6 @@ pub struct Counterexample {
     /// Describes what happened and why.
     pub sentence: String,
 }
-#[deprecated(note = "renamed to `Counterexample`")]
-pub type Found = Counterexample;
 
 impl From<Outcome> for Progress {
     fn from(outcome: Outcome) -> Self {

@@ -13,7 +13,7 @@ const TOPIC: &str = "orders";
 const TIMEOUTS: [SimDuration; 2] = [SimDuration::from_secs(6), SimDuration::from_secs(2)];
 
 /// How long the group gets to form.
-const FORMING: SimDuration = SimDuration::from_secs(25);
+const GROUP_FORMATION_TIME: SimDuration = SimDuration::from_secs(25);
 
 /// A rebalance protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -76,10 +76,10 @@ pub enum MemberChange {
 }
 
 impl MemberChange {
-    /// Returns the command that makes this change to the consumer `name`, or `joins` if a new consumer joins.
-    pub fn line(self, name: &str, joins: String) -> String {
+    /// Returns the command that makes this change to the consumer `name`, or `join_command` if a new consumer joins.
+    pub fn line(self, name: &str, join_command: String) -> String {
         match self {
-            Self::Joins => joins,
+            Self::Joins => join_command,
             Self::Leaves => format!("close {name}"),
             Self::Dies => format!("crash consumer {name}"),
             Self::Restarts => format!("restart consumer {name}"),
@@ -108,8 +108,6 @@ pub struct TrialResult {
     /// In partition order.
     pub partitions: Vec<PartitionOutcome>,
 }
-#[deprecated(note = "renamed to `TrialResult`")]
-pub type Course = TrialResult;
 
 /// What happened to one partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,8 +120,6 @@ pub struct PartitionOutcome {
     /// How many of its records were reprocessed after the change.
     pub again: u64,
 }
-#[deprecated(note = "renamed to `PartitionOutcome`")]
-pub type Fate = PartitionOutcome;
 
 /// A period during which one consumer read a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,13 +129,11 @@ pub struct ConsumerInterval {
     /// `None` if the consumer is still reading.
     pub to: Option<SimTime>,
 }
-#[deprecated(note = "renamed to `ConsumerInterval`")]
-pub type Reading = ConsumerInterval;
 
 impl PartitionOutcome {
     /// Returns `true` if the partition ended up with a different consumer.
     pub fn has_moved(&self) -> bool {
-        self.readings.first().map(|reading| &reading.consumer) != self.readings.last().map(|reading| &reading.consumer)
+        self.readings.first().map(|interval| &interval.consumer) != self.readings.last().map(|interval| &interval.consumer)
     }
 }
 
@@ -147,22 +141,22 @@ impl TrialResult {
     /// Returns how long it took for every partition to reach its final consumer, or `None` if a partition has no
     /// consumer.
     pub fn settled(&self) -> Option<SimDuration> {
-        let last = |fate: &PartitionOutcome| {
-            fate.readings.last().filter(|reading| reading.to.is_none()).map(|reading| reading.from)
+        let settled_at = |outcome: &PartitionOutcome| {
+            outcome.readings.last().filter(|interval| interval.to.is_none()).map(|interval| interval.from)
         };
-        let all: Option<Vec<SimTime>> = self.partitions.iter().map(last).collect();
-        Some(all?.into_iter().max().unwrap_or(self.at).max(self.at).since(self.at))
+        let settle_times: Option<Vec<SimTime>> = self.partitions.iter().map(settled_at).collect();
+        Some(settle_times?.into_iter().max().unwrap_or(self.at).max(self.at).since(self.at))
     }
 
     /// Returns the longest time that any partition went without a consumer.
     pub fn longest_unread(&self) -> SimDuration {
-        self.partitions.iter().map(|fate| fate.unread).max().unwrap_or_default()
+        self.partitions.iter().map(|outcome| outcome.unread).max().unwrap_or_default()
     }
 }
 
 impl Trial {
     /// Returns the script that runs up to the change.
-    pub fn script(&self, how: Rebalancing) -> String {
+    pub fn script(&self, protocol: Rebalancing) -> String {
         let mut text = trial_cluster(TIMEOUTS);
         let partitions = self.partitions;
         text += &format!(
@@ -171,28 +165,28 @@ impl Trial {
             5 * partitions,
             20 * partitions,
         );
-        (1..=self.members).for_each(|n| text += &format!("{}\n", member(n, how)));
-        text + &format!("run {FORMING}\n")
+        (1..=self.members).for_each(|n| text += &format!("{}\n", consumer_command(n, protocol)));
+        text + &format!("run {GROUP_FORMATION_TIME}\n")
     }
 
     /// Returns the command that makes the change.
-    pub fn line(&self, how: Rebalancing) -> String {
-        self.change.line("c1", member(self.members + 1, how))
+    pub fn line(&self, protocol: Rebalancing) -> String {
+        self.change.line("c1", consumer_command(self.members + 1, protocol))
     }
 }
 
 /// Returns the `cluster` line for a trial with this session timeout and heartbeat interval.
 pub fn trial_cluster(timeouts: [SimDuration; 2]) -> String {
     let mut text = "cluster --brokers 3 --controllers 3 --set offsets.topic.num.partitions=1".to_owned();
-    for (config, span) in ["session.timeout.ms", "heartbeat.interval.ms"].into_iter().zip(timeouts) {
+    for (config, duration) in ["session.timeout.ms", "heartbeat.interval.ms"].into_iter().zip(timeouts) {
         for bound in ["", "min.", "max."] {
-            text += &format!(" --set group.consumer.{bound}{config}={}", span.as_millis());
+            text += &format!(" --set group.consumer.{bound}{config}={}", duration.as_millis());
         }
     }
     text
 }
 
-fn member(n: u32, how: Rebalancing) -> String {
-    let flags = how.flags(&format!("c{n}"), TIMEOUTS);
+fn consumer_command(n: u32, protocol: Rebalancing) -> String {
+    let flags = protocol.flags(&format!("c{n}"), TIMEOUTS);
     format!("consumer c{n} --topic {TOPIC} --group {TRIAL_GROUP} --command-property auto.offset.reset=earliest {flags}")
 }

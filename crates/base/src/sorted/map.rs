@@ -133,13 +133,13 @@ impl<K: Ord, V> SortedMap<K, V> {
         match self.find(&key) {
             Ok(at) => Some(mem::replace(&mut self.0[at].1, value)),
             Err(at) => {
-                self.put(at, key, value);
+                self.insert_at(at, key, value);
                 None
             }
         }
     }
 
-    fn put(&mut self, at: usize, key: K, value: V) {
+    fn insert_at(&mut self, at: usize, key: K, value: V) {
         // Most maps have one entry, but `Vec` would allocate room for four.
         if self.0.is_empty() {
             self.0.reserve_exact(1);
@@ -165,8 +165,8 @@ impl<K: Ord, V> SortedMap<K, V> {
 
     /// Returns the entry for `key`, for insertion or in-place modification.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        let place = self.find(&key);
-        Entry { map: self, key, place }
+        let position = self.find(&key);
+        Entry { map: self, key, position }
     }
 
     /// Iterates over the entries whose keys are within `bounds`.
@@ -174,7 +174,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        Iter(self.0[super::places(&bounds, self.len(), |key| self.find(key))].iter())
+        Iter(self.0[super::index_range(&bounds, self.len(), |key| self.find(key))].iter())
     }
 
     /// Removes and returns the entries from `key` onward.
@@ -196,11 +196,11 @@ impl<K: Ord, V> SortedMap<K, V> {
         if !entries.is_sorted_by(|(a, _), (b, _)| a < b) {
             entries.order_by(|(a, _), (b, _)| a.cmp(b));
             entries.dedup_by(|later, earlier| {
-                let same = later.0 == earlier.0;
-                if same {
+                let is_same_key = later.0 == earlier.0;
+                if is_same_key {
                     mem::swap(later, earlier);
                 }
-                same
+                is_same_key
             });
         }
         Self(entries)
@@ -211,14 +211,14 @@ impl<K: Ord, V> SortedMap<K, V> {
 pub struct Entry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    place: Result<usize, usize>,
+    position: Result<usize, usize>,
 }
 
 impl<'a, K: Ord, V> Entry<'a, K, V> {
     /// Modifies the value if the entry is occupied.
     #[must_use]
     pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Self {
-        if let Ok(at) = self.place {
+        if let Ok(at) = self.position {
             change(&mut self.map.0[at].1);
         }
         self
@@ -226,8 +226,8 @@ impl<'a, K: Ord, V> Entry<'a, K, V> {
 
     /// Returns the value, first inserting the result of `value` if the entry is vacant.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        let at = self.place.unwrap_or_else(|at| {
-            self.map.put(at, self.key, value());
+        let at = self.position.unwrap_or_else(|at| {
+            self.map.insert_at(at, self.key, value());
             at
         });
         &mut self.map.0[at].1
@@ -312,7 +312,7 @@ impl<K: Ord, V, const N: usize> From<[(K, V); N]> for SortedMap<K, V> {
 impl<K: Ord, V> Extend<(K, V)> for SortedMap<K, V> {
     fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
         let entries: Vec<(K, V)> = entries.into_iter().collect();
-        if entries.len() < super::FEW {
+        if entries.len() < super::BULK_INSERT_THRESHOLD {
             entries.into_iter().for_each(|(key, value)| drop(self.insert(key, value)));
         } else {
             let mut all = mem::take(&mut self.0);
@@ -350,14 +350,13 @@ impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
 
 impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for SortedMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Entries(PhantomData))
+        deserializer.deserialize_map(MapVisitor(PhantomData))
     }
 }
 
-/// The serde visitor for a map.
-struct Entries<K, V>(PhantomData<(K, V)>);
+struct MapVisitor<K, V>(PhantomData<(K, V)>);
 
-impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for Entries<K, V> {
+impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapVisitor<K, V> {
     type Value = SortedMap<K, V>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -395,7 +394,7 @@ mod tests {
                 6 if n % 5 == 0 => assert_eq!(map.pop_first(), tree.pop_first()),
                 _ => assert_eq!(map.insert(key, n), tree.insert(key, n)),
             }
-            map.iter_mut().zip(&tree).for_each(|((_, value), (_, like))| *value = *like);
+            map.iter_mut().zip(&tree).for_each(|((_, value), (_, expected))| *value = *expected);
             assert!(map.iter().eq(&tree));
             assert_eq!((map.last_key_value(), map.len()), (tree.last_key_value(), tree.len()));
         }

@@ -14,23 +14,23 @@ pub use set::SortedSet;
 use std::ops::{Bound, Range, RangeBounds};
 
 /// `extend` inserts fewer items than this one at a time. Otherwise, it appends them all and sorts.
-const FEW: usize = 8;
+const BULK_INSERT_THRESHOLD: usize = 8;
 
 /// Returns the index range within `bounds`. `find` returns the index where a key is or would go.
-fn places<Q: ?Sized>(
+fn index_range<Q: ?Sized>(
     bounds: &impl RangeBounds<Q>,
     len: usize,
     find: impl Fn(&Q) -> Result<usize, usize>,
 ) -> Range<usize> {
-    let place = |key: &Q, behind: bool| find(key).map_or_else(|n| n, |n| n + usize::from(behind));
+    let position = |key: &Q, is_after: bool| find(key).map_or_else(|n| n, |n| n + usize::from(is_after));
     let from = match bounds.start_bound() {
-        Bound::Included(key) => place(key, false),
-        Bound::Excluded(key) => place(key, true),
+        Bound::Included(key) => position(key, false),
+        Bound::Excluded(key) => position(key, true),
         Bound::Unbounded => 0,
     };
     let to = match bounds.end_bound() {
-        Bound::Included(key) => place(key, true),
-        Bound::Excluded(key) => place(key, false),
+        Bound::Included(key) => position(key, true),
+        Bound::Excluded(key) => position(key, false),
         Bound::Unbounded => len,
     };
     from..to.max(from)

@@ -84,11 +84,11 @@ impl<T: Ord> SortedSet<T> {
 
     /// Adds an item. Returns `true` if it's new.
     pub fn insert(&mut self, item: T) -> bool {
-        let place = self.find(&item);
-        if let Err(at) = place {
+        let position = self.find(&item);
+        if let Err(at) = position {
             self.0.insert(at, item);
         }
-        place.is_err()
+        position.is_err()
     }
 
     /// Removes an item. Returns `true` if it was present.
@@ -112,7 +112,7 @@ impl<T: Ord> SortedSet<T> {
     where
         T: Borrow<Q>,
     {
-        self.0[super::places(&bounds, self.len(), |item| self.find(item))].iter()
+        self.0[super::index_range(&bounds, self.len(), |item| self.find(item))].iter()
     }
 
     /// Iterates over the items that aren't in `other`.
@@ -185,7 +185,7 @@ impl<T: Ord, const N: usize> From<[T; N]> for SortedSet<T> {
 impl<T: Ord> Extend<T> for SortedSet<T> {
     fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
         let items: Vec<T> = items.into_iter().collect();
-        if items.len() < super::FEW {
+        if items.len() < super::BULK_INSERT_THRESHOLD {
             items.into_iter().for_each(|item| _ = self.insert(item));
         } else {
             let mut all = mem::take(&mut self.0);
@@ -215,14 +215,13 @@ impl<T: Serialize> Serialize for SortedSet<T> {
 
 impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for SortedSet<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_seq(Items(PhantomData))
+        deserializer.deserialize_seq(SetVisitor(PhantomData))
     }
 }
 
-/// The serde visitor for a set.
-struct Items<T>(PhantomData<T>);
+struct SetVisitor<T>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for Items<T> {
+impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for SetVisitor<T> {
     type Value = SortedSet<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -258,8 +257,8 @@ mod tests {
 
     #[test]
     fn set_operations_compare_two_sets() {
-        let (some, more, others) = (SortedSet::from([2, 1]), SortedSet::from([3, 2, 1]), SortedSet::from([3]));
-        assert!(some.is_subset(&more) && more.is_superset(&others) && some.is_disjoint(&others));
-        assert!(more.difference(&some).eq(&[3]) && more.intersection(&others).eq(&[3]) && !some.is_superset(&more));
+        let (subset, superset, disjoint) = (SortedSet::from([2, 1]), SortedSet::from([3, 2, 1]), SortedSet::from([3]));
+        assert!(subset.is_subset(&superset) && superset.is_superset(&disjoint) && subset.is_disjoint(&disjoint));
+        assert!(superset.difference(&subset).eq(&[3]) && superset.intersection(&disjoint).eq(&[3]) && !subset.is_superset(&superset));
     }
 }

@@ -44,17 +44,17 @@ pub const SHELL_PROGRAMS: [&str; 15] = [
 ];
 
 /// Strips `.sh`, or the Windows `.bat`, from a program name.
-pub fn without_ending(name: &str) -> &str {
+pub fn without_extension(name: &str) -> &str {
     name.strip_suffix(".sh").or_else(|| name.strip_suffix(".bat")).unwrap_or(name)
 }
 
 /// Returns the tool that `word` names, with or without its file extension.
 pub fn tool_named(word: &str) -> Option<&'static str> {
-    let word = without_ending(word);
+    let word = without_extension(word);
     TOOLS.into_iter().find(|tool| *tool == word)
 }
 
 /// Returns `true` if a tool called with this many arguments reads the lines typed after it.
-pub fn reads_input(tool: &str, arguments: usize) -> bool {
-    tool.ends_with("console-producer") || (tool == "zookeeper-shell" && arguments == 1)
+pub fn reads_input(tool: &str, argument_count: usize) -> bool {
+    tool.ends_with("console-producer") || (tool == "zookeeper-shell" && argument_count == 1)
 }

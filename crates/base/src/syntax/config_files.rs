@@ -13,25 +13,25 @@ pub enum FileKind {
 
 impl FileKind {
     /// Returns `true` if the file extension marks a config file rather than a script.
-    pub fn is_named(name: &str) -> bool {
+    pub fn has_config_extension(name: &str) -> bool {
         let name = name.to_ascii_lowercase();
-        [".yml", ".yaml", ".properties"].iter().any(|ending| name.ends_with(ending))
+        [".yml", ".yaml", ".properties"].iter().any(|extension| name.ends_with(extension))
     }
 
     /// Guesses the kind of file from its contents.
     pub fn of_text(text: &str) -> Option<Self> {
         let text = &plain_text(text);
-        let has = |starts: &[&str]| text.lines().any(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
+        let has_line_starting_with = |prefixes: &[&str]| text.lines().any(|line| prefixes.iter().any(|it| line.trim_start().starts_with(it)));
         if is_describe_output(text) {
             // The tools may have logged their configs.
             None
-        } else if has(&["services:", "image:", "environment:", "apiVersion:", "replicaCount:"]) {
+        } else if has_line_starting_with(&["services:", "image:", "environment:", "apiVersion:", "replicaCount:"]) {
             Some(Self::Compose)
-        } else if has(&["node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "log.dir"]) {
+        } else if has_line_starting_with(&["node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "log.dir"]) {
             Some(Self::Server)
         } else {
-            let of_client = ["bootstrap.servers", "group.id", "acks", "client.id", "auto.offset.reset"];
-            has(&of_client).then_some(Self::Client)
+            let client_configs = ["bootstrap.servers", "group.id", "acks", "client.id", "auto.offset.reset"];
+            has_line_starting_with(&client_configs).then_some(Self::Client)
         }
     }
 
@@ -44,6 +44,9 @@ impl FileKind {
             kind => kind.unwrap_or(Self::Server),
         }
     }
+
+    #[deprecated(note = "renamed to `has_config_extension`")]
+    pub fn is_named(name: &str) -> bool { Self::has_config_extension(name) }
 }
 
 /// Returns `true` if the text has output from `kafka-topics.sh --describe` or `kafka-consumer-groups.sh --describe`.

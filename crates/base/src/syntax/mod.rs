@@ -10,4 +10,4 @@ pub mod source;
 
 pub use config_files::{FileKind, bare_line, is_describe_output, is_tool_error, is_topic_line, plain_text};
 pub use error::{Error, Position};
-pub use source::{Continuation, goes_on, text_of_file};
+pub use source::{Continuation, is_incomplete, text_of_file};

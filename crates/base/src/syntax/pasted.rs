@@ -6,26 +6,24 @@
 //! Only shell commands get this treatment. The script language's own commands must keep every character
 //! as typed.
 
-use super::commands::{SHELL_PROGRAMS, tool_named, without_ending};
+use super::commands::{SHELL_PROGRAMS, tool_named, without_extension};
 
 /// The reply to a line that installs or starts Kafka.
-const RUNS_ALREADY: &str = "Nothing to do: this cluster is already running. Skip ahead to the next Kafka command.\n";
+const ALREADY_RUNNING_REPLY: &str = "Nothing to do: this cluster is already running. Skip ahead to the next Kafka command.\n";
 
-/// The reply to a line that starts ZooKeeper.
-const STARTS_ZOOKEEPER: &str = "Nothing to do: this cluster is already running. It uses ZooKeeper if its script starts with `cluster \
+const ZOOKEEPER_START_REPLY: &str = "Nothing to do: this cluster is already running. It uses ZooKeeper if its script starts with `cluster \
  --zookeeper 1`. Otherwise, it runs in KRaft mode and doesn't need ZooKeeper.\n";
 
 /// Kafka's scripts for setting up a cluster.
-const STARTING: [&str; 3] = ["kafka-server-start", "kafka-storage", "zookeeper-server-start"];
+const SETUP_SCRIPTS: [&str; 3] = ["kafka-server-start", "kafka-storage", "zookeeper-server-start"];
 
 /// Programs that just run the rest of their line.
 const WRAPPERS: [&str; 2] = ["sudo", "winpty"];
 
-/// Programs that manage containers.
-const ENGINES: [&str; 6] = ["docker", "docker-compose", "podman", "podman-compose", "kubectl", "oc"];
+const CONTAINER_ENGINES: [&str; 6] = ["docker", "docker-compose", "podman", "podman-compose", "kubectl", "oc"];
 
 /// Their long flags that take no value.
-const SWITCHES: &str = "--rm --detach --interactive --tty --stdin --init --privileged --no-deps --no-TTY --no-tty --quiet \
+const BOOLEAN_FLAGS: &str = "--rm --detach --interactive --tty --stdin --init --privileged --no-deps --no-TTY --no-tty --quiet \
  --service-ports --command --read-only --remove-orphans --compatibility";
 
 /// A call to Docker or a similar program, split into slices of its line.
@@ -47,13 +45,13 @@ pub struct ContainerCall<'a> {
 /// exec` prefix.
 pub fn before_command(line: &str) -> usize {
     let command = without_prompt(line);
-    let way = way_to_tool(command).filter(|_| !sets_up(command)).unwrap_or(0);
-    line[..line.len() - command.len() + way].chars().count()
+    let tool_start = tool_name_offset(command).filter(|_| !is_setup_command(command)).unwrap_or(0);
+    line[..line.len() - command.len() + tool_start].chars().count()
 }
 
 /// Returns `true` if the line calls a Kafka tool, directly or through a prefix such as `docker exec`.
 pub fn calls_tool(line: &str) -> bool {
-    way_to_tool(without_prompt(line.trim_start())).is_some()
+    tool_name_offset(without_prompt(line.trim_start())).is_some()
 }
 
 /// Strips a leading shell prompt, such as `$ `, `root@broker:/# `, `[appuser@broker ~]$ `, or `PS C:\kafka> `.
@@ -79,7 +77,7 @@ fn after_prompt(line: &str) -> Option<&str> {
     let line = line.strip_prefix("I have no ").unwrap_or(line);
     let (first, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     let is_program = first.ends_with(".sh") || tool_named(file_name(first)).is_some();
-    let words = match first {
+    let max_prompt_words = match first {
         "$" | "%" | "❯" => return Some(rest),
         _ if is_program || first.contains('=') || first.starts_with(['#', '>']) => return None,
         _ if first.contains(['@', ':', '[']) => 3,
@@ -87,34 +85,34 @@ fn after_prompt(line: &str) -> Option<&str> {
         _ if first.starts_with("bash-") || first.starts_with("sh-") => 1,
         _ => return None,
     };
-    let last = line.split_whitespace().take(words).find(|word| word.ends_with(['$', '#', '%']))?;
-    Some(&line[last.as_ptr() as usize - line.as_ptr() as usize + last.len()..])
+    let prompt_end = line.split_whitespace().take(max_prompt_words).find(|word| word.ends_with(['$', '#', '%']))?;
+    Some(&line[prompt_end.as_ptr() as usize - line.as_ptr() as usize + prompt_end.len()..])
 }
 
 /// Returns `true` if the line installs or starts Kafka outside a container, which the simulation doesn't need.
-pub fn sets_up(line: &str) -> bool {
-    let (first, rest) = split_word(unwrapped(without_prompt(line)));
-    let names_kafka = || rest.to_lowercase().contains("kafka");
+pub fn is_setup_command(line: &str) -> bool {
+    let (first, rest) = split_word(without_wrapper(without_prompt(line)));
+    let mentions_kafka = || rest.to_lowercase().contains("kafka");
     match first {
         "tar" | "unzip" | "cd" | "mkdir" => !rest.is_empty(),
         "git" => rest.starts_with("clone "),
-        "wget" => names_kafka(),
-        "curl" => rest.contains("https://") && !rest.contains("localhost") && names_kafka(),
-        "brew" => (rest.starts_with("install ") || rest.starts_with("services start ")) && names_kafka(),
+        "wget" => mentions_kafka(),
+        "curl" => rest.contains("https://") && !rest.contains("localhost") && mentions_kafka(),
+        "brew" => (rest.starts_with("install ") || rest.starts_with("services start ")) && mentions_kafka(),
         "java" => matches!(split_word(rest).0, "-version" | "--version"),
-        _ => STARTING.contains(&without_ending(file_name(first))) || first.starts_with("KAFKA_CLUSTER_ID="),
+        _ => SETUP_SCRIPTS.contains(&without_extension(file_name(first))) || first.starts_with("KAFKA_CLUSTER_ID="),
     }
 }
 
-/// Returns the reply to a line that matches [`sets_up`].
-pub fn nothing_to_do(line: &str) -> &'static str {
+/// Returns the reply to a line that matches [`is_setup_command`].
+pub fn setup_command_reply(line: &str) -> &'static str {
     let first = without_prompt(line).split_whitespace().next().unwrap_or_default();
-    if first.contains("zookeeper-server-start") { STARTS_ZOOKEEPER } else { RUNS_ALREADY }
+    if first.contains("zookeeper-server-start") { ZOOKEEPER_START_REPLY } else { ALREADY_RUNNING_REPLY }
 }
 
 /// Explains what to do instead, if `word` names a Kafka script that the simulation doesn't provide.
-pub fn not_here(word: &str) -> Option<&'static str> {
-    Some(match without_ending(file_name(word)) {
+pub fn unsupported_program_hint(word: &str) -> Option<&'static str> {
+    Some(match without_extension(file_name(word)) {
         "connect-standalone" | "connect-distributed" | "connect-plugin-path" => {
             "use `worker w1` to start a Kafka Connect worker, which curl can reach at localhost:8083"
         }
@@ -137,8 +135,8 @@ pub fn not_here(word: &str) -> Option<&'static str> {
 
 /// Splits a call to Docker or a similar program. Returns `None` for any other line.
 pub fn container_call(line: &str) -> Option<ContainerCall<'_>> {
-    let (engine, rest) = split_word(unwrapped(line));
-    if !ENGINES.contains(&engine) {
+    let (engine, rest) = split_word(without_wrapper(line));
+    if !CONTAINER_ENGINES.contains(&engine) {
         return None;
     }
     let (mut verb, mut rest) = split_word(after_flags(rest));
@@ -163,7 +161,7 @@ fn after_flags(mut line: &str) -> &str {
         let (flag, rest) = split_word(line);
         let takes_value = match flag.strip_prefix("--") {
             Some("") => return rest,
-            Some(name) => !name.contains('=') && !SWITCHES.split(' ').any(|switch| switch == flag),
+            Some(name) => !name.contains('=') && !BOOLEAN_FLAGS.split(' ').any(|switch| switch == flag),
             None => flag.len() == 2 && !flag.ends_with(['d', 'i', 't', 'q', 'P', 'T']),
         };
         line = if takes_value { split_word(rest).1 } else { rest };
@@ -177,19 +175,19 @@ pub fn is_shell(word: &str) -> bool {
 }
 
 /// Returns the byte offset of the tool's bare name, or `None` if the line doesn't call a Kafka tool.
-fn way_to_tool(line: &str) -> Option<usize> {
+fn tool_name_offset(line: &str) -> Option<usize> {
     let command = match container_call(line) {
         Some(call) if call.target.is_empty() => return None,
         Some(call) => call.rest,
         None => line,
     };
-    let (word, rest) = split_word(unwrapped(command));
+    let (word, rest) = split_word(without_wrapper(command));
     let name = file_name(if is_shell(word) { split_word(rest).0 } else { word });
     tool_named(name).map(|_| name.as_ptr() as usize - line.as_ptr() as usize)
 }
 
 /// Strips a leading `sudo` or a similar program.
-fn unwrapped(line: &str) -> &str {
+fn without_wrapper(line: &str) -> &str {
     let (first, rest) = split_word(line);
     if WRAPPERS.contains(&first) { rest } else { line }
 }
@@ -237,7 +235,7 @@ pub fn is_for_shell(line: &str) -> bool {
         || is_shell(first)
         || container_call(command).is_some()
         || calls_tool(command)
-        || sets_up(command)
+        || is_setup_command(command)
 }
 
 #[cfg(test)]
@@ -288,7 +286,7 @@ mod tests {
             "java -version",
         ];
         for line in lines {
-            assert!(sets_up(line), "{line}");
+            assert!(is_setup_command(line), "{line}");
         }
         for line in [
             "cd",
@@ -300,7 +298,7 @@ mod tests {
             "status",
             "",
         ] {
-            assert!(!sets_up(line), "{line}");
+            assert!(!is_setup_command(line), "{line}");
         }
     }
 }

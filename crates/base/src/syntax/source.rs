@@ -65,16 +65,16 @@ pub fn text_of_file(bytes: Vec<u8>) -> Option<String> {
 
 /// Undoes what a terminal or an old editor did to a script file: colored lines, and lone CRs as line endings. A color
 /// code elsewhere stays, because it may be part of a record.
-pub fn restored(text: String) -> String {
+pub fn repair_script(text: String) -> String {
     let (mut command, mut is_open) = (Continuation::default(), false);
     let is_colored = |line: &str| {
-        let starts_command = !std::mem::replace(&mut is_open, command.goes_on(line));
+        let starts_command = !std::mem::replace(&mut is_open, command.continues_after(line));
         starts_command && line.split_whitespace().next().is_some_and(|word| word.contains("\u{1b}["))
     };
     if text.contains('\u{1b}') && text.lines().any(is_colored) {
         super::plain_text(&text)
     } else if text.split('\r').skip(1).any(|rest| !rest.starts_with('\n')) {
-        with_plain_ends(&text).into_owned()
+        normalize_line_endings(&text).into_owned()
     } else {
         text
     }
@@ -87,10 +87,10 @@ pub fn read(text: &str) -> Result<Vec<Item>, Error> {
         let message = format!("cannot read a script of {} bytes: the limit is {MAX_SCRIPT_BYTES}", text.len());
         return Err(Error::new(start, message));
     }
-    let text = with_plain_ends(text.strip_prefix('\u{feff}').unwrap_or(text));
-    let mut reader = Reader { lines: text.split('\n').collect(), next: 0, ran_out: false };
+    let text = normalize_line_endings(text.strip_prefix('\u{feff}').unwrap_or(text));
+    let mut reader = Reader { lines: text.split('\n').collect(), next: 0, is_incomplete: false };
     let mut items = Vec::new();
-    while let Some(item) = reader.item()? {
+    while let Some(item) = reader.read_item()? {
         items.extend(item);
     }
     Ok(items)
@@ -98,11 +98,11 @@ pub fn read(text: &str) -> Result<Vec<Item>, Error> {
 
 /// Returns `true` if the command is incomplete: its last line ends with `\`, or its heredoc is still open. To ask
 /// after every line, use [`Continuation`], which doesn't start over each time.
-pub fn goes_on(text: &str) -> bool {
-    let text = with_plain_ends(text);
-    let mut reader = Reader { lines: text.split('\n').collect(), next: 0, ran_out: false };
-    while let Ok(Some(_)) = reader.item() {}
-    reader.ran_out
+pub fn is_incomplete(text: &str) -> bool {
+    let text = normalize_line_endings(text);
+    let mut reader = Reader { lines: text.split('\n').collect(), next: 0, is_incomplete: false };
+    while let Ok(Some(_)) = reader.read_item() {}
+    reader.is_incomplete
 }
 
 /// Finds where commands end in text that arrives line by line. It reads each line only once.
@@ -116,12 +116,12 @@ pub struct Continuation {
 
 impl Continuation {
     /// Takes the next line, without its `\n`. Returns `true` if the command continues after it.
-    pub fn goes_on(&mut self, line: &str) -> bool {
-        line.strip_suffix('\r').unwrap_or(line).split('\r').for_each(|line| self.take(line));
+    pub fn continues_after(&mut self, line: &str) -> bool {
+        line.strip_suffix('\r').unwrap_or(line).split('\r').for_each(|line| self.scan_line(line));
         self.scan.is_some() || self.heredoc.is_some()
     }
 
-    fn take(&mut self, line: &str) {
+    fn scan_line(&mut self, line: &str) {
         if self.heredoc.is_some() {
             self.heredoc.take_if(|heredoc| heredoc.content(line).is_none());
             return;
@@ -131,12 +131,15 @@ impl Continuation {
             return;
         }
         let mut scan = self.scan.take().unwrap_or_else(|| Scan::new(line));
-        match scan.line(line, 1, true) {
-            Ok(LineEnd::GoesOn) => self.scan = Some(scan),
+        match scan.scan_line(line, 1, true) {
+            Ok(LineEnd::Continues) => self.scan = Some(scan),
             Ok(LineEnd::Command) => self.heredoc = scan.heredoc,
             Err(_) => {}
         }
     }
+
+    #[deprecated(note = "renamed to `continues_after`")]
+    pub fn goes_on(&mut self, line: &str) -> bool { self.continues_after(line) }
 }
 
 /// Returns `true` if a trimmed line has nothing but a prompt or a comment.
@@ -149,7 +152,7 @@ fn is_input(line: &str) -> bool {
 }
 
 /// Converts Windows and classic Mac line endings to `\n`.
-fn with_plain_ends(text: &str) -> Cow<'_, str> {
+fn normalize_line_endings(text: &str) -> Cow<'_, str> {
     match text.contains('\r') {
         true => text.replace("\r\n", "\n").replace('\r', "\n").into(),
         false => text.into(),
@@ -160,7 +163,7 @@ struct Reader<'a> {
     lines: Vec<&'a str>,
     next: usize,
     /// The text ended in the middle of a command.
-    ran_out: bool,
+    is_incomplete: bool,
 }
 
 /// The scanner's state within one command.
@@ -170,7 +173,7 @@ struct Scan {
     quote: Option<Char>,
     heredoc: Option<Heredoc>,
     /// This is a shell command, so it may have been pasted from a web page.
-    is_shells: bool,
+    is_shell_command: bool,
     /// The first line has been read.
     has_started: bool,
 }
@@ -180,13 +183,13 @@ struct Heredoc {
     at: Position,
     tag: String,
     /// `<<-END`, which strips leading tabs from the body.
-    is_indented: bool,
+    strips_tabs: bool,
 }
 
 impl Heredoc {
     /// Returns a line of the body, or `None` for the line that ends it.
     fn content<'a>(&self, line: &'a str) -> Option<&'a str> {
-        let line = if self.is_indented { line.trim_start_matches('\t') } else { line };
+        let line = if self.strips_tabs { line.trim_start_matches('\t') } else { line };
         (line.trim_end() != self.tag).then_some(line)
     }
 }
@@ -194,15 +197,15 @@ impl Heredoc {
 /// Whether a line ends its command or continues on the next line.
 enum LineEnd {
     Command,
-    GoesOn,
+    Continues,
 }
 
 impl Reader<'_> {
     /// Reads the next item. Returns `Some(None)` for a blank line or a comment, and `None` at the end of the script.
-    fn item(&mut self) -> Result<Option<Option<Item>>, Error> {
+    fn read_item(&mut self) -> Result<Option<Option<Item>>, Error> {
         let Some(line) = self.lines.get(self.next) else { return Ok(None) };
-        let blanks = line.chars().take_while(|c| c.is_whitespace()).count();
-        let at = Position { line: self.next as u32 + 1, column: blanks as u32 + 1 };
+        let indent = line.chars().take_while(|c| c.is_whitespace()).count();
+        let at = Position { line: self.next as u32 + 1, column: indent as u32 + 1 };
         let rest = line.trim_start();
         if is_blank(rest) {
             self.next += 1;
@@ -217,33 +220,33 @@ impl Reader<'_> {
             self.next += 1;
             return Ok(Some(Some(Item::Command(verbatim(rest, at)))));
         }
-        self.command().map(|source| Some(Some(Item::Command(source))))
+        self.read_command().map(|source| Some(Some(Item::Command(source))))
     }
 
-    fn command(&mut self) -> Result<Source, Error> {
+    fn read_command(&mut self) -> Result<Source, Error> {
         let mut scan = Scan::new(self.lines[self.next]);
         loop {
             let (text, line) = (self.lines[self.next], self.next as u32 + 1);
             self.next += 1;
-            match scan.line(text, line, self.next == self.lines.len())? {
+            match scan.scan_line(text, line, self.next == self.lines.len())? {
                 LineEnd::Command => break,
-                LineEnd::GoesOn if self.next < self.lines.len() => {}
-                LineEnd::GoesOn => {
-                    self.ran_out = true;
+                LineEnd::Continues if self.next < self.lines.len() => {}
+                LineEnd::Continues => {
+                    self.is_incomplete = true;
                     let at = Position { line, column: text.chars().count() as u32 };
                     return Err(Error::new(at, "expected another line after `\\`, found the end of the script"));
                 }
             }
         }
         let stdin = match scan.heredoc.take() {
-            Some(heredoc) => Some((heredoc.at, self.heredoc(&heredoc)?)),
+            Some(heredoc) => Some((heredoc.at, self.read_heredoc(&heredoc)?)),
             None => None,
         };
         Ok(scan.finish(stdin))
     }
 
     /// Reads a heredoc's body, up to the line that contains only `tag`.
-    fn heredoc(&mut self, heredoc: &Heredoc) -> Result<String, Error> {
+    fn read_heredoc(&mut self, heredoc: &Heredoc) -> Result<String, Error> {
         let mut body = String::new();
         while let Some(line) = self.lines.get(self.next) {
             self.next += 1;
@@ -251,7 +254,7 @@ impl Reader<'_> {
             body.push_str(line);
             body.push('\n');
         }
-        self.ran_out = true;
+        self.is_incomplete = true;
         let Heredoc { at, tag, .. } = heredoc;
         Err(Error::new(*at, format!("missing end of `<<{tag}`: add a line that contains only `{tag}`")))
     }
@@ -259,19 +262,19 @@ impl Reader<'_> {
 
 /// Takes a line literally. It's input for a tool, so quotes, backslashes, and `#` have no special meaning.
 fn verbatim(line: &str, at: Position) -> Source {
-    let place = |column: usize| Position { column: at.column + column as u32, ..at };
-    let chars: Vec<Char> = line.chars().enumerate().map(|(column, c)| Char { c, at: place(column) }).collect();
-    Source { end: place(chars.len()), chars, stdin: None }
+    let position = |column: usize| Position { column: at.column + column as u32, ..at };
+    let chars: Vec<Char> = line.chars().enumerate().map(|(column, c)| Char { c, at: position(column) }).collect();
+    Source { end: position(chars.len()), chars, stdin: None }
 }
 
 impl Scan {
     /// Starts a command whose first line is `first`.
     fn new(first: &str) -> Self {
         // A shell command can have `<<END` in the middle of its line, even after `at 12s`.
-        let put_off = first.trim_start().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
-        let is_shells = pasted::is_for_shell(first)
-            || put_off.is_some_and(|(_, rest)| rest.contains("<<") && pasted::is_for_shell(rest));
-        Self { is_shells, ..Self::default() }
+        let scheduled = first.trim_start().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
+        let is_shell_command = pasted::is_for_shell(first)
+            || scheduled.is_some_and(|(_, rest)| rest.contains("<<") && pasted::is_for_shell(rest));
+        Self { is_shell_command, ..Self::default() }
     }
 
     /// Strips the prompt from a command's first line, or the indentation from a later one.
@@ -285,18 +288,18 @@ impl Scan {
         }
         // A shell shows `> ` before a continuation line. Before a flag, it can't be meant as a redirection.
         let flag = rest.strip_prefix("> ").map(str::trim_start);
-        flag.filter(|flag| self.is_shells && flag.starts_with('-')).unwrap_or(rest)
+        flag.filter(|flag| self.is_shell_command && flag.starts_with('-')).unwrap_or(rest)
     }
 
-    fn line(&mut self, whole: &str, line: u32, is_last: bool) -> Result<LineEnd, Error> {
-        let text: Vec<char> = whole.chars().map(|c| if self.is_shells { pasted::plain(c) } else { c }).collect();
-        let mut i = text.len() - self.without_margin(whole).chars().count();
+    fn scan_line(&mut self, raw_line: &str, line: u32, is_last: bool) -> Result<LineEnd, Error> {
+        let text: Vec<char> = raw_line.chars().map(|c| if self.is_shell_command { pasted::plain(c) } else { c }).collect();
+        let mut i = text.len() - self.without_margin(raw_line).chars().count();
         while i < text.len() {
-            let here = Char { c: text[i], at: Position { line, column: i as u32 + 1 } };
+            let current = Char { c: text[i], at: Position { line, column: i as u32 + 1 } };
             let after = &text[i + 1..];
-            match (self.quote, here.c) {
+            match (self.quote, current.c) {
                 (None, '#') if self.at_word_start() => break,
-                (None, '<') if self.is_shells && after.starts_with(&['<', '<']) => {
+                (None, '<') if self.is_shell_command && after.starts_with(&['<', '<']) => {
                     // `<<<` starts a here-string, not a heredoc.
                     for n in 0..3 {
                         self.push(Char { c: '<', at: Position { line, column: (i + n) as u32 + 1 } })?;
@@ -304,44 +307,44 @@ impl Scan {
                     i += 3;
                     continue;
                 }
-                (None, '<') if (self.is_shells || self.at_word_start()) && after.first() == Some(&'<') => {
-                    i += self.heredoc_tag(here.at, after)?;
+                (None, '<') if (self.is_shell_command || self.at_word_start()) && after.first() == Some(&'<') => {
+                    i += self.read_heredoc_tag(current.at, after)?;
                     continue;
                 }
-                (None, '\\') if after.is_empty() => return Ok(LineEnd::GoesOn),
-                (Some(Char { c: '"', .. }), '\\') if self.is_shells && after.is_empty() => return Ok(LineEnd::GoesOn),
-                (None, '\\') if self.is_shells && after.iter().all(|c| c.is_whitespace()) => {
-                    return Ok(LineEnd::GoesOn);
+                (None, '\\') if after.is_empty() => return Ok(LineEnd::Continues),
+                (Some(Char { c: '"', .. }), '\\') if self.is_shell_command && after.is_empty() => return Ok(LineEnd::Continues),
+                (None, '\\') if self.is_shell_command && after.iter().all(|c| c.is_whitespace()) => {
+                    return Ok(LineEnd::Continues);
                 }
                 (None, '\\') if after.iter().all(|c| c.is_whitespace()) => {
                     let message = "invalid whitespace after `\\`: remove it to continue the command on the next line";
-                    return Err(Error::new(here.at, message));
+                    return Err(Error::new(current.at, message));
                 }
                 (None, '\\') | (Some(Char { c: '"', .. }), '\\') if !after.is_empty() => {
-                    self.push(here)?;
+                    self.push(current)?;
                     i += 1;
                     self.push(Char { c: text[i], at: Position { line, column: i as u32 + 1 } })?;
                     i += 1;
                     continue;
                 }
-                (None, c) if self.is_shells && self.at_word_start() && pasted::is_long_dash(c) => {
-                    self.push(Char { c: '-', ..here })?;
-                    self.push(Char { c: '-', ..here })?;
+                (None, c) if self.is_shell_command && self.at_word_start() && pasted::is_long_dash(c) => {
+                    self.push(Char { c: '-', ..current })?;
+                    self.push(Char { c: '-', ..current })?;
                     i += 1;
                     continue;
                 }
-                (None, '"' | '\'') => self.quote = Some(here),
+                (None, '"' | '\'') => self.quote = Some(current),
                 (Some(open), c) if open.c == c => self.quote = None,
                 _ => {}
             }
-            self.push(here)?;
+            self.push(current)?;
             i += 1;
         }
         match self.quote {
             // As in a shell, a quoted string can span lines.
-            Some(_) if self.is_shells && !is_last => {
+            Some(_) if self.is_shell_command && !is_last => {
                 self.push(Char { c: '\n', at: Position { line, column: text.len() as u32 + 1 } })?;
-                Ok(LineEnd::GoesOn)
+                Ok(LineEnd::Continues)
             }
             Some(open) => {
                 Err(Error::new(open.at, format!("missing closing quote: add {} before the end of the line", open.c)))
@@ -352,11 +355,11 @@ impl Scan {
 
     fn push(&mut self, c: Char) -> Result<(), Error> {
         match &self.heredoc {
-            Some(Heredoc { tag, .. }) if !self.is_shells && !c.c.is_whitespace() => Err(Error::new(
+            Some(Heredoc { tag, .. }) if !self.is_shell_command && !c.c.is_whitespace() => Err(Error::new(
                 c.at,
                 format!("unexpected `{}` after `<<{tag}`: `<<{tag}` must come last in the command", c.c),
             )),
-            Some(_) if !self.is_shells => Ok(()),
+            Some(_) if !self.is_shell_command => Ok(()),
             _ => {
                 self.chars.push(c);
                 Ok(())
@@ -365,17 +368,17 @@ impl Scan {
     }
 
     fn at_word_start(&self) -> bool {
-        (self.heredoc.is_some() && !self.is_shells) || self.chars.last().is_none_or(|last| last.c.is_whitespace())
+        (self.heredoc.is_some() && !self.is_shell_command) || self.chars.last().is_none_or(|last| last.c.is_whitespace())
     }
 
     /// Reads `<<TAG`, whose first `<` is at `at`, and returns its length.
-    fn heredoc_tag(&mut self, at: Position, after: &[char]) -> Result<usize, Error> {
-        let is_indented = self.is_shells && after.get(1) == Some(&'-');
-        let blanks = after[1..].iter().skip(usize::from(is_indented)).take_while(|c| self.is_shells && **c == ' ');
-        let start = 1 + usize::from(is_indented) + blanks.count();
+    fn read_heredoc_tag(&mut self, at: Position, after: &[char]) -> Result<usize, Error> {
+        let strips_tabs = self.is_shell_command && after.get(1) == Some(&'-');
+        let spaces = after[1..].iter().skip(usize::from(strips_tabs)).take_while(|c| self.is_shell_command && **c == ' ');
+        let start = 1 + usize::from(strips_tabs) + spaces.count();
         // Shells allow a quoted tag, which turns off variable expansion.
-        let quote = after.get(start).filter(|c| self.is_shells && matches!(c, '"' | '\'')).is_some();
-        let word = after[start + usize::from(quote)..].iter();
+        let is_quoted = after.get(start).filter(|c| self.is_shell_command && matches!(c, '"' | '\'')).is_some();
+        let word = after[start + usize::from(is_quoted)..].iter();
         let tag: String = word.take_while(|c| c.is_ascii_alphanumeric() || **c == '_').collect();
         if tag.is_empty() {
             return Err(Error::new(
@@ -389,8 +392,8 @@ impl Scan {
                 format!("unexpected second heredoc `<<{tag}`: a command has only one standard input"),
             ));
         }
-        let length = 1 + start + 2 * usize::from(quote) + tag.len();
-        self.heredoc = Some(Heredoc { at, tag, is_indented });
+        let length = 1 + start + 2 * usize::from(is_quoted) + tag.len();
+        self.heredoc = Some(Heredoc { at, tag, strips_tabs });
         Ok(length)
     }
 
@@ -398,8 +401,8 @@ impl Scan {
         while self.chars.last().is_some_and(|last| last.c.is_whitespace()) {
             self.chars.pop();
         }
-        let blanks = self.chars.iter().take_while(|c| c.c.is_whitespace()).count();
-        self.chars.drain(..blanks);
+        let indent = self.chars.iter().take_while(|c| c.c.is_whitespace()).count();
+        self.chars.drain(..indent);
         let end = match (self.chars.last(), &stdin) {
             (Some(last), _) => Position { line: last.at.line, column: last.at.column + 1 },
             (None, Some((at, _))) => *at,

@@ -4,7 +4,7 @@
 //! encoding. Each subject or ID is looked up in the registry once, and the client blocks until the registry responds.
 
 use crate::base::{ConnId, Endpoint, Json, SimDuration, SimTime, SortedMap};
-use crate::client::config::{boolean, int, invalid};
+use crate::client::config::{parse_boolean, parse_int, invalid};
 use crate::client::{ConfigError, HttpCall, HttpError};
 use crate::machine::logging::Value;
 use crate::machine::{Ctx, Input};
@@ -53,19 +53,19 @@ impl AvroConfig {
         match (PARTS.iter().position(|known| *known == part).map(|n| &mut self.parts[n]), rest) {
             (Some(source), "schema") => {
                 let schema =
-                    Schema::parse(value).map_err(|why| ConfigError(format!("{name} is no Avro schema: {why}")))?;
+                    Schema::parse(value).map_err(|reason| ConfigError(format!("{name} is no Avro schema: {reason}")))?;
                 *source = Some(Source::Text(schema.text().to_owned()));
             }
-            (Some(source), "schema.id") => *source = Some(Source::Id(int(name, value, 0, i32::MAX)?)),
+            (Some(source), "schema.id") => *source = Some(Source::Id(parse_int(name, value, 0, i32::MAX)?)),
             (Some(source), _) if rest.eq_ignore_ascii_case(codec) => {
                 let is_avro = value == if codec == "Serializer" { AVRO_SERIALIZER } else { AVRO_DESERIALIZER };
                 *source = is_avro.then(|| source.take().unwrap_or(Source::Any));
                 return Ok(is_avro);
             }
-            _ if name == "auto.register.schemas" => self.only_looks_up = !boolean(name, value)?,
+            _ if name == "auto.register.schemas" => self.only_looks_up = !parse_boolean(name, value)?,
             _ if name == "schema.registry.url" => {
                 let url = Url::parse(value.split(',').next().unwrap_or_default());
-                self.registry = Some(url.map_err(|why| invalid(name, value, &why))?.endpoint);
+                self.registry = Some(url.map_err(|reason| invalid(name, value, &reason))?.endpoint);
             }
             _ => return Ok(false),
         }
@@ -91,7 +91,7 @@ pub fn uses_avro(config: &AvroConfig) -> bool {
 pub(super) struct Codec {
     config: AvroConfig,
     /// The configured key and value schemas.
-    own: [Option<Arc<Schema>>; 2],
+    configured_schemas: [Option<Arc<Schema>>; 2],
     /// The ID of the configured schema in each subject.
     ids: SortedMap<String, i32>,
     schemas: SortedMap<i32, Arc<Schema>>,
@@ -103,7 +103,7 @@ pub(super) struct Codec {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RegistryLookup {
-    IdIn(String),
+    IdForSubject(String),
     Schema(i32),
 }
 
@@ -111,7 +111,7 @@ enum RegistryLookup {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum CodecError {
     /// Waiting for the registry.
-    Waits,
+    Pending,
     /// A permanent failure, with the failing part and the reason.
     Failed(&'static str, String),
 }
@@ -121,16 +121,16 @@ type FailureOrPending = Option<String>;
 
 impl Codec {
     /// Creates a codec, or returns `None` if neither the key nor the value uses Avro.
-    pub(super) fn of(config: &AvroConfig) -> Option<Box<Self>> {
+    pub(super) fn from_config(config: &AvroConfig) -> Option<Box<Self>> {
         if !uses_avro(config) {
             return None;
         }
-        let own = config.parts.each_ref().map(|source| match source {
+        let configured_schemas = config.parts.each_ref().map(|source| match source {
             Some(Source::Text(text)) => Schema::parse(text).ok().map(Arc::new),
             _ => None,
         });
         let (ids, schemas) = (SortedMap::new(), SortedMap::new());
-        Some(Box::new(Self { config: config.clone(), own, ids, schemas, call: None, failure: None }))
+        Some(Box::new(Self { config: config.clone(), configured_schemas, ids, schemas, call: None, failure: None }))
     }
 
     /// Java's `Deserializers`, with arbitrary hash codes. A part that doesn't use Avro is read as text.
@@ -154,85 +154,85 @@ impl Codec {
 
     /// Handles any of the client's inputs. Returns `true` if the input was only for the codec.
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) -> bool {
-        let is_own =
+        let is_for_codec =
             matches!(input, Input::Connected(c) | Input::Disconnected(c) | Input::Received(c, _) if self.owns(*c));
         if let Some(outcome) = self.call.as_mut().and_then(|(_, call)| call.handle(input, ctx)) {
-            let (question, _) = self.call.take().expect("the call just completed");
-            let learned = outcome.map_err(unanswered).and_then(|response| self.learn(&question, &response));
-            self.failure = learned.err().map(|why| (question, ctx.now(), why));
+            let (lookup, _) = self.call.take().expect("the call just completed");
+            let result = outcome.map_err(http_error_message).and_then(|response| self.handle_lookup_response(&lookup, &response));
+            self.failure = result.err().map(|reason| (lookup, ctx.now(), reason));
         }
-        is_own
+        is_for_codec
     }
 
-    fn learn(&mut self, question: &RegistryLookup, response: &HttpResponse) -> Result<(), String> {
+    fn handle_lookup_response(&mut self, lookup: &RegistryLookup, response: &HttpResponse) -> Result<(), String> {
         let body = Json::parse(&response.text())?;
         let text = |name: &str| body.field(name).and_then(Json::text).unwrap_or_default();
         let number = |name: &str| body.field(name).and_then(Json::integer).unwrap_or(-1) as i32;
-        match question {
+        match lookup {
             _ if response.status != 200 => {
                 return Err(format!("{}; error code: {}", text("message"), number("error_code")));
             }
-            RegistryLookup::IdIn(subject) => drop(self.ids.insert(subject.clone(), number("id"))),
+            RegistryLookup::IdForSubject(subject) => drop(self.ids.insert(subject.clone(), number("id"))),
             RegistryLookup::Schema(id) => drop(self.schemas.insert(*id, Arc::new(Schema::parse(text("schema"))?))),
         }
         Ok(())
     }
 
     /// Starts a registry lookup, unless the same lookup just failed or another one is in flight.
-    fn ask(&mut self, question: RegistryLookup, request: HttpRequest, ctx: &mut Ctx<'_>) -> FailureOrPending {
-        if let Some((.., why)) = self.failure.take_if(|(failed, at, _)| *failed == question && *at == ctx.now()) {
-            return Some(why);
+    fn start_lookup(&mut self, lookup: RegistryLookup, request: HttpRequest, ctx: &mut Ctx<'_>) -> FailureOrPending {
+        if let Some((.., reason)) = self.failure.take_if(|(failed, at, _)| *failed == lookup && *at == ctx.now()) {
+            return Some(reason);
         }
         if self.call.is_none() {
             let registry = self.config.registry.clone().unwrap_or(Endpoint { host: "localhost".into(), port: 8081 });
-            self.call = Some((question, HttpCall::start(&registry, request, TIMEOUT, ctx)));
+            self.call = Some((lookup, HttpCall::start(&registry, request, TIMEOUT, ctx)));
         }
         None
     }
 
-    fn schema(&mut self, id: i32, ctx: &mut Ctx<'_>) -> Result<Arc<Schema>, FailureOrPending> {
+    fn fetch_schema(&mut self, id: i32, ctx: &mut Ctx<'_>) -> Result<Arc<Schema>, FailureOrPending> {
         if let Some(schema) = self.schemas.get(&id) {
             return Ok(schema.clone());
         }
-        let why = self.ask(RegistryLookup::Schema(id), HttpRequest::new("GET", &format!("/schemas/ids/{id}")), ctx);
-        Err(why.map(|why| format!("Error retrieving Avro schema for id {id}: {why}")))
+        let failure = self.start_lookup(RegistryLookup::Schema(id), HttpRequest::new("GET", &format!("/schemas/ids/{id}")), ctx);
+        Err(failure.map(|reason| format!("Error retrieving Avro schema for id {id}: {reason}")))
     }
 
-    fn id(&mut self, subject: String, schema: &Schema, ctx: &mut Ctx<'_>) -> Result<i32, FailureOrPending> {
+    fn fetch_schema_id(&mut self, subject: String, schema: &Schema, ctx: &mut Ctx<'_>) -> Result<i32, FailureOrPending> {
         if let Some(id) = self.ids.get(&subject) {
             return Ok(*id);
         }
-        let (path, doing) = if self.config.only_looks_up { ("", "retrieving") } else { ("/versions", "registering") };
+        let (path, action) = if self.config.only_looks_up { ("", "retrieving") } else { ("/versions", "registering") };
         let request = HttpRequest::new("POST", &format!("/subjects/{}{path}", percent_encoded(&subject)));
         let request = request.with_json(&Json::object([("schema", schema.text().into())]));
-        let why = self.ask(RegistryLookup::IdIn(subject), request, ctx);
-        Err(why.map(|why| format!("Error {doing} Avro schema: {why}")))
+        let failure = self.start_lookup(RegistryLookup::IdForSubject(subject), request, ctx);
+        Err(failure.map(|reason| format!("Error {action} Avro schema: {reason}")))
     }
 
-    /// Serializes a record. For a workload record, `made_up` is its number, and the values are generated from the
+    /// Serializes a record. For a workload record, `generated_number` is its number, and the values are generated from the
     /// schemas.
     pub(super) fn serialize(
         &mut self,
         topic: &str,
         record: &Record,
-        made_up: Option<u64>,
+        generated_number: Option<u64>,
         ctx: &mut Ctx<'_>,
     ) -> Result<Record, CodecError> {
         // Preserve ordering: not even a tombstone may overtake a waiting record.
         if self.call.is_some() {
-            return Err(CodecError::Waits);
+            return Err(CodecError::Pending);
         }
         self.convert(record, &mut |codec, part, bytes| {
-            let (schema, id) = match (codec.own[part].clone(), &codec.config.parts[part]) {
+            let (schema, id) = match (codec.configured_schemas[part].clone(), &codec.config.parts[part]) {
                 (Some(schema), _) => (schema, None),
-                (None, &Some(Source::Id(id))) => (codec.schema(id, ctx)?, Some(id)),
+                (None, &Some(Source::Id(id))) => (codec.fetch_schema(id, ctx)?, Some(id)),
                 _ => return Err(Some("no schema is given".into())),
             };
             let text = String::from_utf8_lossy(bytes);
-            let value = made_up.map_or_else(|| Json::parse(&text), |number| Ok(schema.sample(number)));
-            let wrong = |why| format!("Error deserializing json {text} to Avro of schema {}: {why}", schema.name());
-            let value = value.and_then(|value| schema.encode(&value)).map_err(wrong)?;
-            let id = id.map_or_else(|| codec.id(format!("{topic}-{}", PARTS[part]), &schema, ctx), Ok)?;
+            let value = generated_number.map_or_else(|| Json::parse(&text), |number| Ok(schema.sample(number)));
+            let error_message = |reason| format!("Error deserializing json {text} to Avro of schema {}: {reason}", schema.name());
+            let value = value.and_then(|value| schema.encode(&value)).map_err(error_message)?;
+            let id = id.map_or_else(|| codec.fetch_schema_id(format!("{topic}-{}", PARTS[part]), &schema, ctx), Ok)?;
             Ok(framed(id, &value))
         })
     }
@@ -241,27 +241,27 @@ impl Codec {
     pub(super) fn deserialize(&mut self, record: &Record, ctx: &mut Ctx<'_>) -> Result<Record, CodecError> {
         self.convert(record, &mut |codec, part, bytes| {
             let (id, value) = unframed(bytes).ok_or_else(|| "Unknown magic byte!".to_owned())?;
-            let writer = codec.schema(id, ctx)?;
+            let writer = codec.fetch_schema(id, ctx)?;
             let reader = match codec.config.parts[part] {
-                Some(Source::Id(id)) => Some(codec.schema(id, ctx)?),
-                _ => codec.own[part].clone(),
+                Some(Source::Id(id)) => Some(codec.fetch_schema(id, ctx)?),
+                _ => codec.configured_schemas[part].clone(),
             };
-            let wrong = |why: String| format!("Error deserializing Avro message for id {id}: {why}");
+            let error_message = |reason: String| format!("Error deserializing Avro message for id {id}: {reason}");
             if let Some(reason) = reader.and_then(|reader| reader.cannot_read(&writer).into_iter().next()) {
-                return Err(Some(wrong(reason.to_string())));
+                return Err(Some(error_message(reason.to_string())));
             }
-            Ok(writer.decode(value, Unions::Named).map_err(wrong)?.0.to_string().into())
+            Ok(writer.decode(value, Unions::Named).map_err(error_message)?.0.to_string().into())
         })
     }
 
-    /// Applies `change` to each non-null part that uses Avro.
-    fn convert(&mut self, record: &Record, change: &mut Change<'_>) -> Result<Record, CodecError> {
+    /// Applies `converter` to each non-null part that uses Avro.
+    fn convert(&mut self, record: &Record, converter: &mut PartConverter<'_>) -> Result<Record, CodecError> {
         let mut record = record.clone();
         for (part, bytes) in [&mut record.key, &mut record.value].into_iter().enumerate() {
             if let Some(bytes) = bytes.as_mut().filter(|_| self.config.parts[part].is_some()) {
-                let stopped =
-                    |why: FailureOrPending| why.map_or(CodecError::Waits, |why| CodecError::Failed(PARTS[part], why));
-                *bytes = change(self, part, bytes).map_err(stopped)?;
+                let to_codec_error =
+                    |reason: FailureOrPending| reason.map_or(CodecError::Pending, |reason| CodecError::Failed(PARTS[part], reason));
+                *bytes = converter(self, part, bytes).map_err(to_codec_error)?;
             }
         }
         Ok(record)
@@ -269,10 +269,10 @@ impl Codec {
 }
 
 /// Converts the bytes of a key (0) or a value (1).
-type Change<'a> = dyn FnMut(&mut Codec, usize, &[u8]) -> Result<Bytes, FailureOrPending> + 'a;
+type PartConverter<'a> = dyn FnMut(&mut Codec, usize, &[u8]) -> Result<Bytes, FailureOrPending> + 'a;
 
 /// Returns Java's message for an HTTP failure.
-fn unanswered(error: HttpError) -> String {
+fn http_error_message(error: HttpError) -> String {
     match error {
         HttpError::Refused => "Connection refused",
         HttpError::Closed => "Unexpected end of file from server",

@@ -82,7 +82,7 @@ impl Default for CommonClientConfigs {
 }
 
 /// Configs that aren't simulated. Only Kafka's default value is accepted.
-const DEFAULTS: [(&str, &str); 9] = [
+const UNSIMULATED_DEFAULTS: [(&str, &str); 9] = [
     ("client.dns.lookup", "use_all_dns_ips"),
     ("connections.max.idle.ms", "540000"),
     ("enable.metrics.push", "true"),
@@ -95,7 +95,7 @@ const DEFAULTS: [(&str, &str); 9] = [
 ];
 
 /// The other configs common to all clients. SASL and TLS configs are recognized by their prefix.
-const COMMON: [&str; 15] = [
+const COMMON_CONFIG_NAMES: [&str; 15] = [
     "bootstrap.servers",
     "client.id",
     "config.providers",
@@ -113,11 +113,10 @@ const COMMON: [&str; 15] = [
     "security.providers",
 ];
 
-/// The configs specific to one kind of client.
-pub(super) struct OwnConfigs {
+pub(super) struct ClientSpecificConfigs {
     pub(super) names: &'static [&'static str],
     /// Configs that aren't simulated, with Kafka's defaults.
-    pub(super) defaults: &'static [(&'static str, &'static str)],
+    pub(super) unsimulated_defaults: &'static [(&'static str, &'static str)],
     /// `Serializer` or `Deserializer`.
     pub(super) codec: &'static str,
 }
@@ -143,46 +142,46 @@ const CODECS: [(&str, bool); 13] = [
 impl CommonClientConfigs {
     /// Sets a config that isn't specific to one kind of client. Fails if Kafka would reject the value, the config isn't
     /// simulated, or the name is unknown.
-    pub(super) fn set(&mut self, name: &str, value: &str, own: &OwnConfigs) -> Result<(), ConfigError> {
-        if self.set_own(name, value)? || DEFAULTS.iter().chain(own.defaults).any(|known| *known == (name, value)) {
+    pub(super) fn set(&mut self, name: &str, value: &str, specific: &ClientSpecificConfigs) -> Result<(), ConfigError> {
+        if self.set_common(name, value)? || UNSIMULATED_DEFAULTS.iter().chain(specific.unsimulated_defaults).any(|known| *known == (name, value)) {
             return Ok(());
         }
-        if self.avro.set(name, value, own.codec)? {
+        if self.avro.set(name, value, specific.codec)? {
             return Ok(());
         }
         if let Some(("key" | "value", codec)) = name.split_once('.')
-            && codec == own.codec.to_lowercase()
+            && codec == specific.codec.to_lowercase()
         {
-            return check_codec(name, value, own.codec);
+            return check_codec(name, value, specific.codec);
         }
-        let names = || COMMON.into_iter().chain(DEFAULTS.map(|(name, _)| name)).chain(own.names.iter().copied());
+        let names = || COMMON_CONFIG_NAMES.into_iter().chain(UNSIMULATED_DEFAULTS.map(|(name, _)| name)).chain(specific.names.iter().copied());
         if names().any(|known| known == name) || name.starts_with("sasl.") || name.starts_with("ssl.") {
-            return Err(not_built(name, value));
+            return Err(unsimulated_error(name, value));
         }
-        let near = nearest(name, &names().collect::<Vec<_>>()).map(|near| format!("; did you mean {near}?"));
-        Err(ConfigError(format!("Kafka 4.1 has no config {name} for this client{}", near.unwrap_or_default())))
+        let suggestion = nearest(name, &names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
+        Err(ConfigError(format!("Kafka 4.1 has no config {name} for this client{}", suggestion.unwrap_or_default())))
     }
 
     /// Sets one of this struct's configs and returns whether `name` was one. Fails if Kafka would reject the value.
-    pub(super) fn set_own(&mut self, name: &str, value: &str) -> Result<bool, ConfigError> {
+    pub(super) fn set_common(&mut self, name: &str, value: &str) -> Result<bool, ConfigError> {
         match name {
             "client.id" => {
                 check_length(name, Some(value))?;
                 self.client_id = Some(value.into());
             }
-            "request.timeout.ms" => self.request_timeout = int_millis(name, value)?,
-            "retry.backoff.ms" => self.retry_backoff = millis(name, value)?,
-            "retry.backoff.max.ms" => self.retry_backoff_max = millis(name, value)?,
+            "request.timeout.ms" => self.request_timeout = parse_int_millis(name, value)?,
+            "retry.backoff.ms" => self.retry_backoff = parse_millis(name, value)?,
+            "retry.backoff.max.ms" => self.retry_backoff_max = parse_millis(name, value)?,
             "reconnect.backoff.ms" => {
-                self.reconnect_backoff = millis(name, value)?;
+                self.reconnect_backoff = parse_millis(name, value)?;
                 self.given_reconnect_backoff_max.get_or_insert(self.reconnect_backoff);
             }
-            "reconnect.backoff.max.ms" => self.given_reconnect_backoff_max = Some(millis(name, value)?),
-            "metadata.max.age.ms" => self.metadata_max_age = millis(name, value)?,
-            "metadata.recovery.strategy" => self.rebootstrap = is_rebootstrap(name, value)?,
-            "metadata.recovery.rebootstrap.trigger.ms" => self.rebootstrap_trigger = millis(name, value)?,
-            "bootstrap.servers" => self.bootstrap = endpoints(name, value)?,
-            "security.protocol" => self.uses_sasl = is_sasl(name, value)?,
+            "reconnect.backoff.max.ms" => self.given_reconnect_backoff_max = Some(parse_millis(name, value)?),
+            "metadata.max.age.ms" => self.metadata_max_age = parse_millis(name, value)?,
+            "metadata.recovery.strategy" => self.rebootstrap = parse_is_rebootstrap(name, value)?,
+            "metadata.recovery.rebootstrap.trigger.ms" => self.rebootstrap_trigger = parse_millis(name, value)?,
+            "bootstrap.servers" => self.bootstrap = parse_endpoints(name, value)?,
+            "security.protocol" => self.uses_sasl = parse_is_sasl(name, value)?,
             "sasl.mechanism" => self.sasl_mechanism = Some(value.trim().into()),
             "sasl.jaas.config" => self.sasl_jaas_config = Some(value.into()),
             _ => return Ok(false),
@@ -197,7 +196,7 @@ impl CommonClientConfigs {
         }
         let name = self.sasl_mechanism.as_deref().unwrap_or("GSSAPI");
         let mechanism = Mechanism::named(name).ok_or_else(|| {
-            ConfigError(format!("{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", not_built("sasl.mechanism", name)))
+            ConfigError(format!("{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", unsimulated_error("sasl.mechanism", name)))
         })?;
         let missing = "Could not find a 'KafkaClient' entry in the JAAS configuration. System property \
                        'java.security.auth.login.config' is not set";
@@ -208,7 +207,7 @@ impl CommonClientConfigs {
 
     /// Sets `bootstrap.servers`. Fails on an invalid address.
     pub fn set_servers(&mut self, servers: &str) -> Result<(), ConfigError> {
-        self.set_own("bootstrap.servers", servers).map(drop)
+        self.set_common("bootstrap.servers", servers).map(drop)
     }
 
     /// Returns the effective `reconnect.backoff.max.ms`.
@@ -235,8 +234,8 @@ impl CommonClientConfigs {
 }
 
 /// Builds Kafka's `ConfigException` message for an invalid value.
-pub(super) fn invalid(name: &str, value: &str, why: &str) -> ConfigError {
-    ConfigError(format!("Invalid value {value} for configuration {name}: {why}"))
+pub(super) fn invalid(name: &str, value: &str, reason: &str) -> ConfigError {
+    ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"))
 }
 
 /// Rejects a config value that is sent in requests and is too long for the protocol.
@@ -252,7 +251,7 @@ pub(super) fn check_length(name: &str, value: Option<&str>) -> Result<(), Config
 }
 
 /// Builds the error for a real Kafka config that isn't simulated.
-pub(super) fn not_built(name: &str, value: &str) -> ConfigError {
+pub(super) fn unsimulated_error(name: &str, value: &str) -> ConfigError {
     ConfigError(format!("{name}={value} isn't simulated"))
 }
 
@@ -263,31 +262,31 @@ fn check_codec(name: &str, value: &str, codec: &str) -> Result<(), ConfigError> 
     match CODECS.iter().find(|(known, _)| Some(*known) == class) {
         None => Err(invalid(name, value, &format!("Class {value} could not be found."))),
         Some((_, keeps_text)) if *keeps_text || codec == "Deserializer" => Ok(()),
-        Some(_) => Err(not_built(name, value)),
+        Some(_) => Err(unsimulated_error(name, value)),
     }
 }
 
 /// Parses an `INT` config within bounds (`ConfigDef.Range`).
-pub(super) fn int(name: &str, value: &str, least: i32, most: i32) -> Result<i32, ConfigError> {
+pub(super) fn parse_int(name: &str, value: &str, min: i32, max: i32) -> Result<i32, ConfigError> {
     match value.parse::<i32>() {
         Err(_) => Err(invalid(name, value, "Not a number of type INT")),
-        Ok(number) if number < least => Err(invalid(name, value, &format!("Value must be at least {least}"))),
-        Ok(number) if number > most => Err(invalid(name, value, &format!("Value must be no more than {most}"))),
+        Ok(number) if number < min => Err(invalid(name, value, &format!("Value must be at least {min}"))),
+        Ok(number) if number > max => Err(invalid(name, value, &format!("Value must be no more than {max}"))),
         Ok(number) => Ok(number),
     }
 }
 
 /// Parses a `LONG` config.
-pub(super) fn long(name: &str, value: &str, least: i64) -> Result<i64, ConfigError> {
+pub(super) fn parse_long(name: &str, value: &str, min: i64) -> Result<i64, ConfigError> {
     match value.parse::<i64>() {
         Err(_) => Err(invalid(name, value, "Not a number of type LONG")),
-        Ok(number) if number < least => Err(invalid(name, value, &format!("Value must be at least {least}"))),
+        Ok(number) if number < min => Err(invalid(name, value, &format!("Value must be at least {min}"))),
         Ok(number) => Ok(number),
     }
 }
 
 /// Parses a `BOOLEAN` config.
-pub(super) fn boolean(name: &str, value: &str) -> Result<bool, ConfigError> {
+pub(super) fn parse_boolean(name: &str, value: &str) -> Result<bool, ConfigError> {
     match value {
         _ if value.eq_ignore_ascii_case("true") => Ok(true),
         _ if value.eq_ignore_ascii_case("false") => Ok(false),
@@ -295,22 +294,22 @@ pub(super) fn boolean(name: &str, value: &str) -> Result<bool, ConfigError> {
     }
 }
 
-/// Checks that a value is one of `words` (`ConfigDef.ValidString`).
-pub(super) fn one_of(name: &str, value: &str, words: &[&str]) -> Result<(), ConfigError> {
-    match words.contains(&value) {
+/// Checks that a value is one of `allowed` (`ConfigDef.ValidString`).
+pub(super) fn check_one_of(name: &str, value: &str, allowed: &[&str]) -> Result<(), ConfigError> {
+    match allowed.contains(&value) {
         true => Ok(()),
-        false => Err(invalid(name, value, &format!("String must be one of: {}", words.join(", ")))),
+        false => Err(invalid(name, value, &format!("String must be one of: {}", allowed.join(", ")))),
     }
 }
 
 /// Parses a `LONG` duration in milliseconds, capped at about 136 years.
-pub(super) fn millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
-    let number = long(name, value, 0)? as u64;
+pub(super) fn parse_millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
+    let number = parse_long(name, value, 0)? as u64;
     Ok(SimDuration::from_millis(number.min(u64::from(u32::MAX) * 1_000)))
 }
 
 /// Parses `metadata.recovery.strategy`.
-pub(super) fn is_rebootstrap(name: &str, value: &str) -> Result<bool, ConfigError> {
+pub(super) fn parse_is_rebootstrap(name: &str, value: &str) -> Result<bool, ConfigError> {
     match value.to_ascii_lowercase().as_str() {
         "rebootstrap" => Ok(true),
         "none" => Ok(false),
@@ -319,25 +318,25 @@ pub(super) fn is_rebootstrap(name: &str, value: &str) -> Result<bool, ConfigErro
 }
 
 /// Parses `security.protocol`.
-fn is_sasl(name: &str, value: &str) -> Result<bool, ConfigError> {
+fn parse_is_sasl(name: &str, value: &str) -> Result<bool, ConfigError> {
     match value.trim().to_ascii_uppercase().as_str() {
         "PLAINTEXT" => Ok(false),
         "SASL_PLAINTEXT" => Ok(true),
-        "SSL" | "SASL_SSL" => Err(not_built(name, value)),
+        "SSL" | "SASL_SSL" => Err(unsimulated_error(name, value)),
         _ => {
-            let why = "String must be one of (case insensitive): SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT";
-            Err(invalid(name, value, why))
+            let reason = "String must be one of (case insensitive): SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT";
+            Err(invalid(name, value, reason))
         }
     }
 }
 
 /// Parses an `INT` duration in milliseconds.
-pub(super) fn int_millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
-    Ok(SimDuration::from_millis(int(name, value, 0, i32::MAX)? as u64))
+pub(super) fn parse_int_millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
+    Ok(SimDuration::from_millis(parse_int(name, value, 0, i32::MAX)? as u64))
 }
 
 /// Parses `host:port,host:port` (`ClientUtils.parseAndValidateAddresses`).
-pub(super) fn endpoints(name: &str, value: &str) -> Result<Vec<Endpoint>, ConfigError> {
+pub(super) fn parse_endpoints(name: &str, value: &str) -> Result<Vec<Endpoint>, ConfigError> {
     let endpoint = |url: &str| {
         // A listener name before `://` is ignored, and an empty host is the local machine.
         let address = url.split_once("://").map_or(url, |(_, address)| address);

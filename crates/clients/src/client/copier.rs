@@ -19,7 +19,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The poll timeout. Kafka's copier loops on 200 ms polls, which is indistinguishable from one long poll.
-const POLL: SimDuration = SimDuration::from_secs(3_600);
+const POLL_TIMEOUT: SimDuration = SimDuration::from_secs(3_600);
 
 #[derive(Clone, Debug)]
 pub struct Copier {
@@ -29,11 +29,11 @@ pub struct Copier {
     producer: Producer,
     stage: Stage,
     /// Records from the last poll that haven't been forwarded yet.
-    in_hand: VecDeque<ConsumerRecord>,
+    unforwarded: VecDeque<ConsumerRecord>,
     /// The consumer's processed count when records were last forwarded.
-    followed: u64,
+    last_processed_count: u64,
     /// The first offset read from each partition in this transaction.
-    first: SortedMap<TopicPartition, i64>,
+    first_offsets: SortedMap<TopicPartition, i64>,
     /// The number of records written in this transaction.
     written: u64,
     /// Whether to exit once this transaction ends.
@@ -64,16 +64,16 @@ impl Copier {
             producer: Producer::new(name, &config.to, config.producer.clone(), None, bootstrap),
             config,
             stage: Stage::Starting,
-            in_hand: VecDeque::new(),
-            followed: 0,
-            first: SortedMap::new(),
+            unforwarded: VecDeque::new(),
+            last_processed_count: 0,
+            first_offsets: SortedMap::new(),
             written: 0,
             closing: false,
         }
     }
 
     /// Returns a new, unstarted copier with `changes` applied. Fails if the resulting config is invalid.
-    pub fn again(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+    pub fn with_changes(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
         Ok(Self::new(&self.name, changes.config(Some(&self.config))?, bootstrap))
     }
 
@@ -93,13 +93,13 @@ impl Copier {
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         match self.stage {
             // The first transaction starts with `initTransactions`. Java's consumer does nothing until it's polled.
-            Stage::Starting => process::give(&mut [&mut self.producer], &input, ctx),
-            _ => process::give(&mut [&mut self.consumer, &mut self.producer], &input, ctx),
+            Stage::Starting => process::route_input(&mut [&mut self.producer], &input, ctx),
+            _ => process::route_input(&mut [&mut self.consumer, &mut self.producer], &input, ctx),
         }
         if matches!(input, Input::Started) {
             self.call(TransactionCall::Begin, ctx);
         }
-        self.go_on(ctx);
+        self.run_until_blocked(ctx);
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {
@@ -113,13 +113,13 @@ impl Copier {
     /// Shuts down gracefully, after committing the current transaction.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         self.closing = true;
-        self.go_on(ctx);
+        self.run_until_blocked(ctx);
     }
 
     /// Runs the application until it blocks.
-    fn go_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn run_until_blocked(&mut self, ctx: &mut Ctx<'_>) {
         while self.step(ctx) {}
-        ctx.stay();
+        ctx.cancel_exit();
         if self.stage == Stage::Ended {
             ctx.exit();
         }
@@ -129,37 +129,37 @@ impl Copier {
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.stage {
             Stage::Ended => return false,
-            Stage::Closing => return self.end(ctx),
-            Stage::Starting | Stage::Polling if self.closing => self.begin_closing(ctx),
+            Stage::Closing => return self.finish_closing(ctx),
+            Stage::Starting | Stage::Polling if self.closing => self.start_closing(ctx),
             // `poll` threw an exception.
-            _ if self.consumer.is_closing() => self.begin_closing(ctx),
-            Stage::Polling => return self.take(ctx),
-            Stage::Copying => return self.copy(ctx),
-            Stage::Starting | Stage::Calling => return self.hear(ctx),
+            _ if self.consumer.is_closing() => self.start_closing(ctx),
+            Stage::Polling => return self.handle_poll_result(ctx),
+            Stage::Copying => return self.forward_records(ctx),
+            Stage::Starting | Stage::Calling => return self.handle_call_result(ctx),
         }
         true
     }
 
     fn poll(&mut self, ctx: &mut Ctx<'_>) {
         self.stage = Stage::Polling;
-        self.consumer.call(Call::Poll(POLL), ctx).expect("the copier polls manually");
+        self.consumer.call(Call::Poll(POLL_TIMEOUT), ctx).expect("the copier polls manually");
     }
 
     /// Handles the result of `poll`, if it has returned.
-    fn take(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    fn handle_poll_result(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let records = self.consumer.take_records();
         if records.is_empty() {
-            let is_over = self.consumer.is_idle();
-            if is_over {
+            let has_returned = self.consumer.is_idle();
+            if has_returned {
                 self.poll(ctx);
             }
-            return is_over;
+            return has_returned;
         }
-        (self.first, self.written) = (SortedMap::new(), 0);
+        (self.first_offsets, self.written) = (SortedMap::new(), 0);
         for record in &records {
-            self.first.entry(record.partition.clone()).or_insert(record.offset);
+            self.first_offsets.entry(record.partition.clone()).or_insert(record.offset);
         }
-        self.in_hand = records.into();
+        self.unforwarded = records.into();
         match self.state() {
             ProducerState::InTransaction => self.stage = Stage::Copying,
             _ => self.call(TransactionCall::Begin, ctx),
@@ -168,18 +168,18 @@ impl Copier {
     }
 
     /// Forwards the processed records. After the last one, sends the offsets to the transaction.
-    fn copy(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let worked = self.consumer.worked();
-        let count = (worked - std::mem::replace(&mut self.followed, worked)) as usize;
-        for ConsumerRecord { record, .. } in self.in_hand.drain(..count.min(self.in_hand.len())).collect::<Vec<_>>() {
+    fn forward_records(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let processed = self.consumer.processed();
+        let count = (processed - std::mem::replace(&mut self.last_processed_count, processed)) as usize;
+        for ConsumerRecord { record, .. } in self.unforwarded.drain(..count.min(self.unforwarded.len())).collect::<Vec<_>>() {
             let record = ProducerRecord { record: (*record).clone(), ..ProducerRecord::default() };
             if self.producer.send(record, ctx).is_err() {
-                self.failed(ctx);
+                self.handle_producer_error(ctx);
                 return true;
             }
             self.written += 1;
         }
-        let is_done = self.in_hand.is_empty() && self.consumer.is_idle();
+        let is_done = self.unforwarded.is_empty() && self.consumer.is_idle();
         if is_done {
             self.call(TransactionCall::SendOffsets, ctx);
         }
@@ -189,7 +189,7 @@ impl Copier {
     /// Makes a transaction call and handles an immediate failure.
     fn call(&mut self, call: TransactionCall, ctx: &mut Ctx<'_>) {
         if !self.try_call(call, ctx) {
-            self.failed(ctx);
+            self.handle_producer_error(ctx);
         }
     }
 
@@ -198,7 +198,7 @@ impl Copier {
         if self.stage != Stage::Starting {
             self.stage = Stage::Calling;
         }
-        let made = match call {
+        let result = match call {
             TransactionCall::Begin => self.producer.begin_transaction(ctx),
             TransactionCall::SendOffsets => {
                 let offset = |(partition, offset)| TransactionOffset::new(partition, offset);
@@ -209,21 +209,21 @@ impl Copier {
             TransactionCall::Commit => self.producer.commit_transaction(ctx),
             TransactionCall::Abort => self.producer.abort_transaction(ctx),
         };
-        made.is_ok()
+        result.is_ok()
     }
 
     /// Handles the result of the last transaction call.
-    fn hear(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    fn handle_call_result(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.producer.transaction_status() {
             TransactionStatus::Unused | TransactionStatus::Waits(_) => return false,
-            TransactionStatus::Failed(..) => self.failed(ctx),
+            TransactionStatus::Failed(..) => self.handle_producer_error(ctx),
             TransactionStatus::Done(TransactionCall::Begin) if self.stage == Stage::Starting => {
                 self.consumer.handle(Input::Started, ctx);
                 self.poll(ctx);
             }
             TransactionStatus::Done(TransactionCall::Begin) => self.stage = Stage::Copying,
             TransactionStatus::Done(TransactionCall::SendOffsets) => {
-                self.tell(ctx);
+                self.trace_copied(ctx);
                 self.call(TransactionCall::Commit, ctx);
             }
             TransactionStatus::Done(TransactionCall::Commit) => self.poll(ctx),
@@ -236,9 +236,9 @@ impl Copier {
     }
 
     /// Records what's about to be committed in the trace.
-    fn tell(&self, ctx: &mut Ctx<'_>) {
+    fn trace_copied(&self, ctx: &mut Ctx<'_>) {
         let read = |(tp, end): (TopicPartition, i64)| {
-            let first = self.first.get(&tp).copied().unwrap_or(end);
+            let first = self.first_offsets.get(&tp).copied().unwrap_or(end);
             (tp, first, end)
         };
         ctx.fact(Fact::Copied {
@@ -257,10 +257,10 @@ impl Copier {
     }
 
     /// Handles an exception from the producer, and discards the records being processed.
-    fn failed(&mut self, ctx: &mut Ctx<'_>) {
-        self.in_hand.clear();
+    fn handle_producer_error(&mut self, ctx: &mut Ctx<'_>) {
+        self.unforwarded.clear();
         self.consumer.stop_working();
-        self.followed = self.consumer.worked();
+        self.last_processed_count = self.consumer.processed();
         // After a call times out, the producer only allows that same call again.
         let must_commit = self.producer.transaction_calls() == [TransactionCall::Commit];
         let next = match self.state() {
@@ -270,20 +270,20 @@ impl Copier {
             ProducerState::InTransaction | ProducerState::AbortableError(_) | ProducerState::AbortingTransaction => {
                 TransactionCall::Abort
             }
-            _ => return self.begin_closing(ctx),
+            _ => return self.start_closing(ctx),
         };
         if !self.try_call(next, ctx) {
-            self.begin_closing(ctx);
+            self.start_closing(ctx);
         }
     }
 
-    fn begin_closing(&mut self, ctx: &mut Ctx<'_>) {
+    fn start_closing(&mut self, ctx: &mut Ctx<'_>) {
         self.stage = Stage::Closing;
         self.producer.close(ctx);
     }
 
     /// Closes the consumer once the producer has closed.
-    fn end(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    fn finish_closing(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if !self.producer.has_ended() {
             return false;
         }
@@ -297,4 +297,7 @@ impl Copier {
         }
         is_open
     }
+
+    #[deprecated(note = "renamed to `with_changes`")]
+    pub fn again(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
 }

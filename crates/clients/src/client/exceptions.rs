@@ -19,13 +19,13 @@ pub(super) const NULL_POINTER: &str = "java.lang.NullPointerException";
 pub(super) const RUNTIME: &str = "java.lang.RuntimeException";
 
 /// Returns the exception for a failed producer call, where `UNKNOWN_SERVER_ERROR` means that it has no error code.
-pub(super) fn of_producer(error: ErrorCode, message: &str) -> Throwable {
+pub(super) fn producer_exception(error: ErrorCode, message: &str) -> Throwable {
     match error {
         ErrorCode::UNKNOWN_SERVER_ERROR => Throwable::new(KAFKA, message),
         _ => Throwable::of(error, Some(message)),
     }
 }
 
-pub(super) fn unauthorized(topics: &str) -> Throwable {
+pub(super) fn topic_authorization_exception(topics: &str) -> Throwable {
     Throwable::of(ErrorCode::TOPIC_AUTHORIZATION_FAILED, Some(&format!("Not authorized to access topics: [{topics}]")))
 }

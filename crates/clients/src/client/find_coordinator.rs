@@ -6,7 +6,7 @@ use crate::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
 use crate::wire::{ErrorCode, StrBytes};
 
 /// The first version that supports batched lookups.
-pub(super) const FIRST_WITH_SEVERAL: i16 = 4;
+pub(super) const MIN_BATCHED_VERSION: i16 = 4;
 
 /// Kafka's `CoordinatorType`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ impl CoordinatorType {
     }
 
     /// Builds a request for one key, in any version.
-    pub(super) fn request_for_one(self, key: StrBytes, version: i16) -> FindCoordinatorRequest {
+    pub(super) fn single_key_request(self, key: StrBytes, version: i16) -> FindCoordinatorRequest {
         match version {
-            0..FIRST_WITH_SEVERAL => FindCoordinatorRequest::default().with_key_type(self as i8).with_key(key),
+            0..MIN_BATCHED_VERSION => FindCoordinatorRequest::default().with_key_type(self as i8).with_key(key),
             _ => self.request(vec![key]),
         }
     }
@@ -49,7 +49,7 @@ pub(super) struct FoundCoordinator {
 impl From<&FindCoordinatorResponse> for FoundCoordinator {
     fn from(body: &FindCoordinatorResponse) -> Self {
         let (error, message, node, host, port) = match body.coordinators.first() {
-            Some(one) => (one.error_code, &one.error_message, one.node_id, &one.host, one.port),
+            Some(coordinator) => (coordinator.error_code, &coordinator.error_message, coordinator.node_id, &coordinator.host, coordinator.port),
             None => (body.error_code, &body.error_message, body.node_id, &body.host, body.port),
         };
         let endpoint = Endpoint { host: (**host).into(), port: port as u16 };

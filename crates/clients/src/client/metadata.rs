@@ -19,7 +19,7 @@ pub(super) struct Metadata {
     racks: SortedMap<i32, Arc<str>>,
     topics: SortedMap<Arc<str>, KnownTopic>,
     /// The partitions that each node leads, sorted. Only set for producers.
-    led: Arc<SortedMap<i32, Vec<TopicPartition>>>,
+    partitions_by_leader: Arc<SortedMap<i32, Vec<TopicPartition>>>,
     errors: SortedMap<Arc<str>, ErrorCode>,
     wanted: RequestedTopics,
     /// Whether to request all topics, for a pattern subscription.
@@ -27,14 +27,14 @@ pub(super) struct Metadata {
     /// Topic IDs to request instead of names, because the group coordinator assigned them by ID.
     wanted_ids: Option<SortedSet<Uuid>>,
     /// Only set for producers.
-    used: Option<ProducerTopicUsage>,
+    topic_usage: Option<ProducerTopicUsage>,
     /// The time of the last full refresh.
     refreshed_at: Option<SimTime>,
-    needs_full: bool,
+    needs_full_update: bool,
     /// Whether some wanted topics have never been requested.
-    needs_new: bool,
+    needs_partial_update: bool,
     /// Incremented when a topic is added, so that a response to an earlier request doesn't count as complete.
-    version: u64,
+    request_version: u64,
     /// Set when a topic is added, to bypass the backoff.
     urgent: bool,
     /// How many times `topics` was updated.
@@ -65,7 +65,7 @@ struct ProducerTopicUsage {
     /// When each topic expires unless it's used again.
     expires_at: SortedMap<Arc<str>, SimTime>,
     /// Topics that no response has mentioned yet, not even with an error.
-    new: RequestedTopics,
+    new_topics: RequestedTopics,
 }
 
 /// The contents of the next Metadata request.
@@ -75,7 +75,7 @@ pub(super) struct MetadataQuery {
     pub(super) topics: Option<RequestedTopics>,
     /// If set, these replace the names.
     pub(super) ids: Option<SortedSet<Uuid>>,
-    pub(super) asked: MetadataRequestTag,
+    pub(super) tag: MetadataRequestTag,
 }
 
 /// Describes the request that a response belongs to.
@@ -136,8 +136,8 @@ impl Metadata {
     /// Creates an empty cache for the `wanted` topics. Passing `max_idle` makes it a producer's cache, which tracks
     /// topic use.
     pub(super) fn new(wanted: RequestedTopics, max_idle: Option<SimDuration>) -> Self {
-        let of = |max_idle| ProducerTopicUsage { max_idle, expires_at: SortedMap::new(), new: RequestedTopics::new() };
-        Self { wanted, used: max_idle.map(of), ..Self::default() }
+        let new_usage = |max_idle| ProducerTopicUsage { max_idle, expires_at: SortedMap::new(), new_topics: RequestedTopics::new() };
+        Self { wanted, topic_usage: max_idle.map(new_usage), ..Self::default() }
     }
 
     /// Extends a topic's expiry, and requests its metadata immediately if it's new.
@@ -145,57 +145,57 @@ impl Metadata {
     /// # Panics
     /// If this isn't a producer's cache.
     pub(super) fn use_topic(&mut self, topic: &Arc<str>, now: SimTime) {
-        let used = self.used.as_mut().expect("only producers track topic use");
-        used.expires_at.insert(topic.clone(), now + used.max_idle);
+        let usage = self.topic_usage.as_mut().expect("only producers track topic use");
+        usage.expires_at.insert(topic.clone(), now + usage.max_idle);
         if self.wanted.insert(topic.clone()) {
-            used.new.insert(topic.clone());
-            self.ask_for_new();
+            usage.new_topics.insert(topic.clone());
+            self.request_update_for_new_topics();
         }
     }
 
     /// Requests a full refresh for a missing topic, unless it's a new topic that is already being fetched.
     pub(super) fn request_topic(&mut self, topic: &str) {
-        if !self.used.as_ref().is_some_and(|used| used.new.contains(topic)) {
+        if !self.topic_usage.as_ref().is_some_and(|used| used.new_topics.contains(topic)) {
             self.request_refresh();
         }
     }
 
-    fn ask_for_new(&mut self) {
-        self.needs_new = true;
+    fn request_update_for_new_topics(&mut self) {
+        self.needs_partial_update = true;
         self.urgent = true;
-        self.version += 1;
+        self.request_version += 1;
     }
 
     /// Returns whether a topic is still wanted. Drops a producer's topic if it has been idle for too long.
-    fn retains(&mut self, topic: &str, now: SimTime) -> bool {
-        let Some(used) = &mut self.used else { return true };
-        let Some(expires_at) = used.expires_at.get(topic) else { return false };
-        let retained = used.new.contains(topic) || *expires_at > now;
+    fn retain_topic(&mut self, topic: &str, now: SimTime) -> bool {
+        let Some(usage) = &mut self.topic_usage else { return true };
+        let Some(expires_at) = usage.expires_at.get(topic) else { return false };
+        let retained = usage.new_topics.contains(topic) || *expires_at > now;
         if !retained {
-            used.expires_at.remove(topic);
+            usage.expires_at.remove(topic);
             self.wanted.remove(topic);
         }
         retained
     }
 
     /// Replaces the wanted topics, or selects all topics. Any additions are requested immediately.
-    pub(super) fn want_only(&mut self, topics: RequestedTopics, all: bool) {
+    pub(super) fn set_wanted_topics(&mut self, topics: RequestedTopics, all: bool) {
         let is_new = topics.iter().any(|topic| !self.wanted.contains(topic)) || all && !self.wants_all;
         (self.wanted, self.wants_all) = (topics, all);
         if is_new {
-            self.ask_for_new();
+            self.request_update_for_new_topics();
         }
     }
 
     /// Switches to requesting topics by ID, or back to names if `ids` is `None`.
-    pub(super) fn want_ids(&mut self, ids: Option<SortedSet<Uuid>>) {
+    pub(super) fn set_wanted_ids(&mut self, ids: Option<SortedSet<Uuid>>) {
         if ids == self.wanted_ids {
             return;
         }
         let is_new = ids.iter().flat_map(SortedSet::iter).any(|id| self.name_of(*id).is_none());
         self.wanted_ids = ids;
         if is_new {
-            self.ask_for_new();
+            self.request_update_for_new_topics();
         }
     }
 
@@ -205,12 +205,12 @@ impl Metadata {
 
     /// Returns what to request next. While a producer's metadata is younger than `max_age` (`metadata.max.age.ms`), it
     /// only requests its new topics.
-    pub(super) fn question(&self, max_age: SimDuration, now: SimTime) -> MetadataQuery {
-        let is_fresh = !self.needs_full && self.refreshed_at.is_some_and(|at| at + max_age > now);
-        let new = self.used.as_ref().filter(|_| is_fresh).map(|used| used.new.clone());
-        let asked = MetadataRequestTag { version: self.version, is_partial: new.is_some() };
-        let topics = (!self.wants_all).then(|| new.unwrap_or_else(|| self.wanted.clone()));
-        MetadataQuery { topics, ids: self.wanted_ids.clone(), asked }
+    pub(super) fn next_query(&self, max_age: SimDuration, now: SimTime) -> MetadataQuery {
+        let is_fresh = !self.needs_full_update && self.refreshed_at.is_some_and(|at| at + max_age > now);
+        let new_topics = self.topic_usage.as_ref().filter(|_| is_fresh).map(|used| used.new_topics.clone());
+        let tag = MetadataRequestTag { version: self.request_version, is_partial: new_topics.is_some() };
+        let topics = (!self.wants_all).then(|| new_topics.unwrap_or_else(|| self.wanted.clone()));
+        MetadataQuery { topics, ids: self.wanted_ids.clone(), tag }
     }
 
     /// Returns and clears the flag that bypasses the backoff.
@@ -224,12 +224,12 @@ impl Metadata {
 
     /// Requests a full refresh as soon as the backoff allows.
     pub(super) fn request_refresh(&mut self) {
-        self.needs_full = true;
+        self.needs_full_update = true;
     }
 
     /// Returns whether a requested refresh is still outstanding.
     pub(super) fn is_refresh_requested(&self) -> bool {
-        self.needs_full || self.needs_new
+        self.needs_full_update || self.needs_partial_update
     }
 
     /// Returns when the next refresh is due.
@@ -241,16 +241,16 @@ impl Metadata {
         }
     }
 
-    pub(super) fn is_known(&self) -> bool {
+    pub(super) fn has_been_refreshed(&self) -> bool {
         self.refreshed_at.is_some()
     }
 
     /// Applies a response. Returns whether it contained anything newer than the cache.
-    pub(super) fn update(&mut self, response: &MetadataResponse, asked: MetadataRequestTag, now: SimTime) -> bool {
+    pub(super) fn update(&mut self, response: &MetadataResponse, tag: MetadataRequestTag, now: SimTime) -> bool {
         self.updates += 1;
-        self.needs_new = asked.version < self.version;
-        if !asked.is_partial {
-            self.needs_full = false;
+        self.needs_partial_update = tag.version < self.request_version;
+        if !tag.is_partial {
+            self.needs_full_update = false;
             self.refreshed_at = Some(now);
         }
         self.brokers = response
@@ -261,52 +261,52 @@ impl Metadata {
         let rack = |b: &MetadataResponseBroker| Some((b.node_id.0, b.rack.as_ref()?.to_string().into()));
         self.racks = response.brokers.iter().filter_map(rack).collect();
         let (mut known, mut errors) = (std::mem::take(&mut self.topics), std::mem::take(&mut self.errors));
-        let mut progress = false;
+        let mut has_progress = false;
         for topic in &response.topics {
             let Some(name) = topic.name.as_ref().map(|name| Arc::<str>::from(&***name)) else { continue };
             errors.remove(&name);
             let before = known.remove(&name);
-            if self.retains(&name, now) {
-                progress |= self.update_topic(name.clone(), topic, before);
+            if self.retain_topic(&name, now) {
+                has_progress |= self.update_topic(name.clone(), topic, before);
             }
-            if let Some(used) = &mut self.used {
-                used.new.remove(&name);
+            if let Some(usage) = &mut self.topic_usage {
+                usage.new_topics.remove(&name);
             }
         }
-        if asked.is_partial {
-            known.retain(|name, _| self.retains(name, now));
-            errors.retain(|name, _| self.retains(name, now));
+        if tag.is_partial {
+            known.retain(|name, _| self.retain_topic(name, now));
+            errors.retain(|name, _| self.retain_topic(name, now));
             self.topics.append(&mut known);
             self.errors.append(&mut errors);
         }
         self.index_leaders();
-        progress
+        has_progress
     }
 
     /// Lists a producer's partitions by leader, so that sending a batch doesn't have to scan them all.
     fn index_leaders(&mut self) {
-        if self.used.is_none() {
+        if self.topic_usage.is_none() {
             return;
         }
-        let mut led: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
+        let mut by_leader: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
         for (name, topic) in self.topics.iter_mut() {
             let mut available = Vec::new();
             for (index, (leader, _)) in (0..).zip(&topic.partitions) {
-                led.entry(*leader).or_default().push(TopicPartition::new(name.clone(), index));
+                by_leader.entry(*leader).or_default().push(TopicPartition::new(name.clone(), index));
                 available.extend(self.brokers.contains_key(leader).then_some(index));
             }
             topic.available = Arc::new(available);
         }
-        self.led = Arc::new(led);
+        self.partitions_by_leader = Arc::new(by_leader);
     }
 
     /// Applies one topic's metadata. A leader with an older epoch than the cached one is ignored as stale.
     fn update_topic(&mut self, name: Arc<str>, topic: &MetadataResponseTopic, before: Option<KnownTopic>) -> bool {
-        let mut ask_again = |error: i16| {
+        let mut refresh_on_error = |error: i16| {
             // Errors such as a missing leader trigger another refresh (`handleMetadataResponse`).
-            self.needs_full |= ErrorCode(error).treatment() == ErrorHandling::RefreshAndRetry;
+            self.needs_full_update |= ErrorCode(error).treatment() == ErrorHandling::RefreshAndRetry;
         };
-        ask_again(topic.error_code);
+        refresh_on_error(topic.error_code);
         if topic.error_code != 0 {
             self.errors.insert(name, ErrorCode(topic.error_code));
             return false;
@@ -314,19 +314,19 @@ impl Metadata {
         let before = before.filter(|known| known.id == topic.topic_id).unwrap_or_default();
         let mut partitions = vec![(-1, -1); topic.partitions.len()];
         let mut replicas = vec![Vec::new(); topic.partitions.len()];
-        let mut progress = false;
-        for p in &topic.partitions {
-            ask_again(p.error_code);
-            let index = p.partition_index as usize;
+        let mut has_progress = false;
+        for partition in &topic.partitions {
+            refresh_on_error(partition.error_code);
+            let index = partition.partition_index as usize;
             let Some(slot) = partitions.get_mut(index) else { continue };
-            replicas[index] = p.replica_nodes.iter().map(|node| node.0).collect();
-            let (before, told) = (before.partitions.get(index), (p.leader_id.0, p.leader_epoch));
-            *slot = before.copied().filter(|(_, epoch)| *epoch > told.1).unwrap_or(told);
-            progress |= before.is_none_or(|(_, epoch)| told.1 > *epoch);
+            replicas[index] = partition.replica_nodes.iter().map(|node| node.0).collect();
+            let (before, reported) = (before.partitions.get(index), (partition.leader_id.0, partition.leader_epoch));
+            *slot = before.copied().filter(|(_, epoch)| *epoch > reported.1).unwrap_or(reported);
+            has_progress |= before.is_none_or(|(_, epoch)| reported.1 > *epoch);
         }
         let (id, is_internal) = (topic.topic_id, topic.is_internal);
         self.topics.insert(name, KnownTopic { id, is_internal, partitions, replicas, available: Arc::default() });
-        progress
+        has_progress
     }
 
     /// Applies leader hints (KIP-951) that have a newer epoch and a known address.
@@ -334,7 +334,7 @@ impl Metadata {
     /// As in Kafka (`updatePartitionLeadership`), hints are matched by topic name, so a hint for a deleted topic also
     /// applies to a recreated one. If the hint's epoch is higher, [`Metadata::update`] ignores the real leader until
     /// its epoch passes the hint's, the topic disappears from one response, or the client rebootstraps.
-    pub(super) fn follow(&mut self, hints: Vec<LeaderHint>, nodes: Vec<(i32, Endpoint)>) {
+    pub(super) fn apply_leader_hints(&mut self, hints: Vec<LeaderHint>, nodes: Vec<(i32, Endpoint)>) {
         self.brokers.extend(nodes);
         for hint in hints.into_iter().filter(|hint| self.brokers.contains_key(&hint.leader)) {
             let topic = self.topics.get_mut(&hint.topic);
@@ -353,7 +353,7 @@ impl Metadata {
         (self.topics, self.errors) = (SortedMap::new(), SortedMap::new());
         self.index_leaders();
         self.updates += 1;
-        self.needs_full = true;
+        self.needs_full_update = true;
     }
 
     pub(super) fn error(&self, topic: &str) -> Option<ErrorCode> {
@@ -401,11 +401,11 @@ impl Metadata {
             let known = replicas.iter().filter_map(|replica| self.racks.get(replica)).cloned();
             if with_racks { known.collect() } else { ReplicaRacks::new() }
         };
-        let of = |topic: &Arc<str>| {
+        let topic_entry = |topic: &Arc<str>| {
             let known = self.topics.get(topic)?;
             Some((topic.clone(), known.replicas.iter().map(racks).collect()))
         };
-        topics.filter_map(of).collect()
+        topics.filter_map(topic_entry).collect()
     }
 
     /// Returns a partition's leader and leader epoch, if it has a leader with a known address.
@@ -433,7 +433,7 @@ impl Metadata {
 
     /// Returns the partitions that a node leads, sorted, if this is a producer's cache.
     pub(super) fn led_by(&self, node: i32) -> &[TopicPartition] {
-        self.led.get(&node).map_or(&[], Vec::as_slice)
+        self.partitions_by_leader.get(&node).map_or(&[], Vec::as_slice)
     }
 }
 
@@ -481,11 +481,11 @@ mod tests {
     fn follows_a_hint_with_a_newer_epoch_and_a_known_address() {
         let mut metadata = Metadata::default();
         metadata.update(&response(1, 3), MetadataRequestTag::default(), SimTime::ZERO);
-        metadata.follow(hint(2, 3), Vec::new());
+        metadata.apply_leader_hints(hint(2, 3), Vec::new());
         assert_eq!(metadata.leader("t", 0), Some((1, 3)), "the same epoch");
-        metadata.follow(hint(7, 4), Vec::new());
+        metadata.apply_leader_hints(hint(7, 4), Vec::new());
         assert_eq!(metadata.leader("t", 0), Some((1, 3)), "no address");
-        metadata.follow(hint(7, 4), vec![(7, endpoint(9007))]);
+        metadata.apply_leader_hints(hint(7, 4), vec![(7, endpoint(9007))]);
         assert_eq!(metadata.leader("t", 0), Some((7, 4)));
         assert_eq!(metadata.brokers().get(&7), Some(&endpoint(9007)));
     }
@@ -507,12 +507,12 @@ mod tests {
         metadata.update(&with_id(response(1, 5), 1, 0), MetadataRequestTag::default(), SimTime::ZERO);
         metadata.update(&with_id(response(2, 0), 2, 0), MetadataRequestTag::default(), SimTime::ZERO);
         assert_eq!(metadata.leader("t", 0), Some((2, 0)), "a new topic ID resets the epoch");
-        metadata.follow(hint(1, 6), Vec::new());
+        metadata.apply_leader_hints(hint(1, 6), Vec::new());
         for _ in 0..3 {
             metadata.update(&with_id(response(2, 0), 2, 0), MetadataRequestTag::default(), SimTime::ZERO);
             assert_eq!(metadata.leader("t", 0), Some((1, 6)));
         }
-        let mut again = metadata.clone();
+        let mut rebootstrapped = metadata.clone();
         metadata.update(
             &with_id(response(2, 0), 2, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0),
             MetadataRequestTag::default(),
@@ -520,9 +520,9 @@ mod tests {
         );
         metadata.update(&with_id(response(2, 0), 2, 0), MetadataRequestTag::default(), SimTime::ZERO);
         assert_eq!(metadata.leader("t", 0), Some((2, 0)), "the topic was missing from one response");
-        again.rebootstrap();
-        again.update(&with_id(response(2, 0), 2, 0), MetadataRequestTag::default(), SimTime::ZERO);
-        assert_eq!(again.leader("t", 0), Some((2, 0)), "the client rebootstrapped");
+        rebootstrapped.rebootstrap();
+        rebootstrapped.update(&with_id(response(2, 0), 2, 0), MetadataRequestTag::default(), SimTime::ZERO);
+        assert_eq!(rebootstrapped.leader("t", 0), Some((2, 0)), "the client rebootstrapped");
     }
 
     #[test]

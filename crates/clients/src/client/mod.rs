@@ -29,8 +29,6 @@ pub use consumer::{
     OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, compile_pattern,
     consumer_memory, has_paused_all,
 };
-#[deprecated(note = "renamed to `PlannedCrash`")]
-pub type Death = PlannedCrash;
 pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};
 pub use metadata::CachedLeaders;

@@ -72,14 +72,14 @@ pub(super) enum NetEvent<T> {
 #[derive(Clone, Debug)]
 pub(super) struct NetworkClient<T> {
     config: NetworkConfig,
-    net: network::NetworkClient<Purpose<T>>,
+    net: network::NetworkClient<RequestContext<T>>,
     metadata: Metadata,
     /// Nodes that aren't in the current metadata: coordinators added by the client, and previously known brokers.
-    added: SortedMap<NodeId, Endpoint>,
+    extra_nodes: SortedMap<NodeId, Endpoint>,
     /// Failed metadata requests since the last response.
     metadata_failures: u32,
     /// Consecutive metadata responses that contained nothing new.
-    equivalent_answers: u32,
+    equivalent_responses: u32,
     metadata_not_before: SimTime,
     metadata_in_flight: bool,
     /// When the client started waiting for the outstanding metadata refresh.
@@ -88,7 +88,7 @@ pub(super) struct NetworkClient<T> {
 }
 
 #[derive(Clone, Debug)]
-enum Purpose<T> {
+enum RequestContext<T> {
     Metadata(MetadataRequestTag),
     Client(T),
 }
@@ -112,9 +112,9 @@ impl<T: Clone> NetworkClient<T> {
             metadata: Metadata::new(wanted, config.metadata_max_idle),
             config,
             net: network::NetworkClient::new(net),
-            added: SortedMap::new(),
+            extra_nodes: SortedMap::new(),
             metadata_failures: 0,
-            equivalent_answers: 0,
+            equivalent_responses: 0,
             metadata_not_before: SimTime::ZERO,
             metadata_in_flight: false,
             metadata_missing_since: None,
@@ -136,7 +136,7 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Returns whether `node` can take a request now, and starts connecting if there's no connection.
     pub(super) fn ready(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> bool {
-        let endpoint = match self.metadata.brokers().get(&node).or_else(|| self.added.get(&node)) {
+        let endpoint = match self.metadata.brokers().get(&node).or_else(|| self.extra_nodes.get(&node)) {
             Some(endpoint) => endpoint,
             None if node < 0 => &self.config.bootstrap[(-1 - node) as usize],
             None => return false,
@@ -153,11 +153,11 @@ impl<T: Clone> NetworkClient<T> {
         &mut self,
         node: NodeId,
         api: ApiKey,
-        tied: Option<T>,
+        context: Option<T>,
         ctx: &mut Ctx<'_>,
         body: impl FnOnce(i16) -> RequestKind,
     ) {
-        self.send_with(Limits::default(), node, api, tied, ctx, body);
+        self.send_with(Limits::default(), node, api, context, ctx, body);
     }
 
     /// Like [`NetworkClient::send`], with per-request limits.
@@ -166,11 +166,11 @@ impl<T: Clone> NetworkClient<T> {
         limits: Limits,
         node: NodeId,
         api: ApiKey,
-        tied: Option<T>,
+        context: Option<T>,
         ctx: &mut Ctx<'_>,
         body: impl FnOnce(i16) -> RequestKind,
     ) {
-        self.net.send_with(limits, node, api, tied.map(Purpose::Client), ctx, body);
+        self.net.send_with(limits, node, api, context.map(RequestContext::Client), ctx, body);
     }
 
     /// Returns the correlation ID that the next request will have.
@@ -180,12 +180,12 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Adds a node that isn't in the metadata, or updates its address.
     pub(super) fn add_node(&mut self, node: NodeId, endpoint: Endpoint) {
-        self.added.insert(node, endpoint);
+        self.extra_nodes.insert(node, endpoint);
     }
 
     /// Describes a node from `add_node` for the log.
     pub(super) fn describe(&self, node: NodeId) -> Option<Value> {
-        Some(Value::node(node, self.added.get(&node)?, None))
+        Some(Value::node(node, self.extra_nodes.get(&node)?, None))
     }
 
     /// Returns whether a node is connected and has room for another request.
@@ -203,16 +203,15 @@ impl<T: Clone> NetworkClient<T> {
         self.net.is_throttled()
     }
 
-    /// Requests a refresh and resets the backoff that unchanged responses built up (`Metadata.requestUpdate(true)`).
-    pub(super) fn request_missed(&mut self) {
-        self.equivalent_answers = 0;
+    pub(super) fn request_refresh_and_reset_backoff(&mut self) {
+        self.equivalent_responses = 0;
         self.metadata.request_refresh();
     }
 
     /// Disconnects from a node and returns the requests that failed as a result.
-    pub(super) fn give_up(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> Vec<(T, ErrorCode)> {
+    pub(super) fn disconnect(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> Vec<(T, ErrorCode)> {
         let failed = |event| match event {
-            network::NetEvent::Failed(_, Purpose::Client(tied), error) => Some((tied, error)),
+            network::NetEvent::Failed(_, RequestContext::Client(context), error) => Some((context, error)),
             _ => None,
         };
         self.net.give_up(node, ctx).into_iter().filter_map(failed).collect()
@@ -220,12 +219,12 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Handles a network input and returns the resulting events for the client.
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
-        let told = self.net.handle(input, ctx);
-        let mut events = self.sort(told, ctx);
+        let net_events = self.net.handle(input, ctx);
+        let mut events = self.dispatch_events(net_events, ctx);
         events.extend(self.net.take_login_failure().map(NetEvent::LoginFailed));
-        if self.is_missing_too_long(ctx.now()) {
-            let told = self.net.cancel(ctx);
-            events.extend(self.sort(told, ctx));
+        if self.is_rebootstrap_due(ctx.now()) {
+            let net_events = self.net.cancel(ctx);
+            events.extend(self.dispatch_events(net_events, ctx));
             self.rebootstrap(ctx);
         }
         self.poll(ctx);
@@ -235,37 +234,37 @@ impl<T: Clone> NetworkClient<T> {
     /// Blocks in `poll` (see [`network::NetworkClient::block`]), unless a metadata refresh is waiting for a node. In that
     /// case, Java's `poll` returns every `reconnect.backoff.ms`.
     pub(super) fn block(&mut self, now: SimTime) {
-        if self.metadata_in_flight || self.due_at() > now {
+        if self.metadata_in_flight || self.metadata_due_at() > now {
             self.net.block(now);
         }
     }
 
     /// Returns from a blocking `poll`, and fails the requests that have expired in the meantime.
     pub(super) fn unblock(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
-        let told = self.net.unblock(ctx);
-        self.sort(told, ctx)
+        let net_events = self.net.unblock(ctx);
+        self.dispatch_events(net_events, ctx)
     }
 
     /// Handles the metadata events and passes the rest on.
-    fn sort(&mut self, told: Vec<network::NetEvent<Purpose<T>>>, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
-        let sorted = |event| match event {
-            network::NetEvent::Response(_, Purpose::Metadata(asked), response) => {
+    fn dispatch_events(&mut self, net_events: Vec<network::NetEvent<RequestContext<T>>>, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
+        let dispatch = |event| match event {
+            network::NetEvent::Response(_, RequestContext::Metadata(tag), response) => {
                 let ResponseKind::Metadata(body) = &response.body else {
                     panic!("the response type doesn't match the request: {response:?}")
                 };
                 if let Some(logger) = self.logger {
                     log_topic_errors(logger, response.correlation_id, body, ctx);
                 }
-                self.metadata_came(body, asked, ctx);
+                self.handle_metadata_response(body, tag, ctx);
                 Some(NetEvent::Metadata)
             }
-            network::NetEvent::Response(_, Purpose::Client(tied), response) => Some(NetEvent::Response(tied, response)),
-            network::NetEvent::Failed(_, Purpose::Metadata(_), _) => {
+            network::NetEvent::Response(_, RequestContext::Client(context), response) => Some(NetEvent::Response(context, response)),
+            network::NetEvent::Failed(_, RequestContext::Metadata(_), _) => {
                 self.metadata_in_flight = false;
-                self.metadata_failed(ctx);
+                self.handle_metadata_failure(ctx);
                 None
             }
-            network::NetEvent::Failed(_, Purpose::Client(tied), why) => Some(NetEvent::Failed(tied, why)),
+            network::NetEvent::Failed(_, RequestContext::Client(context), error) => Some(NetEvent::Failed(context, error)),
             network::NetEvent::Disconnected(node) => {
                 if let Some(logger) = self.logger
                     && node < 0
@@ -278,37 +277,37 @@ impl<T: Clone> NetworkClient<T> {
                 None
             }
         };
-        told.into_iter().filter_map(sorted).collect()
+        net_events.into_iter().filter_map(dispatch).collect()
     }
 
-    fn metadata_came(&mut self, body: &MetadataResponse, asked: MetadataRequestTag, ctx: &mut Ctx<'_>) {
+    fn handle_metadata_response(&mut self, body: &MetadataResponse, tag: MetadataRequestTag, ctx: &mut Ctx<'_>) {
         self.metadata_in_flight = false;
         if ErrorCode(body.error_code) == ErrorCode::REBOOTSTRAP_REQUIRED && self.config.rebootstrap_trigger.is_some() {
             return self.rebootstrap(ctx);
         }
         if body.brokers.is_empty() {
             // A broker that is still starting doesn't know any brokers yet.
-            return self.metadata_failed(ctx);
+            return self.handle_metadata_failure(ctx);
         }
         self.remember_brokers();
-        let progress = self.metadata.update(body, asked, ctx.now());
+        let has_progress = self.metadata.update(body, tag, ctx.now());
         self.metadata_failures = 0;
         self.metadata_missing_since = None;
-        self.equivalent_answers = if progress { 0 } else { self.equivalent_answers + 1 };
-        self.metadata_backoff(self.equivalent_answers.max(1), ctx);
+        self.equivalent_responses = if has_progress { 0 } else { self.equivalent_responses + 1 };
+        self.start_metadata_backoff(self.equivalent_responses.max(1), ctx);
     }
 
     /// Refreshes metadata if it's due. The client calls this after anything that may have requested a refresh.
     pub(super) fn poll(&mut self, ctx: &mut Ctx<'_>) {
         if self.metadata.take_urgent() {
-            self.equivalent_answers = 0;
+            self.equivalent_responses = 0;
             self.metadata_not_before = SimTime::ZERO;
         }
-        if self.metadata_in_flight || self.due_at() > ctx.now() {
+        if self.metadata_in_flight || self.metadata_due_at() > ctx.now() {
             return;
         }
         self.metadata_missing_since.get_or_insert(ctx.now());
-        if self.config.rebootstrap_trigger.is_some() && !self.can_reach_a_node(ctx.now()) {
+        if self.config.rebootstrap_trigger.is_some() && !self.can_reach_any_node(ctx.now()) {
             self.rebootstrap(ctx);
         }
         if let Some(node) = self.least_loaded(ctx) {
@@ -325,17 +324,17 @@ impl<T: Clone> NetworkClient<T> {
     }
 
     /// Applies the leader hints from an error response (KIP-951).
-    pub(super) fn follow(&mut self, hints: Vec<LeaderHint>, nodes: Vec<(NodeId, Endpoint)>) {
-        self.metadata.follow(hints, nodes);
+    pub(super) fn apply_leader_hints(&mut self, hints: Vec<LeaderHint>, nodes: Vec<(NodeId, Endpoint)>) {
+        self.metadata.apply_leader_hints(hints, nodes);
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        let given_up = self.metadata_missing_since.zip(self.config.rebootstrap_trigger);
-        let deadline = earlier(self.net.next_deadline(), given_up.map(|(since, trigger)| since + trigger));
+        let rebootstrap_timer = self.metadata_missing_since.zip(self.config.rebootstrap_trigger);
+        let deadline = earlier(self.net.next_deadline(), rebootstrap_timer.map(|(since, trigger)| since + trigger));
         if self.metadata_in_flight {
             return deadline;
         }
-        let due = if self.metadata.is_urgent() { SimTime::ZERO } else { self.due_at() };
+        let due = if self.metadata.is_urgent() { SimTime::ZERO } else { self.metadata_due_at() };
         if deadline.is_some_and(|deadline| deadline <= due) {
             return deadline;
         }
@@ -343,13 +342,13 @@ impl<T: Clone> NetworkClient<T> {
     }
 
     /// Returns when the next metadata request is due, including the backoff.
-    fn due_at(&self) -> SimTime {
+    fn metadata_due_at(&self) -> SimTime {
         self.metadata.due_at(self.config.metadata_max_age).max(self.metadata_not_before)
     }
 
-    fn is_missing_too_long(&self, now: SimTime) -> bool {
-        let given_up = self.metadata_missing_since.zip(self.config.rebootstrap_trigger);
-        given_up.is_some_and(|(since, trigger)| since + trigger <= now)
+    fn is_rebootstrap_due(&self, now: SimTime) -> bool {
+        let rebootstrap_timer = self.metadata_missing_since.zip(self.config.rebootstrap_trigger);
+        rebootstrap_timer.is_some_and(|(since, trigger)| since + trigger <= now)
     }
 
     /// Returns to the bootstrap servers.
@@ -361,11 +360,11 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Saves the brokers' addresses, because the client may still contact a broker that new metadata omits.
     fn remember_brokers(&mut self) {
-        self.added.extend(self.metadata.brokers().iter().map(|(node, endpoint)| (*node, endpoint.clone())));
+        self.extra_nodes.extend(self.metadata.brokers().iter().map(|(node, endpoint)| (*node, endpoint.clone())));
     }
 
     /// Returns whether any known node is connected, connecting, or past its reconnect backoff.
-    fn can_reach_a_node(&self, now: SimTime) -> bool {
+    fn can_reach_any_node(&self, now: SimTime) -> bool {
         let may_try = |node: NodeId| self.net.retry_at(node).is_none_or(|at| at <= now);
         self.known_nodes().into_iter().any(may_try)
     }
@@ -403,14 +402,14 @@ impl<T: Clone> NetworkClient<T> {
         if self.metadata.brokers().keys().any(|node| self.can_send(*node)) {
             return Some(SimTime::ZERO);
         }
-        let known = self.find_least_loaded(&self.known_nodes(), 0).map(|(_, at)| at);
+        let broker_at = self.find_least_loaded(&self.known_nodes(), 0).map(|(_, at)| at);
         if self.config.rebootstrap_trigger.is_none() || self.metadata.brokers().is_empty() {
-            return known;
+            return broker_at;
         }
         // When no broker is reachable, the client tries the bootstrap servers.
         let bootstrap: Vec<NodeId> = (0..self.config.bootstrap.len()).map(bootstrap_id).collect();
-        let again = self.find_least_loaded(&bootstrap, 0).map(|(_, at)| at);
-        known.map(|at| again.map_or(at, |again| at.min(again)))
+        let bootstrap_at = self.find_least_loaded(&bootstrap, 0).map(|(_, at)| at);
+        broker_at.map(|at| bootstrap_at.map_or(at, |bootstrap_at| at.min(bootstrap_at)))
     }
 
     /// Returns the least loaded node and when it can be used (`leastLoadedNode`).
@@ -418,17 +417,17 @@ impl<T: Clone> NetworkClient<T> {
     /// Prefers the ready node with the fewest requests in flight. Otherwise, returns `None` if a node is still
     /// connecting, or else the first node from `start` that can be connected to.
     fn find_least_loaded(&self, nodes: &[NodeId], start: usize) -> Option<(NodeId, SimTime)> {
-        let turned = || nodes.iter().skip(start).chain(nodes.iter().take(start)).copied();
-        let ready = turned().filter(|node| !self.net.is_full(*node));
+        let rotated = || nodes.iter().skip(start).chain(nodes.iter().take(start)).copied();
+        let ready = rotated().filter(|node| !self.net.is_full(*node));
         let ready = ready.filter_map(|node| Some((self.net.in_flight(node)?, node))).min_by_key(|(load, _)| *load);
         if let Some((_, node)) = ready {
             return Some((node, SimTime::ZERO));
         }
-        if turned().any(|node| self.net.is_waiting(node)) {
+        if rotated().any(|node| self.net.is_waiting(node)) {
             return None;
         }
-        let when = |node: NodeId| (node, self.net.retry_at(node).unwrap_or(SimTime::ZERO));
-        turned().map(when).min_by_key(|(_, at)| *at)
+        let with_retry_time = |node: NodeId| (node, self.net.retry_at(node).unwrap_or(SimTime::ZERO));
+        rotated().map(with_retry_time).min_by_key(|(_, at)| *at)
     }
 
     fn send_metadata_request(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
@@ -437,23 +436,23 @@ impl<T: Clone> NetworkClient<T> {
             MetadataRequestTopic::default().with_name(Some(TopicName(StrBytes::from_string(name.to_string()))))
         };
         let by_id = |id: &Uuid| MetadataRequestTopic::default().with_name(None).with_topic_id(*id);
-        let MetadataQuery { topics, ids, asked } = self.metadata.question(self.config.metadata_max_age, ctx.now());
+        let MetadataQuery { topics, ids, tag } = self.metadata.next_query(self.config.metadata_max_age, ctx.now());
         let request = MetadataRequest::default()
             .with_topics(match ids {
                 Some(ids) => Some(ids.iter().map(by_id).collect()),
                 None => topics.map(|topics| topics.iter().map(topic).collect()),
             })
             .with_allow_auto_topic_creation(self.config.allow_auto_topic_creation);
-        let purpose = Some(Purpose::Metadata(asked));
-        self.net.send(node, ApiKey::Metadata, purpose, ctx, |_| RequestKind::Metadata(request));
+        let context = Some(RequestContext::Metadata(tag));
+        self.net.send(node, ApiKey::Metadata, context, ctx, |_| RequestKind::Metadata(request));
     }
 
-    fn metadata_failed(&mut self, ctx: &mut Ctx<'_>) {
+    fn handle_metadata_failure(&mut self, ctx: &mut Ctx<'_>) {
         self.metadata_failures += 1;
-        self.metadata_backoff(self.metadata_failures, ctx);
+        self.start_metadata_backoff(self.metadata_failures, ctx);
     }
 
-    fn metadata_backoff(&mut self, failures: u32, ctx: &mut Ctx<'_>) {
+    fn start_metadata_backoff(&mut self, failures: u32, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.retry_backoff, self.config.retry_backoff_max);
         self.metadata_not_before = ctx.now() + exponential_backoff(failures, backoff, max, ctx.rng());
     }

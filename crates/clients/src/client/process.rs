@@ -63,9 +63,9 @@ impl Client for AdminClient {
 
 /// Routes an input: `Started` to all clients, `Woken` to those whose deadline has passed, and connection events to the
 /// connection's owner. The process keeps running even if a client exits.
-pub fn give(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx<'_>) {
+pub fn route_input(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx<'_>) {
     for client in clients {
-        let concerns = match input {
+        let is_recipient = match input {
             Input::Started => true,
             Input::Woken => client.next_deadline().is_some_and(|at| at <= ctx.now()),
             Input::Connected(conn)
@@ -73,11 +73,11 @@ pub fn give(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx<'_>) {
             | Input::Disconnected(conn)
             | Input::Received(conn, _) => client.owns(*conn),
         };
-        if concerns {
+        if is_recipient {
             client.handle(input.clone(), ctx);
         }
     }
-    ctx.stay();
+    ctx.cancel_exit();
 }
 
 /// Returns the earliest deadline of any client.

@@ -7,7 +7,7 @@ use crate::machine::{Ctx, Input};
 use crate::wire::ErrorCode;
 
 /// The ListOffsets timestamp for the end of a log.
-const LATEST: i64 = -1;
+const LATEST_TIMESTAMP: i64 = -1;
 
 #[derive(Clone, Debug)]
 pub(super) enum AdminOperation {
@@ -32,12 +32,12 @@ pub(super) struct AdminOperationResult {
 #[derive(Clone, Debug)]
 pub(super) struct AdminCall {
     client: Box<AdminClient>,
-    errand: AdminOperation,
+    operation: AdminOperation,
 }
 
 impl AdminCall {
-    pub(super) fn new(client_id: &str, bootstrap: &[Endpoint], errand: AdminOperation) -> Self {
-        Self { client: Box::new(AdminClient::new(AdminConfig::new(client_id, bootstrap.to_vec()))), errand }
+    pub(super) fn new(client_id: &str, bootstrap: &[Endpoint], operation: AdminOperation) -> Self {
+        Self { client: Box::new(AdminClient::new(AdminConfig::new(client_id, bootstrap.to_vec()))), operation }
     }
 
     /// Handles any of the process's inputs.
@@ -49,9 +49,9 @@ impl AdminCall {
 
     /// Advances the operation, and returns its result once it completes.
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Option<Result<AdminOperationResult, String>> {
-        while self.client.has_news() {
-            let result = match self.client.pass(ctx, |admin| run(&self.errand, admin)) {
-                Ok(found) => Ok(found),
+        while self.client.has_completed_step() {
+            let result = match self.client.run_program(ctx, |admin| run(&self.operation, admin)) {
+                Ok(result) => Ok(result),
                 Err(Stop::Failed(thrown)) => Err(format!("{}: {}", thrown.class(), thrown.message())),
                 Err(Stop::Pending | Stop::Exit(_)) => continue,
             };
@@ -70,35 +70,35 @@ impl AdminCall {
     }
 }
 
-fn run(errand: &AdminOperation, admin: &mut Admin<'_, '_>) -> Step<AdminOperationResult> {
-    let mut found = AdminOperationResult::default();
-    match errand {
+fn run(operation: &AdminOperation, admin: &mut Admin<'_, '_>) -> Step<AdminOperationResult> {
+    let mut output = AdminOperationResult::default();
+    match operation {
         AdminOperation::CreateTopics(topics) => {
             for topic in topics {
                 match caught(admin.create_topic(topic))? {
                     Err(thrown) if !thrown.is(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(thrown.into()),
                     Err(_) if !topic.configs.is_empty() => {
-                        found.policies.extend(cleanup_policy(&topic.name, admin)?.map(|it| (topic.name.clone(), it)));
+                        output.policies.extend(cleanup_policy(&topic.name, admin)?.map(|it| (topic.name.clone(), it)));
                     }
                     _ => {}
                 }
             }
-            found.cluster_id = admin.describe_cluster(false)?.cluster_id;
+            output.cluster_id = admin.describe_cluster(false)?.cluster_id;
         }
         AdminOperation::EndOffsets(topics) => {
             let mut wanted = SortedMap::new();
             for topic in admin.describe_all_topics(&topics.iter().cloned().collect(), 2_000)? {
                 for partition in &topic.partitions {
-                    wanted.insert(TopicPartition::new(topic.name.as_str(), partition.partition), LATEST);
+                    wanted.insert(TopicPartition::new(topic.name.as_str(), partition.partition), LATEST_TIMESTAMP);
                 }
             }
             for (partition, listed) in admin.list_offsets(&wanted, None)? {
-                found.offsets.push((partition, listed?.offset));
+                output.offsets.push((partition, listed?.offset));
             }
         }
         AdminOperation::GroupOffsets(group) => {
             let committed = admin.list_consumer_group_offsets(group, None)?.into_iter();
-            found.offsets = committed.filter_map(|(partition, it)| Some((partition, it?.offset))).collect();
+            output.offsets = committed.filter_map(|(partition, it)| Some((partition, it?.offset))).collect();
         }
         AdminOperation::DeleteGroup(group) => {
             for (_, result) in admin.delete_consumer_groups(std::slice::from_ref(group), None)? {
@@ -106,14 +106,14 @@ fn run(errand: &AdminOperation, admin: &mut Admin<'_, '_>) -> Step<AdminOperatio
             }
         }
     }
-    Ok(found)
+    Ok(output)
 }
 
-pub(super) fn new_topic(name: &str, partitions: i32, replicas: i32, configs: &[(&str, &str)]) -> NewTopic {
+pub(super) fn new_topic(name: &str, partitions: i32, replication_factor: i32, configs: &[(&str, &str)]) -> NewTopic {
     NewTopic {
         name: name.into(),
         partitions: Some(partitions).filter(|partitions| *partitions != -1),
-        replication_factor: i16::try_from(replicas).ok().filter(|replicas| *replicas != -1),
+        replication_factor: i16::try_from(replication_factor).ok().filter(|replicas| *replicas != -1),
         assignments: Vec::new(),
         configs: configs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
     }

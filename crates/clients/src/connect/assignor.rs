@@ -13,28 +13,28 @@ pub(super) struct Assignor {
     /// The last generation that this worker assigned.
     generation: i32,
     /// The jobs that were assigned in that generation or were waiting for a lost worker.
-    previous: SortedSet<JobId>,
+    previous_jobs: SortedSet<JobId>,
     members: Vec<String>,
     /// When the delayed jobs will be assigned.
-    scheduled: Option<SimTime>,
+    scheduled_rebalance: Option<SimTime>,
     /// Members that joined with no jobs during the delay. They get the delayed jobs.
     candidates: Vec<String>,
 }
 
 /// A member, its current jobs, and its new assignment.
-pub(super) struct Load {
+pub(super) struct WorkerLoad {
     pub(super) member: String,
-    pub(super) holds: Vec<JobId>,
+    pub(super) jobs: Vec<JobId>,
     pub(super) assignment: Assignment,
 }
 
-impl Load {
-    fn count(&self, of_tasks: bool) -> usize {
-        self.holds.iter().filter(|job| job.task.is_some() == of_tasks).count()
+impl WorkerLoad {
+    fn count(&self, is_task: bool) -> usize {
+        self.jobs.iter().filter(|job| job.task.is_some() == is_task).count()
     }
 
-    fn give(&mut self, job: JobId) {
-        self.holds.push(job.clone());
+    fn assign(&mut self, job: JobId) {
+        self.jobs.push(job.clone());
         self.assignment.assigned.push(job);
     }
 }
@@ -44,7 +44,7 @@ impl Assignor {
     /// `generation` is the new one.
     pub(super) fn assign(
         &mut self,
-        loads: &mut [Load],
+        loads: &mut [WorkerLoad],
         configured: &SortedSet<JobId>,
         (completed, generation): (i32, i32),
         (now, max_delay): (SimTime, SimDuration),
@@ -52,47 +52,47 @@ impl Assignor {
         if self.generation != completed {
             *self = Self::default();
         }
-        let active: Vec<JobId> = loads.iter().flat_map(|load| load.holds.clone()).collect();
-        let is_wrong = |job: &JobId| !configured.contains(job) || active.iter().filter(|it| *it == job).count() > 1;
+        let active: Vec<JobId> = loads.iter().flat_map(|load| load.jobs.clone()).collect();
+        let is_deleted_or_duplicate = |job: &JobId| !configured.contains(job) || active.iter().filter(|it| *it == job).count() > 1;
         for load in loads.iter_mut() {
-            (load.assignment.revoked, load.holds) = std::mem::take(&mut load.holds).into_iter().partition(is_wrong);
+            (load.assignment.revoked, load.jobs) = std::mem::take(&mut load.jobs).into_iter().partition(is_deleted_or_duplicate);
         }
-        let idle = configured.iter().filter(|job| !active.contains(job)).cloned();
-        let (mut lost, mut new): (Vec<JobId>, Vec<JobId>) = idle.partition(|job| self.previous.contains(job));
-        let delay = self.handle_lost(&mut lost, &mut new, loads, (now, max_delay));
-        for of_tasks in [false, true].into_iter().filter(|_| delay == SimDuration::ZERO) {
-            revoke_excess(loads, configured.iter().filter(|job| job.task.is_some() == of_tasks).count(), of_tasks);
+        let unassigned = configured.iter().filter(|job| !active.contains(job)).cloned();
+        let (mut lost, mut new): (Vec<JobId>, Vec<JobId>) = unassigned.partition(|job| self.previous_jobs.contains(job));
+        let delay = self.handle_lost_assignments(&mut lost, &mut new, loads, (now, max_delay));
+        for is_task in [false, true].into_iter().filter(|_| delay == SimDuration::ZERO) {
+            revoke_excess(loads, configured.iter().filter(|job| job.task.is_some() == is_task).count(), is_task);
         }
         for job in new {
-            let lightest = loads.iter_mut().min_by_key(|load| load.count(job.task.is_some()));
-            lightest.expect("the leader is a member").give(job);
+            let least_loaded = loads.iter_mut().min_by_key(|load| load.count(job.task.is_some()));
+            least_loaded.expect("the leader is a member").assign(job);
         }
-        loads.iter_mut().for_each(|load| load.assignment.delay = delay.as_micros().div_ceil(1_000) as i32);
-        self.previous = loads.iter().flat_map(|load| load.holds.clone()).chain(lost).collect();
+        loads.iter_mut().for_each(|load| load.assignment.delay_ms = delay.as_micros().div_ceil(1_000) as i32);
+        self.previous_jobs = loads.iter().flat_map(|load| load.jobs.clone()).chain(lost).collect();
         self.members = loads.iter().map(|load| load.member.clone()).collect();
         self.generation = generation;
     }
 
     /// Leaves the jobs that must keep waiting in `lost`, and returns the remaining delay.
-    fn handle_lost(
+    fn handle_lost_assignments(
         &mut self,
         lost: &mut Vec<JobId>,
         new: &mut Vec<JobId>,
-        loads: &mut [Load],
+        loads: &mut [WorkerLoad],
         (now, max_delay): (SimTime, SimDuration),
     ) -> SimDuration {
-        let nobody_left = self.members.iter().all(|member| loads.iter().any(|load| load.member == *member));
-        let until = self.scheduled.take().unwrap_or(if nobody_left { now } else { now + max_delay });
+        let has_all_members = self.members.iter().all(|member| loads.iter().any(|load| load.member == *member));
+        let until = self.scheduled_rebalance.take().unwrap_or(if has_all_members { now } else { now + max_delay });
         if !lost.is_empty() && now < until {
-            self.candidates.extend(loads.iter().filter(|load| load.holds.is_empty()).map(|load| load.member.clone()));
-            self.scheduled = Some(until);
+            self.candidates.extend(loads.iter().filter(|load| load.jobs.is_empty()).map(|load| load.member.clone()));
+            self.scheduled_rebalance = Some(until);
             return until.since(now);
         }
         let candidates = std::mem::take(&mut self.candidates);
         for job in lost.drain(..) {
             let returned = loads.iter_mut().filter(|load| candidates.contains(&load.member));
             match returned.min_by_key(|load| load.count(job.task.is_some())) {
-                Some(load) => load.give(job),
+                Some(load) => load.assign(job),
                 None => new.push(job),
             }
         }
@@ -101,16 +101,16 @@ impl Assignor {
 }
 
 /// Revokes each member's connectors, or tasks, beyond an even share.
-fn revoke_excess(loads: &mut [Load], total: usize, of_tasks: bool) {
+fn revoke_excess(loads: &mut [WorkerLoad], total: usize, is_task: bool) {
     let (share, mut extras) = (total / loads.len(), total % loads.len());
-    for load in loads.iter_mut().filter(|load| load.count(of_tasks) > share) {
-        let keeps = share + usize::from(extras > 0);
+    for load in loads.iter_mut().filter(|load| load.count(is_task) > share) {
+        let max_jobs = share + usize::from(extras > 0);
         extras = extras.saturating_sub(1);
-        load.holds.order_by(|a, b| a.connector.cmp(&b.connector));
-        while load.count(of_tasks) > keeps {
+        load.jobs.order_by(|a, b| a.connector.cmp(&b.connector));
+        while load.count(is_task) > max_jobs {
             let first =
-                load.holds.iter().position(|job| job.task.is_some() == of_tasks).expect("the member is over its share");
-            let job = load.holds.remove(first);
+                load.jobs.iter().position(|job| job.task.is_some() == is_task).expect("the member is over its share");
+            let job = load.jobs.remove(first);
             match load.assignment.assigned.contains(&job) {
                 true => load.assignment.assigned.retain(|it| *it != job),
                 false => load.assignment.revoked.push(job),

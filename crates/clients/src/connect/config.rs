@@ -1,6 +1,6 @@
 //! Worker configs (`DistributedConfig`), and the property lists of connectors and tasks.
 
-use super::settings::invalid;
+use super::settings::invalid_value_message;
 use crate::base::{Json, OrdMap, SimDuration, nearest};
 use crate::client::{ConsumerConfig, ProducerConfig};
 use serde::{Deserialize, Serialize};
@@ -22,34 +22,34 @@ impl Properties {
         }
     }
 
-    pub(super) fn json(&self) -> Json {
+    pub(super) fn to_json(&self) -> Json {
         Json::object(self.0.iter().map(|(key, value)| (key.as_str(), value.as_str().into())))
     }
 
     /// Parses a JSON object whose values are strings, numbers, or booleans.
     pub(super) fn from_json(json: &Json) -> Option<Self> {
         let Json::Object(fields) = json else { return None };
-        let mut all = Self::default();
+        let mut properties = Self::default();
         let mut positions = OrdMap::new();
         for (name, value) in fields {
             let value = match value {
                 Json::Text(text) => text.clone(),
                 Json::Null => continue,
                 Json::Array(_) | Json::Object(_) => return None,
-                plain => plain.to_string(),
+                scalar => scalar.to_string(),
             };
-            let position = *positions.entry(name.as_str()).or_insert(all.0.len());
-            match all.0.get_mut(position) {
+            let position = *positions.entry(name.as_str()).or_insert(properties.0.len());
+            match properties.0.get_mut(position) {
                 Some((_, old)) => *old = value,
-                None => all.0.push((name.clone(), value)),
+                None => properties.0.push((name.clone(), value)),
             }
         }
-        Some(all)
+        Some(properties)
     }
 }
 
 /// Numeric configs as `(name, default, minimum, maximum)`.
-const NUMBERS: [(&str, i32, i32, i32); 10] = [
+const NUMBER_CONFIGS: [(&str, i32, i32, i32); 10] = [
     ("offset.flush.interval.ms", 60_000, 1, i32::MAX),
     ("scheduled.rebalance.max.delay.ms", 300_000, 0, i32::MAX),
     ("session.timeout.ms", 10_000, 1, i32::MAX),
@@ -63,7 +63,7 @@ const NUMBERS: [(&str, i32, i32, i32); 10] = [
 ];
 
 /// String configs, with their values from Kafka's `config/connect-distributed.properties`.
-const NAMES: [(&str, &str); 8] = [
+const STRING_CONFIGS: [(&str, &str); 8] = [
     ("group.id", "connect-cluster"),
     ("config.storage.topic", "connect-configs"),
     ("offset.storage.topic", "connect-offsets"),
@@ -75,12 +75,12 @@ const NAMES: [(&str, &str); 8] = [
 ];
 
 /// The first words of Kafka's other worker configs, which aren't simulated.
-const OTHERS: &str = "access admin bootstrap client config connect connections connector exactly header inter \
+const UNSIMULATED_PREFIXES: &str = "access admin bootstrap client config connect connections connector exactly header inter \
     listeners metadata metric metrics plugin receive reconnect request response rest retry sasl security send ssl \
     task topic worker";
 
 /// Client configs that have no effect, because the simulated tasks set or bypass them.
-const OVERRULED: [&str; 3] = ["enable.auto.commit", "auto.commit.interval.ms", "transactional.id"];
+const OVERRIDDEN_CLIENT_CONFIGS: [&str; 3] = ["enable.auto.commit", "auto.commit.interval.ms", "transactional.id"];
 
 /// Returns whether a config of a task's `producer` or `consumer` has an effect. Fails if its value is invalid.
 pub(super) fn is_client_config(client: &str, name: &str, value: &str) -> Result<bool, String> {
@@ -90,7 +90,7 @@ pub(super) fn is_client_config(client: &str, name: &str, value: &str) -> Result<
     };
     match result {
         Err(error) if error.0.starts_with("Invalid") => Err(error.0),
-        result => Ok(result.is_ok() && !OVERRULED.contains(&name) && !name.ends_with("serializer")),
+        result => Ok(result.is_ok() && !OVERRIDDEN_CLIENT_CONFIGS.contains(&name) && !name.ends_with("serializer")),
     }
 }
 
@@ -106,25 +106,25 @@ impl WorkerConfig {
         let (first, rest) = name.split_once('.').unwrap_or((name, ""));
         if matches!(first, "producer" | "consumer") {
             is_client_config(first, rest, value)?;
-        } else if let Some((.., least, most)) = NUMBERS.iter().find(|(known, ..)| *known == name) {
-            let number: i32 = value.trim().parse().map_err(|_| invalid(name, value, "Not a number of type INT"))?;
-            if number > *most {
-                return Err(format!("{name}={value} isn't simulated: the limit is {most}"));
+        } else if let Some((.., min, max)) = NUMBER_CONFIGS.iter().find(|(known, ..)| *known == name) {
+            let number: i32 = value.trim().parse().map_err(|_| invalid_value_message(name, value, "Not a number of type INT"))?;
+            if number > *max {
+                return Err(format!("{name}={value} isn't simulated: the limit is {max}"));
             }
             // -1 stands for the broker's default.
-            if number < *least && (number != -1 || !rest.starts_with("storage.")) {
-                return Err(invalid(name, value, &format!("Value must be at least {least}")));
+            if number < *min && (number != -1 || !rest.starts_with("storage.")) {
+                return Err(invalid_value_message(name, value, &format!("Value must be at least {min}")));
             }
         } else if matches!(name, "key.converter" | "value.converter") {
-            super::converters::check(name, value.trim()).map_err(|(_, why)| why)?;
+            super::converters::check_class(name, value.trim()).map_err(|(_, message)| message)?;
         } else if rest == "converter.schemas.enable" && value.trim().to_ascii_lowercase().parse::<bool>().is_err() {
-            return Err(invalid(name, value, "Expected value to be either true or false"));
-        } else if !known().any(|known| known == name) {
-            let is_real = OTHERS.split(' ').any(|word| word == first)
+            return Err(invalid_value_message(name, value, "Expected value to be either true or false"));
+        } else if !simulated_config_names().any(|known| known == name) {
+            let is_real = UNSIMULATED_PREFIXES.split(' ').any(|word| word == first)
                 || ["converter.", "storage.", "flush.timeout.ms"].iter().any(|part| rest.starts_with(part));
             if !is_real {
-                let near = nearest(name, &known().collect::<Vec<_>>()).map(|near| format!("; did you mean {near}?"));
-                return Err(format!("Kafka has no worker config {name}{}", near.unwrap_or_default()));
+                let suggestion = nearest(name, &simulated_config_names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
+                return Err(format!("Kafka has no worker config {name}{}", suggestion.unwrap_or_default()));
             }
         }
         self.given.set(name, value);
@@ -135,7 +135,7 @@ impl WorkerConfig {
     pub fn ignored(&self) -> Vec<String> {
         let is_read = |name: &str, value: &str| match name.split_once('.') {
             Some((client @ ("producer" | "consumer"), rest)) => is_client_config(client, rest, value) == Ok(true),
-            _ => known().any(|known| known == name),
+            _ => simulated_config_names().any(|known| known == name),
         };
         self.given.0.iter().filter(|(name, value)| !is_read(name, value)).map(|(name, _)| name.clone()).collect()
     }
@@ -153,8 +153,8 @@ impl WorkerConfig {
     }
 
     /// Caps the default replication factors at the number of brokers. Explicit settings are left alone.
-    pub fn fitted(mut self, brokers: usize) -> Self {
-        for (name, ..) in NUMBERS.iter().filter(|(name, ..)| name.ends_with(".replication.factor")) {
+    pub fn capped_to_brokers(mut self, brokers: usize) -> Self {
+        for (name, ..) in NUMBER_CONFIGS.iter().filter(|(name, ..)| name.ends_with(".replication.factor")) {
             if self.given.get(name).is_none() {
                 self.given.set(name, &brokers.clamp(1, 3).to_string());
             }
@@ -162,14 +162,14 @@ impl WorkerConfig {
         self
     }
 
-    pub(super) fn name(&self, name: &str) -> &str {
-        let default = || NAMES.iter().find(|(known, _)| *known == name).map(|(_, value)| *value);
+    pub(super) fn string(&self, name: &str) -> &str {
+        let default = || STRING_CONFIGS.iter().find(|(known, _)| *known == name).map(|(_, value)| *value);
         self.given.get(name).or_else(default).expect("the config is listed in NAMES")
     }
 
     pub(super) fn number(&self, name: &str) -> i32 {
         let (_, default, ..) =
-            NUMBERS.iter().find(|(known, ..)| *known == name).expect("the config is listed in NUMBERS");
+            NUMBER_CONFIGS.iter().find(|(known, ..)| *known == name).expect("the config is listed in NUMBERS");
         self.given.get(name).and_then(|value| value.parse().ok()).unwrap_or(*default)
     }
 
@@ -179,20 +179,23 @@ impl WorkerConfig {
 
     /// Returns the names of the config, offset, and status topics.
     pub(super) fn topics(&self) -> [&str; 3] {
-        ["config.storage.topic", "offset.storage.topic", "status.storage.topic"].map(|name| self.name(name))
+        ["config.storage.topic", "offset.storage.topic", "status.storage.topic"].map(|name| self.string(name))
     }
 
     /// Returns the configs for a task's `producer` or `consumer`.
-    pub(super) fn of_client(&self, client: &str) -> Vec<(String, String)> {
-        let own = |(name, value): &(String, String)| {
+    pub(super) fn client_configs(&self, client: &str) -> Vec<(String, String)> {
+        let client_config = |(name, value): &(String, String)| {
             let name = name.strip_prefix(client)?.strip_prefix('.')?;
             (is_client_config(client, name, value) == Ok(true)).then(|| (name.to_owned(), value.clone()))
         };
-        self.given.0.iter().filter_map(own).collect()
+        self.given.0.iter().filter_map(client_config).collect()
     }
+
+    #[deprecated(note = "renamed to `capped_to_brokers`")]
+    pub fn fitted(self, brokers: usize) -> Self { self.capped_to_brokers(brokers) }
 }
 
 /// Returns the names of the simulated configs. The worker can't read any others.
-fn known<'a>() -> impl Iterator<Item = &'a str> {
-    NAMES.iter().map(|it| it.0).chain(NUMBERS.iter().map(|it| it.0))
+fn simulated_config_names<'a>() -> impl Iterator<Item = &'a str> {
+    STRING_CONFIGS.iter().map(|it| it.0).chain(NUMBER_CONFIGS.iter().map(|it| it.0))
 }

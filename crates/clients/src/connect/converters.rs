@@ -9,8 +9,8 @@ use crate::base::Json;
 use crate::wire::avro::java_double;
 use bytes::Bytes;
 
-const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
-const STRING: &str = "org.apache.kafka.connect.storage.StringConverter";
+const JSON_CONVERTER: &str = "org.apache.kafka.connect.json.JsonConverter";
+const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 
 /// A key or a value.
 #[derive(Clone, Debug, PartialEq)]
@@ -37,16 +37,16 @@ pub(super) fn java_text(json: &Json, has_schema: bool) -> String {
     let field = |(name, value): &(String, Json)| format!("{name}={}", java_text(value, has_schema));
     match json {
         Json::Text(text) => text.clone(),
-        Json::Array(all) => {
-            format!("[{}]", all.iter().map(|it| java_text(it, has_schema)).collect::<Vec<_>>().join(", "))
+        Json::Array(elements) => {
+            format!("[{}]", elements.iter().map(|it| java_text(it, has_schema)).collect::<Vec<_>>().join(", "))
         }
         Json::Object(fields) if has_schema => {
-            let set = fields.iter().filter(|(_, value)| *value != Json::Null);
-            format!("Struct{{{}}}", set.map(field).collect::<Vec<_>>().join(","))
+            let non_null = fields.iter().filter(|(_, value)| *value != Json::Null);
+            format!("Struct{{{}}}", non_null.map(field).collect::<Vec<_>>().join(","))
         }
         Json::Object(fields) => format!("{{{}}}", fields.iter().map(field).collect::<Vec<_>>().join(", ")),
         Json::Decimal(text) => java_text_of_double(text),
-        plain => plain.to_string(),
+        scalar => scalar.to_string(),
     }
 }
 
@@ -59,7 +59,7 @@ fn java_text_of_double(text: &str) -> String {
 pub(super) struct ConnectRecord {
     pub(super) topic: String,
     /// The partition and offset. Only set for sink records.
-    pub(super) place: Option<(i32, i64)>,
+    pub(super) partition_offset: Option<(i32, i64)>,
     /// Database sources don't set this.
     pub(super) timestamp: Option<i64>,
     pub(super) key: Data,
@@ -80,7 +80,7 @@ impl DataError {
     pub(super) const CLASS: &str = "org.apache.kafka.connect.errors.DataException";
 
     /// Returns the stack trace for a task that fails with this error.
-    pub(super) fn trace(&self) -> String {
+    pub(super) fn stack_trace(&self) -> String {
         let thrown = "org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler";
         format!("{thrown}\nCaused by: {}: {}", Self::CLASS, self.message)
     }
@@ -99,8 +99,8 @@ fn is_class(name: &str, class: &str) -> bool {
 }
 
 /// Checks that the setting `name` has a simulated converter.
-pub(super) fn check(name: &str, class: &str) -> Result<(), Problem> {
-    match is_class(class, JSON) || is_class(class, STRING) {
+pub(super) fn check_class(name: &str, class: &str) -> Result<(), Problem> {
+    match is_class(class, JSON_CONVERTER) || is_class(class, STRING_CONVERTER) {
         true => Ok(()),
         false => Err(missing_class(name, class, "JsonConverter or StringConverter")),
     }
@@ -109,18 +109,18 @@ pub(super) fn check(name: &str, class: &str) -> Result<(), Problem> {
 impl Converter {
     /// Returns a task's `key` or `value` converter. The connector's converter settings only apply if it also sets the
     /// class.
-    pub(super) fn of(part: &str, settings: &mut Settings<'_>, worker: &WorkerConfig) -> Self {
+    pub(super) fn from_settings(part: &str, settings: &mut Settings<'_>, worker: &WorkerConfig) -> Self {
         let name = format!("{part}.converter");
-        let own = settings.text(&name);
-        let class = own.unwrap_or(worker.name(&name));
-        settings.problems.extend(check(&name, class).err());
+        let connector_class = settings.text(&name);
+        let class = connector_class.unwrap_or(worker.string(&name));
+        settings.problems.extend(check_class(&name, class).err());
         settings.scope = format!("{name}.");
-        let converter = match own {
-            _ if is_class(class, STRING) => Self::String,
+        let converter = match connector_class {
+            _ if is_class(class, STRING_CONVERTER) => Self::String,
             Some(_) => Self::Json { schemas: settings.flag("schemas.enable", true) },
-            None => Self::Json { schemas: worker.name(&format!("{name}.schemas.enable")).eq_ignore_ascii_case("true") },
+            None => Self::Json { schemas: worker.string(&format!("{name}.schemas.enable")).eq_ignore_ascii_case("true") },
         };
-        settings.void_rest(if own.is_some() {
+        settings.mark_ignored_except(if connector_class.is_some() {
             &["encoding", "cache.size", "decimal.format", "replace.null"]
         } else {
             &[]
@@ -129,25 +129,25 @@ impl Converter {
         converter
     }
 
-    pub(super) fn write(self, data: &Data) -> Option<Bytes> {
+    pub(super) fn serialize(self, data: &Data) -> Option<Bytes> {
         let text = match self {
             _ if data.json == Json::Null => return None,
             Self::String => data.text(),
             Self::Json { schemas: false } => data.json.to_string(),
             Self::Json { schemas: true } => {
-                let schema = if data.has_schema { Json::Object(schema(&data.json, false)) } else { Json::Null };
+                let schema = if data.has_schema { Json::Object(infer_schema(&data.json, false)) } else { Json::Null };
                 Json::object([("schema", schema), ("payload", data.json.clone())]).to_string()
             }
         };
         Some(text.into())
     }
 
-    pub(super) fn read(self, bytes: Option<&Bytes>, stage: &'static str) -> Result<Data, DataError> {
+    pub(super) fn deserialize(self, bytes: Option<&Bytes>, stage: &'static str) -> Result<Data, DataError> {
         let Some(text) = bytes.map(|bytes| String::from_utf8_lossy(bytes)) else {
             return Ok(Data { json: Json::Null, has_schema: self == Self::String });
         };
         let Self::Json { schemas } = self else { return Ok(Data::with_schema(text.into_owned().into())) };
-        let error = |message: &str| DataError { stage, class: JSON.into(), message: message.into() };
+        let error = |message: &str| DataError { stage, class: JSON_CONVERTER.into(), message: message.into() };
         let json = Json::parse(&text)
             .map_err(|_| error("Converting byte[] to Kafka Connect data failed due to serialization error: "))?;
         match (&json, json.field("schema"), json.field("payload")) {
@@ -165,9 +165,9 @@ impl Converter {
 }
 
 /// Infers a schema from a value and returns the schema's JSON fields.
-fn schema(json: &Json, is_optional: bool) -> Vec<(String, Json)> {
+fn infer_schema(json: &Json, is_optional: bool) -> Vec<(String, Json)> {
     let field = |(name, value): &(String, Json)| {
-        let mut fields = schema(value, true);
+        let mut fields = infer_schema(value, true);
         fields.push(("field".into(), name.as_str().into()));
         Json::Object(fields)
     };
@@ -176,9 +176,9 @@ fn schema(json: &Json, is_optional: bool) -> Vec<(String, Json)> {
         Json::Bool(_) => ("boolean", None),
         Json::Number(_) => ("int64", None),
         Json::Decimal(_) => ("double", None),
-        Json::Array(all) => ("array", Some(("items", Json::Object(schema(all.first().unwrap_or(&Json::Null), true))))),
+        Json::Array(elements) => ("array", Some(("items", Json::Object(infer_schema(elements.first().unwrap_or(&Json::Null), true))))),
         Json::Object(fields) => ("struct", Some(("fields", Json::array(fields.iter().map(field))))),
     };
-    let all = [Some(("type", kind.into())), inner, Some(("optional", is_optional.into()))];
-    all.into_iter().flatten().map(|(name, value)| (name.to_owned(), value)).collect()
+    let entries = [Some(("type", kind.into())), inner, Some(("optional", is_optional.into()))];
+    entries.into_iter().flatten().map(|(name, value)| (name.to_owned(), value)).collect()
 }

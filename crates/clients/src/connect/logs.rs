@@ -19,11 +19,11 @@ use std::sync::Arc;
 const BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 /// The prefixes of a worker's fatal errors. They are part of the trace hash.
-const CANNOT_CREATE: &str = "cannot create its topics and ends: ";
-const EXITS: &str = "exits: ";
+const CANNOT_CREATE_PREFIX: &str = "cannot create its topics and ends: ";
+const EXITS_PREFIX: &str = "exits: ";
 
 /// Identifies a request to read to the end. See [`Logs::has_read`].
-pub(super) type Ticket = u64;
+pub(super) type ReadTicket = u64;
 
 #[derive(Clone, Debug)]
 pub(super) struct Logs {
@@ -38,25 +38,25 @@ pub(super) struct Logs {
     producer: Producer,
     stage: Stage,
     /// The latest ticket issued. `read` is the latest one fulfilled.
-    wanted: Ticket,
-    read: Ticket,
+    requested_ticket: ReadTicket,
+    completed_ticket: ReadTicket,
     /// The number of unacknowledged writes to the config topic.
-    unanswered: usize,
+    unacked_config_writes: usize,
     /// The offset after this worker's last write to the config topic.
-    written: i64,
+    config_write_offset: i64,
 }
 
 #[derive(Clone, Debug)]
 enum Stage {
     Creating(AdminCall),
     Following,
-    AsksForEnds(Ticket, AdminCall),
-    BacksOff(SimTime),
-    ReadsTo(Ticket, Vec<(TopicPartition, i64)>),
+    ListingEndOffsets(ReadTicket, AdminCall),
+    BackingOff(SimTime),
+    ReadingToEnd(ReadTicket, Vec<(TopicPartition, i64)>),
 }
 
 /// Returns the config for Connect's producers, which retry forever and never reorder records.
-pub(super) fn patient_producer() -> ProducerConfig {
+pub(super) fn connect_producer_config() -> ProducerConfig {
     let forever = SimDuration::from_millis(i32::MAX as u64);
     ProducerConfig {
         enable_idempotence: Some(false),
@@ -69,61 +69,61 @@ pub(super) fn patient_producer() -> ProducerConfig {
 
 impl Logs {
     pub(super) fn new(worker: &str, config: &WorkerConfig, bootstrap: Vec<Endpoint>) -> Self {
-        let (topics, id) = (config.topics(), format!("{}-{worker}", config.name("group.id")));
+        let (topics, id) = (config.topics(), format!("{}-{worker}", config.string("group.id")));
         let topic = |name: &str, kind: &str, partitions| {
             let replicas = config.number(&format!("{kind}.storage.replication.factor"));
             new_topic(name, partitions, replicas, &[("cleanup.policy", "compact")])
         };
-        let wanted = vec![
+        let new_topics = vec![
             topic(topics[1], "offset", config.number("offset.storage.partitions")),
             topic(topics[2], "status", config.number("status.storage.partitions")),
             topic(topics[0], "config", 1),
         ];
-        let reading = ConsumerConfig {
+        let consumer_config = ConsumerConfig {
             auto_offset_reset: OffsetReset::Earliest,
             allow_auto_create_topics: false,
             ..ConsumerConfig::default()
         };
-        let consumer = Consumer::new(&id, Reads::All(topics.map(Into::into).into()), reading, bootstrap.clone());
+        let consumer = Consumer::new(&id, Reads::All(topics.map(Into::into).into()), consumer_config, bootstrap.clone());
         let admin_id = format!("{id}-shared-admin");
         Self {
             stores: Stores::new(),
             cluster_id: String::new(),
-            stage: Stage::Creating(AdminCall::new(&admin_id, &bootstrap, AdminOperation::CreateTopics(wanted))),
+            stage: Stage::Creating(AdminCall::new(&admin_id, &bootstrap, AdminOperation::CreateTopics(new_topics))),
             admin_id,
             topics: topics.map(Into::into),
             consumer: consumer.reading(usize::MAX, true),
-            producer: Producer::new(&id, topics[0], patient_producer(), None, bootstrap.clone()).reporting(),
+            producer: Producer::new(&id, topics[0], connect_producer_config(), None, bootstrap.clone()).reporting(),
             bootstrap,
-            wanted: 1,
-            read: 0,
-            unanswered: 0,
-            written: -1,
+            requested_ticket: 1,
+            completed_ticket: 0,
+            unacked_config_writes: 0,
+            config_write_offset: -1,
         }
     }
 
-    pub(super) fn admin(&self, errand: AdminOperation) -> AdminCall {
-        AdminCall::new(&self.admin_id, &self.bootstrap, errand)
+    pub(super) fn admin_call(&self, operation: AdminOperation) -> AdminCall {
+        AdminCall::new(&self.admin_id, &self.bootstrap, operation)
     }
 
     /// Returns whether the worker has read everything that the topics contained at startup.
     pub(super) fn is_loaded(&self) -> bool {
-        self.read > 0
+        self.completed_ticket > 0
     }
 
     /// Requests a read of everything that any worker has written so far.
-    pub(super) fn read_to_end(&mut self) -> Ticket {
-        self.wanted += 1;
-        self.wanted
+    pub(super) fn read_to_end(&mut self) -> ReadTicket {
+        self.requested_ticket += 1;
+        self.requested_ticket
     }
 
-    pub(super) fn has_read(&self, ticket: Ticket) -> bool {
-        self.read >= ticket
+    pub(super) fn has_read(&self, ticket: ReadTicket) -> bool {
+        self.completed_ticket >= ticket
     }
 
     /// Returns whether the worker has written configs that it hasn't read back yet.
     pub(super) fn is_writing_configs(&self) -> bool {
-        self.unanswered > 0 || self.stores.offset < self.written
+        self.unacked_config_writes > 0 || self.stores.config_offset < self.config_write_offset
     }
 
     /// Returns whether all writes have been acknowledged.
@@ -132,13 +132,13 @@ impl Logs {
     }
 
     pub(super) fn write_config(&mut self, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
-        self.unanswered += 1;
+        self.unacked_config_writes += 1;
         self.write(0, key, value, ctx);
     }
 
     pub(super) fn write_tasks(&mut self, connector: &str, tasks: &[Properties], ctx: &mut Ctx<'_>) {
         for (n, task) in tasks.iter().enumerate() {
-            self.write_config(format!("task-{connector}-{n}"), Some(Json::object([("properties", task.json())])), ctx);
+            self.write_config(format!("task-{connector}-{n}"), Some(Json::object([("properties", task.to_json())])), ctx);
         }
         let count = Json::object([("tasks", (tasks.len() as i64).into())]);
         self.write_config(format!("commit-{connector}"), Some(count), ctx);
@@ -163,46 +163,46 @@ impl Logs {
 
     /// Handles any of the process's inputs.
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
-        if let Stage::Creating(call) | Stage::AsksForEnds(_, call) = &mut self.stage {
+        if let Stage::Creating(call) | Stage::ListingEndOffsets(_, call) = &mut self.stage {
             call.handle(input, ctx);
         }
         if !matches!(self.stage, Stage::Creating(_)) {
-            ctx.without_facts(|ctx| process::give(&mut [&mut self.consumer, &mut self.producer], input, ctx));
+            ctx.without_facts(|ctx| process::route_input(&mut [&mut self.consumer, &mut self.producer], input, ctx));
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        let own = match &self.stage {
+        let deadline = match &self.stage {
             Stage::Creating(call) => return call.next_deadline(),
-            Stage::AsksForEnds(_, call) => call.next_deadline(),
-            Stage::BacksOff(until) => Some(*until),
-            Stage::Following | Stage::ReadsTo(..) => None,
+            Stage::ListingEndOffsets(_, call) => call.next_deadline(),
+            Stage::BackingOff(until) => Some(*until),
+            Stage::Following | Stage::ReadingToEnd(..) => None,
         };
-        earlier(own, process::next_deadline(&[&self.consumer, &self.producer]))
+        earlier(deadline, process::next_deadline(&[&self.consumer, &self.producer]))
     }
 
     /// Processes new records and acknowledgments, and returns the changes that the worker must act on.
     pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> Vec<Change> {
         for outcome in self.producer.take_outcomes().into_iter().filter(|outcome| outcome.topic == self.topics[0]) {
-            self.unanswered = self.unanswered.saturating_sub(outcome.records.len());
+            self.unacked_config_writes = self.unacked_config_writes.saturating_sub(outcome.records.len());
             match outcome.result {
-                Ok((_, first)) => self.written = first + outcome.records.len() as i64,
-                Err((_, why)) => {
-                    ctx.fact(ConnectFact::Trouble { message: format!("cannot write configs: {why}") }.into())
+                Ok((_, base_offset)) => self.config_write_offset = base_offset + outcome.records.len() as i64,
+                Err((_, reason)) => {
+                    ctx.fact(ConnectFact::Trouble { message: format!("cannot write configs: {reason}") }.into())
                 }
             }
         }
-        self.consumer.take_records().iter().filter_map(|record| self.take(record)).collect()
+        self.consumer.take_records().iter().filter_map(|record| self.apply_record(record)).collect()
     }
 
-    fn take(&mut self, ConsumerRecord { partition, offset, record }: &ConsumerRecord) -> Option<Change> {
+    fn apply_record(&mut self, ConsumerRecord { partition, offset, record }: &ConsumerRecord) -> Option<Change> {
         let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).into_owned();
         let key = record.key.as_ref().map(text).unwrap_or_default();
         let value = record.value.as_ref().map(|value| Json::parse(&text(value)).unwrap_or(Json::Null));
         match self.topics.iter().position(|topic| *topic == partition.topic) {
-            Some(0) => return self.stores.read_config(*offset, &key, value),
-            Some(1) => self.stores.read_offset(&key, value),
-            _ => self.stores.read_status(&key, value),
+            Some(0) => return self.stores.apply_config_record(*offset, &key, value),
+            Some(1) => self.stores.apply_offset_record(&key, value),
+            _ => self.stores.apply_status_record(&key, value),
         }
         None
     }
@@ -213,7 +213,7 @@ impl Logs {
             Some(1) => "offset",
             _ => "status",
         };
-        check_compacted(kind, topic, policy).map_err(|why| format!("{EXITS}{why}"))
+        check_compacted(kind, topic, policy).map_err(|reason| format!("{EXITS_PREFIX}{reason}"))
     }
 
     /// Continues creating the topics or reading to their end, and returns whether it made progress. Fails if the topics
@@ -222,46 +222,46 @@ impl Logs {
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<bool, String> {
         self.stage = match &mut self.stage {
             Stage::Creating(call) => {
-                let Some(found) = call.drive(ctx) else { return Ok(false) };
-                let found = found.map_err(|why| format!("{CANNOT_CREATE}{why}"))?;
-                found.policies.iter().try_for_each(|(topic, policy)| self.check_policy(topic, policy))?;
-                self.cluster_id = found.cluster_id.unwrap_or_default();
+                let Some(result) = call.drive(ctx) else { return Ok(false) };
+                let result = result.map_err(|reason| format!("{CANNOT_CREATE_PREFIX}{reason}"))?;
+                result.policies.iter().try_for_each(|(topic, policy)| self.check_policy(topic, policy))?;
+                self.cluster_id = result.cluster_id.unwrap_or_default();
                 ctx.without_facts(|ctx| {
-                    process::give(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx)
+                    process::route_input(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx)
                 });
                 Stage::Following
             }
-            Stage::Following if self.wanted > self.read && self.producer.pending() == 0 => {
+            Stage::Following if self.requested_ticket > self.completed_ticket && self.producer.pending() == 0 => {
                 let topics = self.topics.iter().map(ToString::to_string).collect();
-                Stage::AsksForEnds(self.wanted, self.admin(AdminOperation::EndOffsets(topics)))
+                Stage::ListingEndOffsets(self.requested_ticket, self.admin_call(AdminOperation::EndOffsets(topics)))
             }
-            Stage::AsksForEnds(ticket, call) => match call.drive(ctx) {
-                Some(Ok(found)) => {
+            Stage::ListingEndOffsets(ticket, call) => match call.drive(ctx) {
+                Some(Ok(result)) => {
                     let configs = &self.topics[0];
-                    let count = found.offsets.iter().filter(|(partition, _)| partition.topic == *configs).count();
-                    if count > 1 && self.read == 0 {
+                    let count = result.offsets.iter().filter(|(partition, _)| partition.topic == *configs).count();
+                    if count > 1 && self.completed_ticket == 0 {
                         return Err(format!(
-                            "{EXITS}Topic '{configs}' supplied via the 'config.storage.topic' property is required to \
+                            "{EXITS_PREFIX}Topic '{configs}' supplied via the 'config.storage.topic' property is required to \
                              have a single partition in order to guarantee consistency of connector configurations, \
                              but found {count} partitions."
                         ));
                     }
-                    Stage::ReadsTo(*ticket, found.offsets)
+                    Stage::ReadingToEnd(*ticket, result.offsets)
                 }
-                Some(Err(_)) => Stage::BacksOff(ctx.after(BACKOFF)),
+                Some(Err(_)) => Stage::BackingOff(ctx.after(BACKOFF)),
                 None => return Ok(false),
             },
-            Stage::BacksOff(until) if *until <= ctx.now() => Stage::Following,
-            Stage::ReadsTo(ticket, ends) => {
+            Stage::BackingOff(until) if *until <= ctx.now() => Stage::Following,
+            Stage::ReadingToEnd(ticket, ends) => {
                 let positions = self.consumer.positions();
-                ends.retain(|(of, end)| *end > 0 && !positions.iter().any(|(tp, at)| tp == of && at >= end));
+                ends.retain(|(partition, end)| *end > 0 && !positions.iter().any(|(tp, position)| tp == partition && position >= end));
                 if !ends.is_empty() {
                     return Ok(false);
                 }
-                self.read = *ticket;
+                self.completed_ticket = *ticket;
                 Stage::Following
             }
-            Stage::Following | Stage::BacksOff(_) => return Ok(false),
+            Stage::Following | Stage::BackingOff(_) => return Ok(false),
         };
         Ok(true)
     }

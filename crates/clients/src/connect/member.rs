@@ -1,6 +1,6 @@
 //! A worker's group membership (`WorkerCoordinator`). Workers form a classic group with the protocol type `connect`.
 
-use super::assignor::{Assignor, Load};
+use super::assignor::{Assignor, WorkerLoad};
 use super::config::WorkerConfig;
 use super::protocol::{Assignment, JobId, PROTOCOLS, WorkerState};
 use super::stores::Stores;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 /// `retry.backoff.ms`.
 const BACKOFF: SimDuration = SimDuration::from_millis(100);
 /// Added to the rebalance timeout to get the JoinGroup request timeout.
-const JOIN_LAPSE: SimDuration = SimDuration::from_secs(5);
+const JOIN_GROUP_TIMEOUT_LAPSE: SimDuration = SimDuration::from_secs(5);
 /// A reserved node ID that gives the coordinator a dedicated connection.
 const COORDINATOR: NodeId = i32::MAX;
 
@@ -31,24 +31,23 @@ pub(super) struct Member {
     net: NetworkClient<()>,
     bootstrap: Vec<Endpoint>,
     /// Selects the bootstrap server to send FindCoordinator to.
-    asks: usize,
+    bootstrap_index: usize,
     coordinator: Option<Endpoint>,
     /// When the search for the coordinator started.
-    seeks_since: Option<SimTime>,
+    lookup_started_at: Option<SimTime>,
     stage: Stage,
     /// Whether a request is in flight. There's never more than one.
-    is_asking: bool,
+    is_request_in_flight: bool,
     not_before: SimTime,
     id: StrBytes,
     generation: i32,
     /// The last generation in which this worker received an assignment.
-    completed: i32,
+    completed_generation: i32,
     /// The last assignment, extended to list all of the worker's jobs.
     allocation: Option<Assignment>,
     rejoin_at: Option<SimTime>,
     heartbeat_at: SimTime,
-    /// When the coordinator last responded.
-    heard_at: SimTime,
+    last_response_at: SimTime,
     assignor: Assignor,
     wake_at: Option<SimTime>,
 }
@@ -70,33 +69,33 @@ impl Member {
             url,
             net: NetworkClient::new(NetworkConfig::new(name)),
             bootstrap,
-            asks: 0,
+            bootstrap_index: 0,
             coordinator: None,
-            seeks_since: None,
+            lookup_started_at: None,
             stage: Stage::Joining,
-            is_asking: false,
+            is_request_in_flight: false,
             not_before: SimTime::ZERO,
             id: StrBytes::default(),
             generation: -1,
-            completed: -1,
+            completed_generation: -1,
             allocation: None,
             rejoin_at: None,
             heartbeat_at: SimTime::ZERO,
-            heard_at: SimTime::ZERO,
+            last_response_at: SimTime::ZERO,
             assignor: Assignor::default(),
             wake_at: None,
         }
     }
 
     /// Returns the connectors and tasks assigned to this worker.
-    pub(super) fn holds(&self) -> &[JobId] {
+    pub(super) fn assigned_jobs(&self) -> &[JobId] {
         self.allocation.as_ref().map_or(&[], |allocation| &allocation.assigned)
     }
 
     /// Returns the assignment, unless a rebalance is in progress or due.
-    pub(super) fn settled(&self, now: SimTime) -> Option<&Assignment> {
-        let is_settled = matches!(self.stage, Stage::Stable) && self.rejoin_at.is_none_or(|at| at > now);
-        self.allocation.as_ref().filter(|_| is_settled)
+    pub(super) fn stable_assignment(&self, now: SimTime) -> Option<&Assignment> {
+        let is_stable = matches!(self.stage, Stage::Stable) && self.rejoin_at.is_none_or(|at| at > now);
+        self.allocation.as_ref().filter(|_| is_stable)
     }
 
     pub(super) fn is_rebalancing(&self) -> bool {
@@ -109,11 +108,11 @@ impl Member {
 
     /// Returns when a lost worker's jobs will be reassigned, if they're waiting.
     pub(super) fn delayed_until(&self) -> Option<SimTime> {
-        self.rejoin_at.filter(|_| self.allocation.as_ref().is_some_and(|allocation| allocation.delay > 0))
+        self.rejoin_at.filter(|_| self.allocation.as_ref().is_some_and(|allocation| allocation.delay_ms > 0))
     }
 
     pub(super) fn completed_generation(&self) -> i32 {
-        self.completed
+        self.completed_generation
     }
 
     pub(super) fn rejoin(&mut self, now: SimTime) {
@@ -124,7 +123,7 @@ impl Member {
     pub(super) fn leave(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if !matches!(self.stage, Stage::Leaving | Stage::Left) {
             // A pending JoinGroup would block LeaveGroup.
-            if std::mem::take(&mut self.is_asking) {
+            if std::mem::take(&mut self.is_request_in_flight) {
                 self.net.close(ctx);
             }
             self.stage = if self.id.is_empty() { Stage::Left } else { Stage::Leaving };
@@ -144,12 +143,12 @@ impl Member {
         for event in self.net.handle(input.clone(), ctx) {
             match event {
                 NetEvent::Response(_, (), response) => {
-                    (self.is_asking, self.heard_at) = (false, ctx.now());
-                    self.answered(&response.body, ctx);
+                    (self.is_request_in_flight, self.last_response_at) = (false, ctx.now());
+                    self.handle_response(&response.body, ctx);
                 }
-                NetEvent::Failed(..) => self.is_asking = false,
+                NetEvent::Failed(..) => self.is_request_in_flight = false,
                 NetEvent::Disconnected(COORDINATOR) => self.lose_coordinator(ctx),
-                NetEvent::Disconnected(_) => self.asks += 1,
+                NetEvent::Disconnected(_) => self.bootstrap_index += 1,
             }
         }
     }
@@ -157,18 +156,18 @@ impl Member {
     fn lose_coordinator(&mut self, ctx: &mut Ctx<'_>) {
         if self.coordinator.take().is_some() {
             self.net.disconnect(COORDINATOR, ctx);
-            (self.is_asking, self.not_before) = (false, ctx.after(BACKOFF));
-            self.seeks_since.get_or_insert(ctx.now());
+            (self.is_request_in_flight, self.not_before) = (false, ctx.after(BACKOFF));
+            self.lookup_started_at.get_or_insert(ctx.now());
         }
         if matches!(self.stage, Stage::Joined(_)) {
             self.stage = Stage::Joining;
         }
     }
 
-    fn answered(&mut self, body: &ResponseKind, ctx: &mut Ctx<'_>) {
+    fn handle_response(&mut self, body: &ResponseKind, ctx: &mut Ctx<'_>) {
         match body {
             ResponseKind::FindCoordinator(body) => match body.coordinators.first().filter(|it| it.error_code == 0) {
-                Some(it) => self.coordinator = Some(Endpoint { host: it.host.as_str().into(), port: it.port as u16 }),
+                Some(found) => self.coordinator = Some(Endpoint { host: found.host.as_str().into(), port: found.port as u16 }),
                 None => self.not_before = ctx.after(BACKOFF),
             },
             ResponseKind::JoinGroup(body) => match ErrorCode(body.error_code) {
@@ -177,22 +176,22 @@ impl Member {
                     (self.id, self.generation) = (body.member_id.clone(), body.generation_id);
                     self.stage = Stage::Joined(Box::new(body.clone()));
                 }
-                error => self.refused(error, ctx),
+                error => self.handle_error(error, ctx),
             },
             ResponseKind::SyncGroup(body) => {
                 self.stage = Stage::Joining;
                 match Assignment::decode(&body.assignment).filter(|_| body.error_code == 0) {
-                    Some(assignment) => self.take(assignment, ctx),
-                    None => self.refused(ErrorCode(body.error_code), ctx),
+                    Some(assignment) => self.apply_assignment(assignment, ctx),
+                    None => self.handle_error(ErrorCode(body.error_code), ctx),
                 }
             }
-            ResponseKind::Heartbeat(body) if body.error_code != 0 => self.refused(ErrorCode(body.error_code), ctx),
+            ResponseKind::Heartbeat(body) if body.error_code != 0 => self.handle_error(ErrorCode(body.error_code), ctx),
             ResponseKind::LeaveGroup(_) => self.stage = Stage::Left,
             _ => {}
         }
     }
 
-    fn refused(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    fn handle_error(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
         match error {
             ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => self.lose_coordinator(ctx),
             ErrorCode::REBALANCE_IN_PROGRESS | ErrorCode::ILLEGAL_GENERATION => self.rejoin(ctx.now()),
@@ -207,12 +206,12 @@ impl Member {
         }
     }
 
-    fn take(&mut self, assignment: Assignment, ctx: &mut Ctx<'_>) {
+    fn apply_assignment(&mut self, assignment: Assignment, ctx: &mut Ctx<'_>) {
         let names = |jobs: &[JobId]| jobs.iter().map(ToString::to_string).collect();
-        let delay = SimDuration::from_millis(assignment.delay.max(0) as u64);
+        let delay = SimDuration::from_millis(assignment.delay_ms.max(0) as u64);
         let (assigned, revoked) = (names(&assignment.assigned), names(&assignment.revoked));
         ctx.fact(ConnectFact::Assigned { generation: self.generation, assigned, revoked, delay }.into());
-        let kept = self.holds().iter().filter(|job| !assignment.revoked.contains(job));
+        let kept = self.assigned_jobs().iter().filter(|job| !assignment.revoked.contains(job));
         let mut assigned: Vec<JobId> = assignment.assigned.iter().chain(kept).cloned().collect();
         assigned.order_by(|a, b| a.connector.cmp(&b.connector));
         if !assignment.revoked.is_empty() {
@@ -221,7 +220,7 @@ impl Member {
             self.rejoin_at.get_or_insert(ctx.after(delay));
         }
         self.allocation = Some(Assignment { assigned, revoked: Vec::new(), ..assignment });
-        (self.stage, self.completed) = (Stage::Stable, self.generation);
+        (self.stage, self.completed_generation) = (Stage::Stable, self.generation);
         self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
     }
 
@@ -236,41 +235,41 @@ impl Member {
     /// Sends any request that is due. `may_join` delays rejoining until the worker has stopped its revoked jobs.
     pub(super) fn drive(&mut self, stores: &Stores, may_join: bool, ctx: &mut Ctx<'_>) {
         self.wake_at = None;
-        self.watch(ctx);
+        self.check_coordinator(ctx);
         if matches!(self.stage, Stage::Stable) && self.rejoin_at.is_some_and(|at| self.is_due(at, ctx)) && may_join {
             self.stage = Stage::Joining;
         }
-        if self.is_asking || matches!(self.stage, Stage::Left) || !self.is_due(self.not_before, ctx) {
+        if self.is_request_in_flight || matches!(self.stage, Stage::Left) || !self.is_due(self.not_before, ctx) {
             return;
         }
-        let nth = self.asks % self.bootstrap.len();
+        let index = self.bootstrap_index % self.bootstrap.len();
         let (node, endpoint) = match &self.coordinator {
             Some(endpoint) => (COORDINATOR, endpoint),
-            None => (nth as NodeId, &self.bootstrap[nth]),
+            None => (index as NodeId, &self.bootstrap[index]),
         };
         if !self.net.ready(node, endpoint, ctx) {
             self.wake_at = earlier(self.wake_at, self.net.retry_at(node));
             return;
         }
-        let Some((api, request)) = self.request(stores, may_join, ctx) else { return };
-        let long = self.config.duration("rebalance.timeout.ms") + JOIN_LAPSE;
-        let limits = Limits { timeout: (api == ApiKey::JoinGroup).then_some(long), version: None };
+        let Some((api, request)) = self.next_request(stores, may_join, ctx) else { return };
+        let join_timeout = self.config.duration("rebalance.timeout.ms") + JOIN_GROUP_TIMEOUT_LAPSE;
+        let limits = Limits { timeout: (api == ApiKey::JoinGroup).then_some(join_timeout), version: None };
         self.net.send_with(limits, node, api, Some(()), ctx, |_| request);
-        self.is_asking = true;
+        self.is_request_in_flight = true;
     }
 
     /// Drops the assignment if the coordinator stays unreachable, because the jobs may have been reassigned.
-    fn watch(&mut self, ctx: &mut Ctx<'_>) {
+    fn check_coordinator(&mut self, ctx: &mut Ctx<'_>) {
         if self.coordinator.is_some() {
-            let silent_at = self.heard_at + self.config.duration("session.timeout.ms");
-            if matches!(self.stage, Stage::Stable) && self.is_due(silent_at, ctx) {
+            let session_deadline = self.last_response_at + self.config.duration("session.timeout.ms");
+            if matches!(self.stage, Stage::Stable) && self.is_due(session_deadline, ctx) {
                 self.lose_coordinator(ctx);
             } else if self.net.in_flight(COORDINATOR).is_some() {
-                self.seeks_since = None;
+                self.lookup_started_at = None;
             }
         }
-        let patience = self.config.duration("heartbeat.interval.ms");
-        if self.allocation.is_some() && self.seeks_since.is_some_and(|since| self.is_due(since + patience, ctx)) {
+        let discovery_timeout = self.config.duration("heartbeat.interval.ms");
+        if self.allocation.is_some() && self.lookup_started_at.is_some_and(|since| self.is_due(since + discovery_timeout, ctx)) {
             ctx.fact(
                 ConnectFact::Trouble { message: "cannot reach its coordinator and stops its tasks".into() }.into(),
             );
@@ -279,15 +278,15 @@ impl Member {
         }
     }
 
-    fn request(&mut self, stores: &Stores, may_join: bool, ctx: &Ctx<'_>) -> Option<(ApiKey, RequestKind)> {
-        let group = GroupId(StrBytes::from_string(self.config.name("group.id").to_owned()));
+    fn next_request(&mut self, stores: &Stores, may_join: bool, ctx: &Ctx<'_>) -> Option<(ApiKey, RequestKind)> {
+        let group = GroupId(StrBytes::from_string(self.config.string("group.id").to_owned()));
         if self.coordinator.is_none() {
             let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![group.0]);
             return Some((ApiKey::FindCoordinator, request.into()));
         }
         Some(match self.stage.clone() {
-            Stage::Joining if may_join => (ApiKey::JoinGroup, self.join(stores).with_group_id(group).into()),
-            Stage::Joined(joined) => (ApiKey::SyncGroup, self.sync(&joined, stores, ctx)?.with_group_id(group).into()),
+            Stage::Joining if may_join => (ApiKey::JoinGroup, self.join_request(stores).with_group_id(group).into()),
+            Stage::Joined(joined) => (ApiKey::SyncGroup, self.sync_request(&joined, stores, ctx)?.with_group_id(group).into()),
             Stage::Stable if self.is_due(self.heartbeat_at, ctx) => {
                 self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
                 let request = HeartbeatRequest::default().with_group_id(group).with_generation_id(self.generation);
@@ -295,17 +294,17 @@ impl Member {
             }
             Stage::Leaving => {
                 let reason = Some(StrBytes::from_static_str("the consumer is being closed"));
-                let me = MemberIdentity::default().with_member_id(self.id.clone()).with_reason(reason);
-                (ApiKey::LeaveGroup, LeaveGroupRequest::default().with_group_id(group).with_members(vec![me]).into())
+                let member = MemberIdentity::default().with_member_id(self.id.clone()).with_reason(reason);
+                (ApiKey::LeaveGroup, LeaveGroupRequest::default().with_group_id(group).with_members(vec![member]).into())
             }
             _ => return None,
         })
     }
 
-    fn join(&mut self, stores: &Stores) -> JoinGroupRequest {
+    fn join_request(&mut self, stores: &Stores) -> JoinGroupRequest {
         self.rejoin_at = None;
         let state =
-            WorkerState { url: self.url.clone(), config_offset: stores.offset, allocation: self.allocation.clone() };
+            WorkerState { url: self.url.clone(), config_offset: stores.config_offset, allocation: self.allocation.clone() };
         let protocol = |(name, version)| {
             let name = StrBytes::from_static_str(name);
             JoinGroupRequestProtocol::default().with_name(name).with_metadata(state.encode(version))
@@ -320,24 +319,24 @@ impl Member {
 
     /// Builds the SyncGroup request. Returns `None` if this worker is the leader and is behind another member in the
     /// config topic.
-    fn sync(&mut self, joined: &JoinGroupResponse, stores: &Stores, ctx: &Ctx<'_>) -> Option<SyncGroupRequest> {
+    fn sync_request(&mut self, joined: &JoinGroupResponse, stores: &Stores, ctx: &Ctx<'_>) -> Option<SyncGroupRequest> {
         let (leader, leader_url) = (self.id.to_string(), self.url.clone());
-        let told = Assignment { leader, leader_url, config_offset: stores.offset, ..Assignment::default() };
+        let template = Assignment { leader, leader_url, config_offset: stores.config_offset, ..Assignment::default() };
         let mut loads = Vec::new();
         for member in &joined.members {
             let state = WorkerState::decode(&member.metadata).unwrap_or_default();
-            if state.config_offset > stores.offset {
+            if state.config_offset > stores.config_offset {
                 return None;
             }
-            let holds = state.allocation.map(|allocation| allocation.assigned).unwrap_or_default();
-            loads.push(Load { member: member.member_id.to_string(), holds, assignment: told.clone() });
+            let jobs = state.allocation.map(|allocation| allocation.assigned).unwrap_or_default();
+            loads.push(WorkerLoad { member: member.member_id.to_string(), jobs, assignment: template.clone() });
         }
         loads.order_by(|a, b| a.member.cmp(&b.member));
         if !loads.is_empty() {
             let time = (ctx.now(), self.config.duration("scheduled.rebalance.max.delay.ms"));
-            self.assignor.assign(&mut loads, &stores.configured(), (self.completed, self.generation), time);
+            self.assignor.assign(&mut loads, &stores.configured_jobs(), (self.completed_generation, self.generation), time);
         }
-        let assignment = |mut load: Load| {
+        let assignment = |mut load: WorkerLoad| {
             load.assignment.assigned.order_by(Ord::cmp);
             load.assignment.revoked.order_by(Ord::cmp);
             let (member, bytes) = (StrBytes::from_string(load.member), load.assignment.encode(PROTOCOLS[0].1));

@@ -9,7 +9,7 @@
 //! | `worker` | The process, which starts and stops its assigned jobs and records their status |
 //! | `member`, `assignor`, `protocol` | Group membership, the leader's assignment, and their wire format |
 //! | `logs`, `stores` | The three internal topics, and the state built from their records |
-//! | `routes`, `rest`, `answers` | The REST API's paths, and its mutating and read-only endpoints |
+//! | `routes`, `rest`, `rest_queries` | The REST API's paths, and its mutating and read-only endpoints |
 //! | `setup`, `settings` | A connector's parsed config, and the reader that finds the settings with no effect |
 //! | `source_task`, `sink_task` | The task loops, including offsets and dead letter queues |
 //! | `plugins`, `sources`, `sinks` | The built-in connectors |
@@ -17,7 +17,7 @@
 //! | `systems`, `sql` | Files and tables |
 
 mod admin;
-mod answers;
+mod rest_queries;
 mod assignor;
 mod config;
 mod converters;

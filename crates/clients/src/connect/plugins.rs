@@ -32,11 +32,11 @@ impl Plugin {
 
     /// Finds the plugin for `connector.class`, which can be the full class name or the simple name with or without
     /// `Connector`.
-    pub(super) fn of(config: &Properties) -> Option<Self> {
+    pub(super) fn from_config(config: &Properties) -> Option<Self> {
         let name = config.get("connector.class")?;
         Self::ALL.into_iter().find(|plugin| {
-            let own = plugin.class().rsplit('.').next().unwrap_or_default();
-            [plugin.class(), own, own.trim_end_matches("Connector")].contains(&name)
+            let simple_name = plugin.class().rsplit('.').next().unwrap_or_default();
+            [plugin.class(), simple_name, simple_name.trim_end_matches("Connector")].contains(&name)
         })
     }
 
@@ -49,17 +49,17 @@ impl Plugin {
     }
 
     /// Reads a file connector's `file`.
-    pub(super) fn file(self, settings: &mut Settings<'_>) -> String {
+    pub(super) fn read_file_setting(self, settings: &mut Settings<'_>) -> String {
         let file = settings.text("file");
         if file.is_none() {
             let stream = if self.is_sink() { "output" } else { "input" };
-            settings.unsupported(format!("A worker's standard {stream} isn't simulated. Set file."));
+            settings.reject_unsimulated(format!("A worker's standard {stream} isn't simulated. Set file."));
         }
         file.unwrap_or_default().into()
     }
 
     /// Describes the connector's data flow in one line.
-    pub(super) fn flow(self, name: &str, config: &Properties) -> String {
+    pub(super) fn describe_flow(self, name: &str, config: &Properties) -> String {
         let get = |name| config.get(name).unwrap_or_default();
         let tables = config.get("table.whitelist").or(config.get("table.include.list")).unwrap_or("all tables");
         let topics = config.get("topics").unwrap_or(get("topics.regex"));
@@ -73,7 +73,7 @@ impl Plugin {
                 (topics.into(), format!("table {table}"))
             }
         };
-        let dead = config.get("errors.deadletterqueue.topic.name").filter(|_| self.is_sink());
-        format!("{from} → {name} → {to}{}", dead.map(|topic| format!("; bad records → {topic}")).unwrap_or_default())
+        let dlq_topic = config.get("errors.deadletterqueue.topic.name").filter(|_| self.is_sink());
+        format!("{from} → {name} → {to}{}", dlq_topic.map(|topic| format!("; bad records → {topic}")).unwrap_or_default())
     }
 }

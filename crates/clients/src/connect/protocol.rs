@@ -8,7 +8,7 @@ use std::sync::Arc;
 pub(super) const PROTOCOLS: [(&str, i16); 3] = [("sessioned", 2), ("compatible", 1), ("default", 0)];
 
 /// The task number that represents the connector itself.
-const CONNECTOR: i32 = -1;
+const CONNECTOR_TASK: i32 = -1;
 
 /// A unit of assignment: a connector or one of its tasks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,7 +24,7 @@ impl JobId {
     }
 
     /// Parses a task ID such as `NAME-3`.
-    pub(super) fn of_task(text: &str) -> Option<Self> {
+    pub(super) fn parse_task(text: &str) -> Option<Self> {
         let (connector, task) = text.rsplit_once('-')?;
         Some(Self::new(connector, Some(task.parse().ok()?)))
     }
@@ -49,7 +49,7 @@ pub(super) struct Assignment {
     pub(super) assigned: Vec<JobId>,
     pub(super) revoked: Vec<JobId>,
     /// The milliseconds until all workers rejoin.
-    pub(super) delay: i32,
+    pub(super) delay_ms: i32,
 }
 
 /// A worker's JoinGroup metadata.
@@ -66,12 +66,12 @@ impl Assignment {
         let mut out = Vec::new();
         out.put_i16(version);
         out.put_i16(0);
-        put_text(&mut out, &self.leader);
-        put_text(&mut out, &self.leader_url);
+        put_string(&mut out, &self.leader);
+        put_string(&mut out, &self.leader_url);
         out.put_i64(self.config_offset);
         put_jobs(&mut out, &self.assigned);
         put_jobs(&mut out, &self.revoked);
-        out.put_i32(self.delay);
+        out.put_i32(self.delay_ms);
         out.into()
     }
 
@@ -79,12 +79,12 @@ impl Assignment {
     pub(super) fn decode(mut bytes: &[u8]) -> Option<Self> {
         let (_version, error) = (bytes.try_get_i16().ok()?, bytes.try_get_i16().ok()?);
         let assignment = Self {
-            leader: text(&mut bytes)?,
-            leader_url: text(&mut bytes)?,
+            leader: get_string(&mut bytes)?,
+            leader_url: get_string(&mut bytes)?,
             config_offset: bytes.try_get_i64().ok()?,
-            assigned: jobs(&mut bytes)?,
-            revoked: jobs(&mut bytes)?,
-            delay: bytes.try_get_i32().ok()?,
+            assigned: get_jobs(&mut bytes)?,
+            revoked: get_jobs(&mut bytes)?,
+            delay_ms: bytes.try_get_i32().ok()?,
         };
         (error == 0).then_some(assignment)
     }
@@ -94,7 +94,7 @@ impl WorkerState {
     pub(super) fn encode(&self, version: i16) -> Bytes {
         let mut out = Vec::new();
         out.put_i16(version);
-        put_text(&mut out, &self.url);
+        put_string(&mut out, &self.url);
         out.put_i64(self.config_offset);
         match self.allocation.as_ref().map(|allocation| allocation.encode(version)) {
             _ if version == 0 => {}
@@ -109,18 +109,18 @@ impl WorkerState {
 
     pub(super) fn decode(mut bytes: &[u8]) -> Option<Self> {
         bytes.try_get_i16().ok()?;
-        let (url, config_offset) = (text(&mut bytes)?, bytes.try_get_i64().ok()?);
+        let (url, config_offset) = (get_string(&mut bytes)?, bytes.try_get_i64().ok()?);
         let allocation = bytes.try_get_i32().ok().and_then(|_| Assignment::decode(bytes));
         Some(Self { url, config_offset, allocation })
     }
 }
 
-fn put_text(out: &mut Vec<u8>, text: &str) {
+fn put_string(out: &mut Vec<u8>, text: &str) {
     out.put_i16(text.len() as i16);
     out.put(text.as_bytes());
 }
 
-fn text(bytes: &mut &[u8]) -> Option<String> {
+fn get_string(bytes: &mut &[u8]) -> Option<String> {
     let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
     let (text, rest) = bytes.split_at_checked(length)?;
     *bytes = rest;
@@ -131,19 +131,19 @@ fn put_jobs(out: &mut Vec<u8>, jobs: &[JobId]) {
     let connectors: Vec<&[JobId]> = jobs.chunk_by(|a, b| a.connector == b.connector).collect();
     out.put_i32(connectors.len() as i32);
     for jobs in connectors {
-        put_text(out, &jobs[0].connector);
+        put_string(out, &jobs[0].connector);
         out.put_i32(jobs.len() as i32);
-        jobs.iter().for_each(|job| out.put_i32(job.task.unwrap_or(CONNECTOR)));
+        jobs.iter().for_each(|job| out.put_i32(job.task.unwrap_or(CONNECTOR_TASK)));
     }
 }
 
-fn jobs(bytes: &mut &[u8]) -> Option<Vec<JobId>> {
-    let mut all = Vec::new();
+fn get_jobs(bytes: &mut &[u8]) -> Option<Vec<JobId>> {
+    let mut jobs = Vec::new();
     for _ in 0..bytes.try_get_i32().ok()? {
-        let connector = text(bytes)?;
+        let connector = get_string(bytes)?;
         for _ in 0..bytes.try_get_i32().ok()? {
-            all.push(JobId::new(&connector, Some(bytes.try_get_i32().ok()?).filter(|task| *task != CONNECTOR)));
+            jobs.push(JobId::new(&connector, Some(bytes.try_get_i32().ok()?).filter(|task| *task != CONNECTOR_TASK)));
         }
     }
-    Some(all)
+    Some(jobs)
 }

@@ -1,6 +1,6 @@
 //! The endpoints of Connect's REST API, and which of them are simulated.
 
-use super::answers::{error, not_found};
+use super::rest_queries::{error, not_found};
 use super::settings::NOT_SIMULATED;
 use crate::client::http::unread_parameters;
 use crate::wire::http::{HttpRequest, HttpResponse};
@@ -34,18 +34,18 @@ const ROUTES: [(&str, &str, &str, &[&str]); 22] = [
 /// Checks that a request's endpoint exists and is simulated. Returns a note if it has parameters with no effect.
 pub(super) fn check(request: &HttpRequest) -> Result<Option<String>, HttpResponse> {
     let path = request.segments();
-    let fits = |pattern: &str| {
+    let matches_path = |pattern: &str| {
         let parts = || pattern.split_terminator('/');
         parts().count() == path.len() && parts().zip(&path).all(|(part, given)| part == "*" || part == given)
     };
-    let (_, simulated, others, parameters) = ROUTES.iter().find(|route| fits(route.0)).ok_or_else(not_found)?;
-    let is_in = |methods: &str| methods.split_whitespace().any(|method| method == request.method);
-    if is_in(simulated) {
+    let (_, simulated, unsimulated, parameters) = ROUTES.iter().find(|route| matches_path(route.0)).ok_or_else(not_found)?;
+    let has_method = |methods: &str| methods.split_whitespace().any(|method| method == request.method);
+    if has_method(simulated) {
         Ok(unread_parameters(request, parameters))
-    } else if is_in(others) || is_in("HEAD OPTIONS") {
+    } else if has_method(unsimulated) || has_method("HEAD OPTIONS") {
         Err(error(NOT_SIMULATED, &format!("{} isn't simulated.", request.summary())))
     } else {
-        let allowed = Vec::from_iter(simulated.split_whitespace().chain(others.split_whitespace()));
+        let allowed = Vec::from_iter(simulated.split_whitespace().chain(unsimulated.split_whitespace()));
         Err(error(405, "HTTP 405 Method Not Allowed").with_header("Allow", &allowed.join(", ")))
     }
 }

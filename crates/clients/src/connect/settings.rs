@@ -14,7 +14,7 @@ pub(super) const INVALID: u16 = 400;
 pub(super) const NOT_SIMULATED: u16 = 501;
 
 /// The plugins that ship with Kafka but aren't simulated.
-const OTHER_PLUGINS: &str = "BooleanConverter ByteArrayConverter DoubleConverter FloatConverter IntegerConverter \
+const UNSIMULATED_PLUGINS: &str = "BooleanConverter ByteArrayConverter DoubleConverter FloatConverter IntegerConverter \
     LongConverter ShortConverter SimpleHeaderConverter Cast DropHeaders Flatten HeaderFrom InsertHeader \
     SetSchemaMetadata TimestampConverter TimestampRouter HasHeaderKey MirrorCheckpointConnector \
     MirrorHeartbeatConnector MirrorSourceConnector";
@@ -23,66 +23,65 @@ const OTHER_PLUGINS: &str = "BooleanConverter ByteArrayConverter DoubleConverter
 pub(super) type Problem = (u16, String);
 
 /// Returns whether a class ships with Kafka but isn't simulated, or could be a third-party plugin.
-pub(super) fn is_other_plugin(class: &str) -> bool {
+pub(super) fn is_unsimulated_plugin(class: &str) -> bool {
     let simple = class.rsplit('.').next().and_then(|name| name.split('$').next()).unwrap_or_default();
-    let is_foreign = ["io.", "com.", "org.", "net."].iter().any(|root| class.starts_with(root));
-    OTHER_PLUGINS.split(' ').any(|name| name == simple) || is_foreign && !class.starts_with("org.apache.kafka.")
+    let is_third_party = ["io.", "com.", "org.", "net."].iter().any(|root| class.starts_with(root));
+    UNSIMULATED_PLUGINS.split(' ').any(|name| name == simple) || is_third_party && !class.starts_with("org.apache.kafka.")
 }
 
 /// Explains why the setting `name` can't use `class`. `simulated` lists the alternatives.
 pub(super) fn missing_class(name: &str, class: &str, simulated: &str) -> Problem {
-    match is_other_plugin(class) {
+    match is_unsimulated_plugin(class) {
         true => (NOT_SIMULATED, format!("{name}={class} isn't simulated. Use {simulated}.")),
-        false => (INVALID, invalid(name, class, &format!("Class {class} could not be found. Use {simulated}."))),
+        false => (INVALID, invalid_value_message(name, class, &format!("Class {class} could not be found. Use {simulated}."))),
     }
 }
 
-pub(super) fn invalid(name: &str, value: &str, why: &str) -> String {
-    format!("Invalid value {value} for configuration {name}: {why}")
+pub(super) fn invalid_value_message(name: &str, value: &str, reason: &str) -> String {
+    format!("Invalid value {value} for configuration {name}: {reason}")
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Use {
+enum Usage {
     Unread,
     Read,
-    /// Kafka doesn't read it either.
-    Void,
+    IgnoredByKafka,
 }
 
 pub(super) struct Settings<'a> {
-    given: &'a Properties,
+    properties: &'a Properties,
     /// Each setting's index in `given` and `uses`.
     positions: OrdMap<&'a str, usize>,
-    uses: Vec<Use>,
+    usages: Vec<Usage>,
     /// The prefix of the names being read, such as `transforms.route.`.
     pub(super) scope: String,
     pub(super) problems: Vec<Problem>,
     /// An error that Kafka only finds when a task starts.
-    pub(super) failure: Option<String>,
+    pub(super) start_failure: Option<String>,
 }
 
 impl<'a> Settings<'a> {
-    pub(super) fn new(given: &'a Properties) -> Self {
-        let uses = vec![Use::Unread; given.0.len()];
-        let positions = given.0.iter().enumerate().map(|(position, (name, _))| (name.as_str(), position)).collect();
-        Self { given, positions, uses, scope: String::new(), problems: Vec::new(), failure: None }
+    pub(super) fn new(properties: &'a Properties) -> Self {
+        let usages = vec![Usage::Unread; properties.0.len()];
+        let positions = properties.0.iter().enumerate().map(|(position, (name, _))| (name.as_str(), position)).collect();
+        Self { properties, positions, usages, scope: String::new(), problems: Vec::new(), start_failure: None }
     }
 
-    fn mark(&mut self, name: &str, used: Use) -> Option<&'a str> {
+    fn mark(&mut self, name: &str, usage: Usage) -> Option<&'a str> {
         let name = format!("{}{name}", self.scope);
         let position = *self.positions.get(name.as_str())?;
-        self.uses[position] = used;
-        Some(self.given.0[position].1.trim()).filter(|value| !value.is_empty())
+        self.usages[position] = usage;
+        Some(self.properties.0[position].1.trim()).filter(|value| !value.is_empty())
     }
 
     /// Returns a trimmed value, or `None` if it's missing or blank.
     pub(super) fn text(&mut self, name: &str) -> Option<&'a str> {
-        self.mark(name, Use::Read)
+        self.mark(name, Usage::Read)
     }
 
     /// Returns the value of a setting that is validated, but has no effect.
-    pub(super) fn unused(&mut self, name: &str) -> Option<&'a str> {
-        self.mark(name, Use::Unread)
+    pub(super) fn mark_unused(&mut self, name: &str) -> Option<&'a str> {
+        self.mark(name, Usage::Unread)
     }
 
     pub(super) fn required(&mut self, name: &str) -> &'a str {
@@ -100,7 +99,7 @@ impl<'a> Settings<'a> {
     pub(super) fn flag(&mut self, name: &str, default: bool) -> bool {
         let Some(value) = self.text(name) else { return default };
         value.to_ascii_lowercase().parse().unwrap_or_else(|_| {
-            self.invalid(name, value, "Expected value to be either true or false");
+            self.reject_value(name, value, "Expected value to be either true or false");
             default
         })
     }
@@ -114,80 +113,80 @@ impl<'a> Settings<'a> {
             _ => true,
         };
         value.parse().ok().filter(fits).unwrap_or_else(|| {
-            self.invalid(name, value, &format!("Not a number of type {kind}"));
+            self.reject_value(name, value, &format!("Not a number of type {kind}"));
             default
         })
     }
 
-    /// Reads one of the `simulated` values, ignoring case. The first is the default. `others` exist only in Kafka.
-    pub(super) fn choice(&mut self, name: &str, simulated: &[&'static str], others: &[&str]) -> &'static str {
+    /// Reads one of the `simulated` values, ignoring case. The first is the default. `unsimulated` exist only in Kafka.
+    pub(super) fn choice(&mut self, name: &str, simulated: &[&'static str], unsimulated: &[&str]) -> &'static str {
         let value = self.text(name).unwrap_or(simulated[0]);
         if let Some(found) = simulated.iter().find(|it| it.eq_ignore_ascii_case(value)) {
             return found;
         }
-        if others.iter().any(|it| it.eq_ignore_ascii_case(value)) {
-            self.unsupported(format!("{name}={value} isn't simulated. Use one of: {}.", simulated.join(", ")));
+        if unsimulated.iter().any(|it| it.eq_ignore_ascii_case(value)) {
+            self.reject_unsimulated(format!("{name}={value} isn't simulated. Use one of: {}.", simulated.join(", ")));
         } else {
-            let all = [simulated, others].concat().join(", ");
-            self.invalid(name, value, &format!("String must be one of (case insensitive): {all}"));
+            let all = [simulated, unsimulated].concat().join(", ");
+            self.reject_value(name, value, &format!("String must be one of (case insensitive): {all}"));
         }
         simulated[0]
     }
 
     /// Compiles `text`, which comes from the setting `name`.
     pub(super) fn pattern(&mut self, name: &str, text: &str) -> Option<Regex> {
-        let why = match compile_pattern(text) {
+        let reason = match compile_pattern(text) {
             Ok(pattern) => return Some(pattern),
-            Err(why) => why,
+            Err(reason) => reason,
         };
-        match why.contains("not supported") {
-            true => self.unsupported(format!("The regex in {}{name} isn't simulated: {why}.", self.scope)),
-            false => self.invalid(name, text, "Invalid regex"),
+        match reason.contains("not supported") {
+            true => self.reject_unsimulated(format!("The regex in {}{name} isn't simulated: {reason}.", self.scope)),
+            false => self.reject_value(name, text, "Invalid regex"),
         }
         None
     }
 
     /// Returns the names that start with `prefix`, with the prefix removed.
-    pub(super) fn names(&self, prefix: &str) -> Vec<&'a str> {
-        self.given.0.iter().filter_map(|(name, _)| name.strip_prefix(prefix)).collect()
+    pub(super) fn names_with_prefix(&self, prefix: &str) -> Vec<&'a str> {
+        self.properties.0.iter().filter_map(|(name, _)| name.strip_prefix(prefix)).collect()
     }
 
     /// Marks the unread settings in the current scope as ones that Kafka ignores too, except those that contain one of
-    /// the `real` words.
-    pub(super) fn void_rest(&mut self, real: &[&str]) {
-        self.void_unless(|name| real.iter().any(|word| name.contains(word)));
+    /// the `kafka_words` words.
+    pub(super) fn mark_ignored_except(&mut self, kafka_words: &[&str]) {
+        self.mark_ignored_unless(|name| kafka_words.iter().any(|word| name.contains(word)));
     }
 
-    /// Like `void_rest`, but with a test for the names that Kafka reads.
-    pub(super) fn void_unless(&mut self, is_real: impl Fn(&str) -> bool) {
-        for ((name, _), used) in self.given.0.iter().zip(&mut self.uses) {
-            let is_real = name.ends_with("plugin.version") || is_real(name);
-            if *used == Use::Unread && name.starts_with(&self.scope) && !is_real {
-                *used = Use::Void;
+    /// Like `mark_ignored_except`, but with a test for the names that Kafka reads.
+    pub(super) fn mark_ignored_unless(&mut self, is_read_by_kafka: impl Fn(&str) -> bool) {
+        for ((name, _), usage) in self.properties.0.iter().zip(&mut self.usages) {
+            let is_read_by_kafka = name.ends_with("plugin.version") || is_read_by_kafka(name);
+            if *usage == Usage::Unread && name.starts_with(&self.scope) && !is_read_by_kafka {
+                *usage = Usage::IgnoredByKafka;
             }
         }
     }
 
-    pub(super) fn invalid(&mut self, name: &str, value: &str, why: &str) {
-        self.reject(invalid(&format!("{}{name}", self.scope), value, why));
+    pub(super) fn reject_value(&mut self, name: &str, value: &str, reason: &str) {
+        self.reject(invalid_value_message(&format!("{}{name}", self.scope), value, reason));
     }
 
     pub(super) fn reject(&mut self, message: String) {
         self.problems.push((INVALID, message));
     }
 
-    pub(super) fn unsupported(&mut self, message: String) {
+    pub(super) fn reject_unsimulated(&mut self, message: String) {
         self.problems.push((NOT_SIMULATED, message));
     }
 
     /// Lists the settings that have no effect, in up to two sentences.
     pub(super) fn notes(&self) -> Vec<String> {
-        let note = |(wanted, start): (Use, &str)| {
-            let names = self.given.0.iter().zip(&self.uses).filter(|(_, used)| **used == wanted);
+        let note = |(wanted, label): (Usage, &str)| {
+            let names = self.properties.0.iter().zip(&self.usages).filter(|(_, usage)| **usage == wanted);
             let names: Vec<String> = names.map(|((name, _), _)| name.escape_debug().to_string()).collect();
-            (!names.is_empty()).then(|| format!("{start}: {}", names.join(", ")))
+            (!names.is_empty()).then(|| format!("{label}: {}", names.join(", ")))
         };
-        let kinds = [(Use::Unread, "Stored, but not simulated"), (Use::Void, "Ignored here and by Kafka")];
+        let kinds = [(Usage::Unread, "Stored, but not simulated"), (Usage::IgnoredByKafka, "Ignored here and by Kafka")];
         kinds.into_iter().filter_map(note).collect()
     }
 }

@@ -7,8 +7,8 @@
 use super::admin::{AdminCall, AdminOperation, new_topic};
 use super::config::WorkerConfig;
 use super::converters::{ConnectRecord, DataError};
-use super::job::EXCEPTION;
-use super::logs::{Logs, patient_producer};
+use super::job::CONNECT_EXCEPTION;
+use super::logs::{Logs, connect_producer_config};
 use super::setup::Setup;
 use super::sinks;
 use super::systems::Systems;
@@ -20,8 +20,7 @@ use crate::client::{
 use crate::machine::{ConnectFact, Ctx, Input, Mutant};
 use std::sync::Arc;
 
-/// The poll timeout.
-const POLL: SimDuration = SimDuration::from_secs(3_600);
+const POLL_TIMEOUT: SimDuration = SimDuration::from_secs(3_600);
 
 #[derive(Clone, Debug)]
 pub(super) struct SinkTask {
@@ -31,8 +30,8 @@ pub(super) struct SinkTask {
     producer: Producer,
     stage: Stage,
     is_paused: bool,
-    put: u64,
-    bad: u64,
+    written_count: u64,
+    error_count: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -47,13 +46,13 @@ enum Stage {
 
 impl SinkTask {
     pub(super) fn new(setup: Arc<Setup>, worker: &WorkerConfig, logs: &Logs) -> Result<Self, String> {
-        let (id, task) = (&setup.id, &setup.sink);
+        let (id, sink) = (&setup.id, &setup.sink);
         let mut config = ConsumerConfig {
             group_id: Some(format!("connect-{}", id.connector)),
             auto_offset_reset: OffsetReset::Earliest,
             ..ConsumerConfig::default()
         };
-        for (name, value) in &setup.client {
+        for (name, value) in &setup.client_configs {
             config.set(name, value).map_err(|error| error.to_string())?;
         }
         // Connect commits at this interval, before revoking partitions, and on shutdown. Auto-commit fires at the same
@@ -62,20 +61,20 @@ impl SinkTask {
             (Some(true), worker.duration("offset.flush.interval.ms"));
         config.application.by_hand = true;
         config.validate().map_err(|error| error.to_string())?;
-        let reads = task.pattern.clone().map_or(Reads::Topics(task.topics.clone()), Reads::Pattern);
+        let reads = sink.pattern.clone().map_or(Reads::Topics(sink.topics.clone()), Reads::Pattern);
         let consumer = Consumer::new(&format!("connector-consumer-{id}"), reads, config, logs.bootstrap.clone());
-        let (name, queue) = (format!("connector-dlq-producer-{id}"), task.queue.as_deref());
+        let (name, dlq_topic) = (format!("connector-dlq-producer-{id}"), sink.dlq_topic.as_deref());
         let producer =
-            Producer::new(&name, queue.unwrap_or_default(), patient_producer(), None, logs.bootstrap.clone());
-        let replicas = task.queue_replicas;
+            Producer::new(&name, dlq_topic.unwrap_or_default(), connect_producer_config(), None, logs.bootstrap.clone());
+        let replicas = sink.dlq_replication_factor;
         let create =
-            queue.map(|queue| logs.admin(AdminOperation::CreateTopics(vec![new_topic(queue, 1, replicas, &[])])));
+            dlq_topic.map(|dlq_topic| logs.admin_call(AdminOperation::CreateTopics(vec![new_topic(dlq_topic, 1, replicas, &[])])));
         let (consumer, stage) = (consumer.reading(usize::MAX, true), Stage::Starting(create));
-        Ok(Self { setup, consumer, producer, stage, is_paused: false, put: 0, bad: 0 })
+        Ok(Self { setup, consumer, producer, stage, is_paused: false, written_count: 0, error_count: 0 })
     }
 
     /// Returns whether the producer is active. It doesn't start until the first bad record.
-    fn writes(&self) -> bool {
+    fn is_producer_active(&self) -> bool {
         self.producer.acked() + self.producer.failed() + self.producer.pending() > 0 && !self.producer.has_ended()
     }
 
@@ -83,9 +82,9 @@ impl SinkTask {
         match &mut self.stage {
             Stage::Starting(call) => call.iter_mut().for_each(|call| call.handle(input, ctx)),
             Stage::Running | Stage::Closing => {
-                ctx.without_facts(|ctx| process::give(&mut [&mut self.consumer], input, ctx));
-                if self.writes() {
-                    process::give(&mut [&mut self.producer], input, ctx);
+                ctx.without_facts(|ctx| process::route_input(&mut [&mut self.consumer], input, ctx));
+                if self.is_producer_active() {
+                    process::route_input(&mut [&mut self.producer], input, ctx);
                 }
             }
             Stage::Ended => {}
@@ -96,7 +95,7 @@ impl SinkTask {
         match &self.stage {
             Stage::Starting(call) => call.as_ref()?.next_deadline(),
             Stage::Ended => None,
-            _ if self.writes() => process::next_deadline(&[&self.consumer, &self.producer]),
+            _ if self.is_producer_active() => process::next_deadline(&[&self.consumer, &self.producer]),
             _ => self.consumer.next_deadline(),
         }
     }
@@ -109,17 +108,17 @@ impl SinkTask {
             }
             Stage::Running => {
                 self.stage = Stage::Closing;
-                let unseen = self.consumer.take_records();
-                self.go_back(&unseen, ctx);
+                let undelivered = self.consumer.take_records();
+                self.rewind(&undelivered, ctx);
                 self.producer.close(ctx);
-                self.go_on_closing(ctx);
+                self.continue_closing(ctx);
             }
             Stage::Closing | Stage::Ended => {}
         }
     }
 
-    fn go_on_closing(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.writes() {
+    fn continue_closing(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.is_producer_active() {
             ctx.without_facts(|ctx| self.consumer.close(ctx));
         }
         if self.consumer.has_ended() {
@@ -141,24 +140,24 @@ impl SinkTask {
         if let Stage::Starting(call) = &mut self.stage {
             if let Some(call) = call {
                 let Some(created) = call.drive(ctx) else { return Ok(()) };
-                let queue = self.producer.topic();
-                created.map_err(|why| {
-                    format!("{EXCEPTION}: Could not initialize dead letter queue with topic={queue}\nCaused by: {why}")
+                let dlq_topic = self.producer.topic();
+                created.map_err(|reason| {
+                    format!("{CONNECT_EXCEPTION}: Could not initialize dead letter queue with topic={dlq_topic}\nCaused by: {reason}")
                 })?;
             }
             self.stage = Stage::Running;
             ctx.without_facts(|ctx| self.consumer.handle(Input::Started, ctx));
         }
         if matches!(self.stage, Stage::Closing) {
-            self.go_on_closing(ctx);
+            self.continue_closing(ctx);
         }
         while matches!(self.stage, Stage::Running) {
             if self.consumer.is_closing() {
-                return Err(format!("{EXCEPTION}: {}", self.consumer.last_error().unwrap_or_default()));
+                return Err(format!("{CONNECT_EXCEPTION}: {}", self.consumer.last_error().unwrap_or_default()));
             }
             let records = self.consumer.take_records();
             if is_paused {
-                self.go_back(&records, ctx);
+                self.rewind(&records, ctx);
             } else {
                 self.deliver(&records, systems, ctx)?;
             }
@@ -168,7 +167,7 @@ impl SinkTask {
                     self.call(if is_paused { Call::Pause(partition) } else { Call::Resume(partition) }, ctx);
                 }
             } else if self.consumer.is_idle() && self.producer.pending() == 0 {
-                self.call(Call::Poll(POLL), ctx);
+                self.call(Call::Poll(POLL_TIMEOUT), ctx);
             } else {
                 break;
             }
@@ -177,15 +176,15 @@ impl SinkTask {
     }
 
     /// Rewinds to records that weren't written, so that no commit skips them.
-    fn go_back(&mut self, records: &[ConsumerRecord], ctx: &mut Ctx<'_>) {
-        for (partition, offsets) in by_partition(records) {
+    fn rewind(&mut self, records: &[ConsumerRecord], ctx: &mut Ctx<'_>) {
+        for (partition, offsets) in offsets_by_partition(records) {
             self.call(Call::Seek(partition, SeekTo::Offset(offsets[0])), ctx);
         }
     }
 
     fn deliver(&mut self, records: &[ConsumerRecord], systems: &mut Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
         let result = self.convert_and_put(records, systems, ctx);
-        for (tp, offsets) in by_partition(records) {
+        for (tp, offsets) in offsets_by_partition(records) {
             let connector = self.setup.id.connector.clone();
             ctx.fact(Into::into(match result {
                 Ok(()) => {
@@ -201,7 +200,7 @@ impl SinkTask {
             }));
         }
         if result.is_err() && !ctx.is_mutant(Mutant::SinkCommitsWhatFailed) {
-            self.go_back(records, ctx);
+            self.rewind(records, ctx);
         }
         result
     }
@@ -219,19 +218,19 @@ impl SinkTask {
                 Ok(converted) => batch.extend(converted),
                 Err(error) => {
                     self.report_error(record, &error, ctx);
-                    if !self.setup.tolerates {
-                        return Err(error.trace());
+                    if !self.setup.tolerates_errors {
+                        return Err(error.stack_trace());
                     }
                 }
             }
         }
         for record in &batch {
-            sinks::put(self.setup.plugin, &self.setup.sink, record, systems).map_err(|why| {
+            sinks::put(self.setup.plugin, &self.setup.sink, record, systems).map_err(|reason| {
                 format!(
-                    "{EXCEPTION}: Exiting WorkerSinkTask due to unrecoverable exception.\nCaused by: {EXCEPTION}: {why}"
+                    "{CONNECT_EXCEPTION}: Exiting WorkerSinkTask due to unrecoverable exception.\nCaused by: {CONNECT_EXCEPTION}: {reason}"
                 )
             })?;
-            self.put += 1;
+            self.written_count += 1;
         }
         Ok(())
     }
@@ -242,30 +241,30 @@ impl SinkTask {
     ) -> Result<Option<ConnectRecord>, DataError> {
         self.setup.transforms.apply(ConnectRecord {
             topic: partition.topic.to_string(),
-            place: Some((partition.partition, *offset)),
+            partition_offset: Some((partition.partition, *offset)),
             timestamp: Some(record.timestamp_ms),
-            key: self.setup.key_converter.read(record.key.as_ref(), "KEY_CONVERTER")?,
-            value: self.setup.value_converter.read(record.value.as_ref(), "VALUE_CONVERTER")?,
+            key: self.setup.key_converter.deserialize(record.key.as_ref(), "KEY_CONVERTER")?,
+            value: self.setup.value_converter.deserialize(record.value.as_ref(), "VALUE_CONVERTER")?,
         })
     }
 
     /// Sends the original record to the dead letter queue, if there is one.
-    fn report_error(&mut self, bad: &ConsumerRecord, error: &DataError, ctx: &mut Ctx<'_>) {
-        let (id, queue) = (&self.setup.id, self.setup.sink.queue.as_deref());
-        self.bad += 1;
-        if self.setup.tolerates {
-            let (partition, offset, queue) = (bad.partition.clone(), bad.offset, queue.map(Into::into));
-            ctx.fact(ConnectFact::Skipped { task: id.to_string(), partition, offset, queue }.into());
+    fn report_error(&mut self, failed: &ConsumerRecord, error: &DataError, ctx: &mut Ctx<'_>) {
+        let (id, dlq_topic) = (&self.setup.id, self.setup.sink.dlq_topic.as_deref());
+        self.error_count += 1;
+        if self.setup.tolerates_errors {
+            let (partition, offset, dlq_topic) = (failed.partition.clone(), failed.offset, dlq_topic.map(Into::into));
+            ctx.fact(ConnectFact::Skipped { task: id.to_string(), partition, offset, queue: dlq_topic }.into());
         }
-        if queue.is_none() {
+        if dlq_topic.is_none() {
             return;
         }
-        let mut record = (*bad.record).clone();
-        if self.setup.sink.queue_has_headers {
+        let mut record = (*failed.record).clone();
+        if self.setup.sink.dlq_has_headers {
             let headers = [
-                ("topic", bad.partition.topic.to_string()),
-                ("partition", bad.partition.partition.to_string()),
-                ("offset", bad.offset.to_string()),
+                ("topic", failed.partition.topic.to_string()),
+                ("partition", failed.partition.partition.to_string()),
+                ("offset", failed.offset.to_string()),
                 ("connector.name", id.connector.to_string()),
                 ("task.id", id.task.unwrap_or_default().to_string()),
                 ("stage", error.stage.into()),
@@ -284,15 +283,15 @@ impl SinkTask {
 
     pub(super) fn report(&self) -> (TaskHealth, String) {
         let assigned: Vec<String> = self.consumer.assigned().iter().map(ToString::to_string).collect();
-        let bad = if self.bad > 0 { format!(" · {} skipped", self.bad) } else { String::new() };
-        let (health, words) = match assigned.is_empty() {
+        let skipped = if self.error_count > 0 { format!(" · {} skipped", self.error_count) } else { String::new() };
+        let (health, text) = match assigned.is_empty() {
             false => (TaskHealth::Working, assigned.join(", ")),
             true if self.consumer.is_rebalancing() || self.consumer.membership().is_none() => {
                 (TaskHealth::Waiting, format!("waiting for group {}", self.consumer.group().unwrap_or_default()))
             }
             true => (TaskHealth::Idle, "no partitions assigned".into()),
         };
-        (health, format!("{} written · {words}{bad}", self.put))
+        (health, format!("{} written · {text}{skipped}", self.written_count))
     }
 
     /// Returns the estimated bytes of memory for its clients.
@@ -301,8 +300,8 @@ impl SinkTask {
     }
 }
 
-fn by_partition(records: &[ConsumerRecord]) -> SortedMap<TopicPartition, Vec<i64>> {
-    let mut all: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
-    records.iter().for_each(|record| all.entry(record.partition.clone()).or_default().push(record.offset));
-    all
+fn offsets_by_partition(records: &[ConsumerRecord]) -> SortedMap<TopicPartition, Vec<i64>> {
+    let mut offsets: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
+    records.iter().for_each(|record| offsets.entry(record.partition.clone()).or_default().push(record.offset));
+    offsets
 }

@@ -4,11 +4,11 @@
 //! a crash, the task resumes from those offsets, so nothing is lost but later records are duplicated.
 
 use super::config::WorkerConfig;
-use super::job::EXCEPTION;
-use super::logs::{Logs, Ticket, patient_producer};
+use super::job::CONNECT_EXCEPTION;
+use super::logs::{Logs, ReadTicket, connect_producer_config};
 use super::plugins::Plugin;
 use super::setup::Setup;
-use super::sources::{self, BATCH, Item};
+use super::sources::{self, MAX_POLL_ITEMS, SourceItem};
 use super::systems::Systems;
 use crate::base::{Json, SimDuration, SimTime, earlier};
 use crate::client::{Producer, ProducerRecord, TaskHealth, process, producer_memory};
@@ -32,7 +32,7 @@ pub(super) struct SourceTask {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     /// Reading the offsets topic to the end.
-    Starting(Ticket),
+    Starting(ReadTicket),
     Running,
     Closing,
     Ended,
@@ -41,7 +41,7 @@ enum Stage {
 /// A task's progress through one input.
 #[derive(Clone, Debug)]
 struct Progress {
-    input: sources::Input,
+    input: sources::SourceInput,
     polled: Option<i64>,
     acked: Option<i64>,
     flushed: Option<i64>,
@@ -56,8 +56,8 @@ impl SourceTask {
         logs: &mut Logs,
         ctx: &mut Ctx<'_>,
     ) -> Result<Self, String> {
-        let mut config = patient_producer();
-        for (name, value) in &setup.client {
+        let mut config = connect_producer_config();
+        for (name, value) in &setup.client_configs {
             config.set(name, value).map_err(|error| error.to_string())?;
         }
         config.validate().map_err(|error| error.to_string())?;
@@ -67,7 +67,7 @@ impl SourceTask {
         let progress = |input| Progress { input, polled: None, acked: None, flushed: None, sent: Vec::new() };
         let flush_interval = worker.duration("offset.flush.interval.ms");
         Ok(Self {
-            inputs: sources::Input::all(setup.plugin, &setup.source).into_iter().map(progress).collect(),
+            inputs: sources::SourceInput::all(setup.plugin, &setup.source).into_iter().map(progress).collect(),
             setup,
             producer,
             stage: Stage::Starting(logs.read_to_end()),
@@ -80,7 +80,7 @@ impl SourceTask {
 
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
         if !self.producer.has_ended() {
-            process::give(&mut [&mut self.producer], input, ctx);
+            process::route_input(&mut [&mut self.producer], input, ctx);
         }
     }
 
@@ -114,25 +114,25 @@ impl SourceTask {
         ctx: &mut Ctx<'_>,
     ) -> Result<(), String> {
         if matches!(self.stage, Stage::Starting(ticket) if logs.has_read(ticket)) {
-            for it in &mut self.inputs {
-                let stored = logs.stores.offsets.get(&(self.setup.id.connector.clone(), it.input.key.clone()));
-                let stored = stored.and_then(|offset| offset.field(it.input.field?)?.integer());
-                (it.polled, it.acked, it.flushed) = (stored, stored, stored);
+            for progress in &mut self.inputs {
+                let stored = logs.stores.offsets.get(&(self.setup.id.connector.clone(), progress.input.key.clone()));
+                let stored = stored.and_then(|offset| offset.field(progress.input.offset_field?)?.integer());
+                (progress.polled, progress.acked, progress.flushed) = (stored, stored, stored);
             }
             self.stage = Stage::Running;
         }
-        let has_lost = self.producer.failed() > 0 && !self.setup.tolerates;
-        if self.producer.pending() == 0 && !has_lost {
-            self.acknowledged(ctx);
+        let has_send_failure = self.producer.failed() > 0 && !self.setup.tolerates_errors;
+        if self.producer.pending() == 0 && !has_send_failure {
+            self.mark_acknowledged(ctx);
         }
         match self.stage {
             Stage::Closing if self.producer.has_ended() => {
                 self.flush(logs, ctx);
                 self.stage = Stage::Ended;
             }
-            Stage::Running if has_lost => {
-                let why = self.producer.last_error().unwrap_or_default();
-                return Err(format!("{EXCEPTION}: Unrecoverable exception from producer send callback: {why}"));
+            Stage::Running if has_send_failure => {
+                let reason = self.producer.last_error().unwrap_or_default();
+                return Err(format!("{CONNECT_EXCEPTION}: Unrecoverable exception from producer send callback: {reason}"));
             }
             Stage::Running => {
                 if self.flush_at <= ctx.now() {
@@ -153,7 +153,7 @@ impl SourceTask {
         for n in 0..self.inputs.len() {
             let Progress { input, polled, .. } = &self.inputs[n];
             let items = input.read(*polled, &self.setup.source, systems);
-            if items.len() == BATCH && input.field.is_some() {
+            if items.len() == MAX_POLL_ITEMS && input.offset_field.is_some() {
                 self.poll_at = ctx.now();
             }
             items.into_iter().try_for_each(|item| self.send(n, item, ctx))?;
@@ -161,16 +161,16 @@ impl SourceTask {
         Ok(())
     }
 
-    fn send(&mut self, input: usize, (records, end): Item, ctx: &mut Ctx<'_>) -> Result<(), String> {
+    fn send(&mut self, input: usize, (records, end): SourceItem, ctx: &mut Ctx<'_>) -> Result<(), String> {
         for mut record in records {
             record.timestamp = (self.setup.plugin == Plugin::FileSource).then(|| ctx.wall_clock_ms());
             let record = match self.setup.transforms.apply(record) {
                 Ok(Some(record)) => record,
-                Err(error) if !self.setup.tolerates => return Err(error.trace()),
+                Err(error) if !self.setup.tolerates_errors => return Err(error.stack_trace()),
                 Ok(None) | Err(_) => continue,
             };
             let (key, value) =
-                (self.setup.key_converter.write(&record.key), self.setup.value_converter.write(&record.value));
+                (self.setup.key_converter.serialize(&record.key), self.setup.value_converter.serialize(&record.value));
             let (topic, record) = (Some(record.topic.into()), Record { key, value, ..Record::default() });
             // The producer counts failed sends, and `drive` checks that count.
             let _ = self.producer.send(ProducerRecord { topic, record, ..ProducerRecord::default() }, ctx);
@@ -181,26 +181,26 @@ impl SourceTask {
     }
 
     /// Records that Kafka has acknowledged everything polled so far.
-    fn acknowledged(&mut self, ctx: &mut Ctx<'_>) {
-        for it in &mut self.inputs {
-            let ends = std::mem::take(&mut it.sent);
-            if let Some(reached) = it.polled.filter(|_| it.polled != it.acked && it.input.field.is_some()) {
-                let (connector, partition) = (self.setup.id.connector.clone(), it.input.key.as_str().into());
+    fn mark_acknowledged(&mut self, ctx: &mut Ctx<'_>) {
+        for progress in &mut self.inputs {
+            let ends = std::mem::take(&mut progress.sent);
+            if let Some(reached) = progress.polled.filter(|_| progress.polled != progress.acked && progress.input.offset_field.is_some()) {
+                let (connector, partition) = (self.setup.id.connector.clone(), progress.input.key.as_str().into());
                 ctx.fact(ConnectFact::Copied { connector, partition, ends, reached }.into());
             }
-            it.acked = it.polled;
+            progress.acked = progress.polled;
         }
     }
 
     fn flush(&mut self, logs: &mut Logs, ctx: &mut Ctx<'_>) {
         self.flush_at = ctx.after(self.flush_interval);
-        for it in &mut self.inputs {
-            let safe = if ctx.is_mutant(Mutant::SourceFlushesBeforeAck) { it.polled } else { it.acked };
-            let Some((field, offset)) = it.input.field.zip(safe).filter(|_| safe != it.flushed) else { continue };
-            let (connector, partition) = (self.setup.id.connector.clone(), it.input.key.as_str().into());
-            logs.write_offset(&connector, &it.input.key, Some(Json::object([(field, offset.into())])), ctx);
+        for progress in &mut self.inputs {
+            let committable = if ctx.is_mutant(Mutant::SourceFlushesBeforeAck) { progress.polled } else { progress.acked };
+            let Some((field, offset)) = progress.input.offset_field.zip(committable).filter(|_| committable != progress.flushed) else { continue };
+            let (connector, partition) = (self.setup.id.connector.clone(), progress.input.key.as_str().into());
+            logs.write_offset(&connector, &progress.input.key, Some(Json::object([(field, offset.into())])), ctx);
             ctx.fact(ConnectFact::OffsetFlushed { connector, partition, offset }.into());
-            it.flushed = safe;
+            progress.flushed = committable;
         }
     }
 

@@ -6,7 +6,7 @@ use crate::base::Json;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-const FORMS: &str = "the supported statements are CREATE TABLE t (id, name), INSERT INTO t [(name)] VALUES (…), UPDATE t SET \
+const SUPPORTED_STATEMENTS: &str = "the supported statements are CREATE TABLE t (id, name), INSERT INTO t [(name)] VALUES (…), UPDATE t SET \
  name = 'x' [WHERE id = 1], DELETE FROM t [WHERE …], and SELECT * FROM t [WHERE …]";
 
 /// One or more statements that run in one transaction.
@@ -33,14 +33,14 @@ enum Action {
     Select,
 }
 
-fn value(literal: &str) -> Json {
+fn literal_value(literal: &str) -> Json {
     Json::parse(literal).unwrap_or(Json::Null)
 }
 
 /// The unparsed remainder of the input.
-struct Reader<'a>(&'a str);
+struct Parser<'a>(&'a str);
 
-impl<'a> Reader<'a> {
+impl<'a> Parser<'a> {
     fn peek(&self) -> &'a str {
         let rest = self.0.trim_start();
         let is_word = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '-');
@@ -58,17 +58,17 @@ impl<'a> Reader<'a> {
 
     fn error<T>(&self) -> Result<T, String> {
         Err(match self.peek() {
-            "" => format!("syntax error at end of input; {FORMS}"),
-            token => format!("syntax error at or near \"{token}\"; {FORMS}"),
+            "" => format!("syntax error at end of input; {SUPPORTED_STATEMENTS}"),
+            token => format!("syntax error at or near \"{token}\"; {SUPPORTED_STATEMENTS}"),
         })
     }
 
-    fn takes(&mut self, word: &str) -> bool {
+    fn accept(&mut self, word: &str) -> bool {
         self.peek().eq_ignore_ascii_case(word) && !self.next().is_empty()
     }
 
     fn expect(&mut self, word: &str) -> Result<(), String> {
-        if self.takes(word) { Ok(()) } else { self.error() }
+        if self.accept(word) { Ok(()) } else { self.error() }
     }
 
     fn name(&mut self) -> Result<String, String> {
@@ -77,9 +77,9 @@ impl<'a> Reader<'a> {
     }
 
     fn literal(&mut self) -> Result<Literal, String> {
-        if !self.takes("'") {
+        if !self.accept("'") {
             let word = self.peek().to_ascii_lowercase();
-            return if Json::parse(&word).is_ok() && self.takes(&word) { Ok(word) } else { self.error() };
+            return if Json::parse(&word).is_ok() && self.accept(&word) { Ok(word) } else { self.error() };
         }
         let mut text = String::new();
         loop {
@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn pair(&mut self) -> Result<(String, Literal), String> {
+    fn column_value_pair(&mut self) -> Result<(String, Literal), String> {
         let name = self.name()?;
         self.expect("=")?;
         Ok((name, self.literal()?))
@@ -113,17 +113,17 @@ impl<'a> Reader<'a> {
     }
 
     fn list<T>(&mut self, item: fn(&mut Self) -> Result<T, String>) -> Result<Vec<T>, String> {
-        let mut all = vec![item(self)?];
-        while self.takes(",") {
-            all.push(item(self)?);
+        let mut items = vec![item(self)?];
+        while self.accept(",") {
+            items.push(item(self)?);
         }
-        Ok(all)
+        Ok(items)
     }
 
-    fn bracketed(&mut self, item: fn(&mut Self) -> Result<String, String>) -> Result<Vec<String>, String> {
+    fn parenthesized(&mut self, item: fn(&mut Self) -> Result<String, String>) -> Result<Vec<String>, String> {
         self.expect("(")?;
-        let all = self.list(item)?;
-        self.expect(")").map(|()| all)
+        let items = self.list(item)?;
+        self.expect(")").map(|()| items)
     }
 
     fn table_after(&mut self, word: &str) -> Result<String, String> {
@@ -132,22 +132,22 @@ impl<'a> Reader<'a> {
     }
 
     fn action(&mut self) -> Result<(String, Action), String> {
-        Ok(if self.takes("create") {
-            (self.table_after("table")?, Action::Create(self.bracketed(Self::column)?))
-        } else if self.takes("insert") {
+        Ok(if self.accept("create") {
+            (self.table_after("table")?, Action::Create(self.parenthesized(Self::column)?))
+        } else if self.accept("insert") {
             let table = self.table_after("into")?;
-            let columns = if self.peek() == "(" { self.bracketed(Self::name)? } else { Vec::new() };
+            let columns = if self.peek() == "(" { self.parenthesized(Self::name)? } else { Vec::new() };
             self.expect("values")?;
-            (table, Action::Insert { columns, rows: self.list(|reader| reader.bracketed(Self::literal))? })
-        } else if self.takes("delete") {
+            (table, Action::Insert { columns, rows: self.list(|parser| parser.parenthesized(Self::literal))? })
+        } else if self.accept("delete") {
             (self.table_after("from")?, Action::Delete)
-        } else if self.takes("select") {
+        } else if self.accept("select") {
             self.expect("*")?;
             (self.table_after("from")?, Action::Select)
         } else {
             let table = self.table_after("update")?;
             self.expect("set")?;
-            (table, Action::Update(self.list(Self::pair)?))
+            (table, Action::Update(self.list(Self::column_value_pair)?))
         })
     }
 }
@@ -155,17 +155,17 @@ impl<'a> Reader<'a> {
 impl Sql {
     /// Parses semicolon-separated statements. Fails on unsupported syntax.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let mut reader = Reader(text);
+        let mut parser = Parser(text);
         let mut statements = Vec::new();
         loop {
-            let (table, action) = reader.action()?;
-            let filters = matches!(action, Action::Update(_) | Action::Delete | Action::Select);
-            let filter = if filters && reader.takes("where") { Some(reader.pair()?) } else { None };
+            let (table, action) = parser.action()?;
+            let allows_filter = matches!(action, Action::Update(_) | Action::Delete | Action::Select);
+            let filter = if allows_filter && parser.accept("where") { Some(parser.column_value_pair()?) } else { None };
             statements.push(Statement { table, action, filter });
-            if !reader.peek().is_empty() {
-                reader.expect(";")?;
+            if !parser.peek().is_empty() {
+                parser.expect(";")?;
             }
-            if reader.peek().is_empty() {
+            if parser.peek().is_empty() {
                 return Ok(Self(statements));
             }
         }
@@ -180,7 +180,7 @@ impl Sql {
 
 impl Table {
     /// Builds a row by applying `values` to `old`, and returns it with its key. A missing key gets the next number.
-    pub(super) fn row(&self, old: Option<&Row>, values: &[(String, Json)]) -> Result<(RowKey, Row), String> {
+    pub(super) fn build_row(&self, old: Option<&Row>, values: &[(String, Json)]) -> Result<(RowKey, Row), String> {
         values.iter().try_for_each(|(name, _)| self.check_column(name))?;
         let field = |column: &String| {
             let given = values.iter().find(|(name, _)| name == column).map(|(_, value)| value);
@@ -190,27 +190,27 @@ impl Table {
         if fields[0].1 == Json::Null {
             fields[0].1 = self.next_key().into();
         }
-        Ok((RowKey::of(&fields[0].1), Arc::new(Json::Object(fields))))
+        Ok((RowKey::from_value(&fields[0].1), Arc::new(Json::Object(fields))))
     }
 
     fn check_column(&self, name: &String) -> Result<(), String> {
         if self.columns.contains(name) { Ok(()) } else { Err(format!("column \"{name}\" does not exist")) }
     }
 
-    fn text(&self, rows: &[(RowKey, Row)]) -> String {
+    fn format_rows(&self, rows: &[(RowKey, Row)]) -> String {
         let cell = |row: &Row, name: &String| match row.field(name) {
             None | Some(Json::Null) => String::new(),
             Some(value) => java_text(value, false),
         };
         let cells = rows.iter().map(|(_, row)| self.columns.iter().map(|name| cell(row, name)).collect());
-        let all: Vec<Vec<String>> = std::iter::once(self.columns.to_vec()).chain(cells).collect();
-        let widest = |n: usize| all.iter().map(|line| line[n].chars().count().min(200)).max().unwrap_or(0);
+        let grid: Vec<Vec<String>> = std::iter::once(self.columns.to_vec()).chain(cells).collect();
+        let widest = |n: usize| grid.iter().map(|line| line[n].chars().count().min(200)).max().unwrap_or(0);
         let widths: Vec<usize> = (0..self.columns.len()).map(widest).collect();
         let line = |cells: &Vec<String>| {
-            let padded: Vec<String> = cells.iter().zip(&widths).map(|(cell, w)| format!(" {cell:w$} ")).collect();
+            let padded: Vec<String> = cells.iter().zip(&widths).map(|(cell, width)| format!(" {cell:width$} ")).collect();
             padded.join("|").trim_end().to_owned()
         };
-        let mut lines: Vec<String> = all.iter().map(line).collect();
+        let mut lines: Vec<String> = grid.iter().map(line).collect();
         lines.insert(1, widths.iter().map(|width| "-".repeat(width + 2)).collect::<Vec<_>>().join("+"));
         format!("{}\n({} row{})", lines.join("\n"), rows.len(), if rows.len() == 1 { "" } else { "s" })
     }
@@ -221,7 +221,7 @@ impl Systems {
     pub fn execute(&mut self, sql: &Sql) -> Result<String, String> {
         let before = (self.tables.clone(), self.changes.clone());
         let responses: Result<Vec<String>, String> = sql.0.iter().map(|it| self.try_execute(it)).collect();
-        responses.map(|all| all.join("\n")).inspect_err(|_| (self.tables, self.changes) = before)
+        responses.map(|responses| responses.join("\n")).inspect_err(|_| (self.tables, self.changes) = before)
     }
 
     fn try_execute(&mut self, Statement { table: name, action, filter }: &Statement) -> Result<String, String> {
@@ -238,16 +238,16 @@ impl Systems {
                     if row.len() > names.len() {
                         return Err("INSERT has more expressions than target columns".into());
                     }
-                    let values: Vec<_> = names.iter().cloned().zip(row.iter().map(|it| value(it))).collect();
+                    let values: Vec<_> = names.iter().cloned().zip(row.iter().map(|it| literal_value(it))).collect();
                     self.insert_row(name, &values)?;
                 }
                 Ok(format!("INSERT 0 {}", rows.len()))
             }
             Action::Update(pairs) => {
-                let values: Vec<_> = pairs.iter().map(|(name, literal)| (name.clone(), value(literal))).collect();
-                let rows = self.matching(name, filter.as_ref())?;
+                let values: Vec<_> = pairs.iter().map(|(name, literal)| (name.clone(), literal_value(literal))).collect();
+                let rows = self.matching_rows(name, filter.as_ref())?;
                 for (key, old) in &rows {
-                    let (new_key, row) = self.table(name)?.row(Some(old), &values)?;
+                    let (new_key, row) = self.table(name)?.build_row(Some(old), &values)?;
                     if new_key != *key {
                         return Err("cannot update the first column: it is the primary key".into());
                     }
@@ -256,29 +256,29 @@ impl Systems {
                 Ok(format!("UPDATE {}", rows.len()))
             }
             Action::Delete => {
-                let rows = self.matching(name, filter.as_ref())?;
+                let rows = self.matching_rows(name, filter.as_ref())?;
                 rows.iter().try_for_each(|(key, _)| self.put_row(name, key.clone(), None))?;
                 Ok(format!("DELETE {}", rows.len()))
             }
-            Action::Select => Ok(self.table(name)?.text(&self.matching(name, filter.as_ref())?)),
+            Action::Select => Ok(self.table(name)?.format_rows(&self.matching_rows(name, filter.as_ref())?)),
         }
     }
 
     pub(super) fn insert_row(&mut self, name: &str, values: &[(String, Json)]) -> Result<(), String> {
         let table = self.table(name)?;
-        let (key, row) = table.row(None, values)?;
+        let (key, row) = table.build_row(None, values)?;
         if table.rows.contains_key(&key) {
             return Err(format!("duplicate key value violates unique constraint \"{name}_pkey\""));
         }
         self.put_row(name, key, Some(row))
     }
 
-    fn matching(&self, name: &str, filter: Option<&(String, Literal)>) -> Result<Vec<(RowKey, Row)>, String> {
+    fn matching_rows(&self, name: &str, filter: Option<&(String, Literal)>) -> Result<Vec<(RowKey, Row)>, String> {
         let table = self.table(name)?;
-        let wanted = filter.map(|(name, literal)| table.check_column(name).map(|()| (name, value(literal))));
+        let wanted = filter.map(|(name, literal)| table.check_column(name).map(|()| (name, literal_value(literal))));
         let wanted = wanted.transpose()?;
-        let fits = |row: &Row| wanted.as_ref().is_none_or(|(name, value)| row.field(name) == Some(value));
-        Ok(table.rows.iter().filter(|(_, row)| fits(row)).map(|(key, row)| (key.clone(), row.clone())).collect())
+        let is_match = |row: &Row| wanted.as_ref().is_none_or(|(name, value)| row.field(name) == Some(value));
+        Ok(table.rows.iter().filter(|(_, row)| is_match(row)).map(|(key, row)| (key.clone(), row.clone())).collect())
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) enum TargetState {
 
 impl TargetState {
     /// Returns the record value. The `state` field is for older workers, which don't support `STOPPED`.
-    pub(super) fn json(self) -> Json {
+    pub(super) fn to_json(self) -> Json {
         let (old, new) = match self {
             Self::Started => ("STARTED", "STARTED"),
             Self::Paused => ("PAUSED", "PAUSED"),
@@ -59,10 +59,10 @@ pub(super) enum Change {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stores {
     /// The offset after the last record read from the config topic, or -1 if none has been read.
-    pub(super) offset: i64,
+    pub(super) config_offset: i64,
     pub(super) has_session_key: bool,
     pub(super) connectors: OrdMap<Arc<str>, Connector>,
-    targets: OrdMap<Arc<str>, TargetState>,
+    target_states: OrdMap<Arc<str>, TargetState>,
     /// Task configs don't take effect until their commit record is read.
     uncommitted: OrdMap<JobId, Properties>,
     pub(super) statuses: OrdMap<JobId, Json>,
@@ -72,21 +72,20 @@ pub(super) struct Stores {
 
 impl Stores {
     pub(super) fn new() -> Self {
-        Self { offset: -1, ..Self::default() }
+        Self { config_offset: -1, ..Self::default() }
     }
 
-    pub(super) fn target(&self, connector: &str) -> TargetState {
-        self.targets.get(connector).copied().unwrap_or_default()
+    pub(super) fn target_state(&self, connector: &str) -> TargetState {
+        self.target_states.get(connector).copied().unwrap_or_default()
     }
 
-    /// Returns all configured connectors and tasks.
-    pub(super) fn configured(&self) -> SortedSet<JobId> {
-        let mut all = SortedSet::new();
+    pub(super) fn configured_jobs(&self) -> SortedSet<JobId> {
+        let mut jobs = SortedSet::new();
         for (name, connector) in self.connectors.iter() {
-            all.insert(JobId::new(name, None));
-            all.extend((0..connector.tasks.len()).map(|task| JobId::new(name, Some(task as i32))));
+            jobs.insert(JobId::new(name, None));
+            jobs.extend((0..connector.tasks.len()).map(|task| JobId::new(name, Some(task as i32))));
         }
-        all
+        jobs
     }
 
     /// Returns a job's config and its version.
@@ -99,8 +98,8 @@ impl Stores {
     }
 
     /// Applies a record from the config topic. Malformed records are skipped.
-    pub(super) fn read_config(&mut self, offset: i64, key: &str, value: Option<Json>) -> Option<Change> {
-        self.offset = offset + 1;
+    pub(super) fn apply_config_record(&mut self, offset: i64, key: &str, value: Option<Json>) -> Option<Change> {
+        self.config_offset = offset + 1;
         self.has_session_key |= key == "session-key";
         let properties = || Properties::from_json(value.as_ref()?.field("properties")?);
         if let Some(name) = key.strip_prefix("connector-") {
@@ -112,7 +111,7 @@ impl Stores {
             self.connectors.insert(name.into(), Connector { config, version: offset, ..known.unwrap_or_default() });
             return change;
         } else if let Some(task) = key.strip_prefix("task-") {
-            self.uncommitted.insert(JobId::of_task(task)?, properties()?);
+            self.uncommitted.insert(JobId::parse_task(task)?, properties()?);
         } else if let Some(name) = key.strip_prefix("commit-") {
             let count = value?.field("tasks")?.integer()?.clamp(0, MAX_TASKS.into()) as i32;
             let tasks = (0..count).map(|task| self.uncommitted.remove(&JobId::new(name, Some(task))));
@@ -126,7 +125,7 @@ impl Stores {
                 Some("STOPPED") => TargetState::Stopped,
                 _ => TargetState::Started,
             };
-            self.targets.insert(name.into(), target);
+            self.target_states.insert(name.into(), target);
         } else if let Some(name) = key.strip_prefix("restart-connector-") {
             let flag = |name| value.as_ref().and_then(|value| value.field(name)) == Some(&Json::Bool(true));
             let (include_tasks, only_failed) = (flag("include-tasks"), flag("only-failed"));
@@ -135,7 +134,7 @@ impl Stores {
         None
     }
 
-    pub(super) fn read_offset(&mut self, key: &str, value: Option<Json>) {
+    pub(super) fn apply_offset_record(&mut self, key: &str, value: Option<Json>) {
         let Ok(Json::Array(key)) = Json::parse(key) else { return };
         let [Json::Text(connector), partition] = &key[..] else { return };
         let key = (connector.as_str().into(), partition.to_string());
@@ -145,9 +144,9 @@ impl Stores {
         };
     }
 
-    pub(super) fn read_status(&mut self, key: &str, value: Option<Json>) {
+    pub(super) fn apply_status_record(&mut self, key: &str, value: Option<Json>) {
         let connector = key.strip_prefix("status-connector-").map(|name| JobId::new(name, None));
-        let Some(job) = connector.or_else(|| JobId::of_task(key.strip_prefix("status-task-")?)) else { return };
+        let Some(job) = connector.or_else(|| JobId::parse_task(key.strip_prefix("status-task-")?)) else { return };
         match value {
             Some(value) => self.statuses.insert(job, value),
             None => self.statuses.remove(&job),
@@ -161,11 +160,11 @@ impl Stores {
 
     /// Returns the estimated bytes of memory for the configs, statuses, and offsets.
     pub(super) fn memory(&self) -> u64 {
-        const SETTING: usize = 80;
-        const ENTRY: usize = 500;
+        const SETTING_OVERHEAD: usize = 80;
+        const ENTRY_SIZE: usize = 500;
         let configs = self.connectors.values().flat_map(|connector| connector.tasks.iter().chain([&*connector.config]));
         let settings = configs.chain(self.uncommitted.values()).flat_map(|config| &config.0);
-        let bytes: u64 = settings.map(|(name, value)| (SETTING + name.len() + value.len()) as u64).sum();
-        bytes + ((self.statuses.len() + self.offsets.len()) * ENTRY) as u64
+        let bytes: u64 = settings.map(|(name, value)| (SETTING_OVERHEAD + name.len() + value.len()) as u64).sum();
+        bytes + ((self.statuses.len() + self.offsets.len()) * ENTRY_SIZE) as u64
     }
 }

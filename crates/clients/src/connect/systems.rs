@@ -46,7 +46,7 @@ pub(super) enum RowKey {
 }
 
 impl RowKey {
-    pub(super) fn of(value: &Json) -> Self {
+    pub(super) fn from_value(value: &Json) -> Self {
         value.integer().map_or_else(|| Self::Text(value.to_string()), Self::Number)
     }
 }
@@ -76,7 +76,7 @@ pub enum FeedTarget {
 }
 
 impl FeedTarget {
-    fn name(&self) -> (bool, &str) {
+    fn key(&self) -> (bool, &str) {
         match self {
             Self::File { path, .. } => (true, path),
             Self::Table(table) => (false, table),
@@ -116,7 +116,7 @@ impl Systems {
     pub fn row_counts(&self, now: SimTime) -> Vec<(Arc<str>, u64)> {
         let due = |name: &str| {
             let (feed, at, _) =
-                self.feeds.iter().find(|(feed, at, _)| feed.target.name() == (false, name) && *at <= now)?;
+                self.feeds.iter().find(|(feed, at, _)| feed.target.key() == (false, name) && *at <= now)?;
             Some((now.since(*at).0 / feed.interval?.0.max(1) + 1).min((MAX_CHANGES - self.changes.len()) as u64))
         };
         self.tables
@@ -131,7 +131,7 @@ impl Systems {
         if let FeedTarget::Table(table) = &feed.target {
             self.table(table)?;
         }
-        let known = self.feeds.iter().position(|(known, ..)| known.target.name() == feed.target.name());
+        let known = self.feeds.iter().position(|(known, ..)| known.target.key() == feed.target.key());
         let count = known.map_or(0, |known| self.feeds.remove(known).2);
         self.feeds.push((Arc::new(feed.clone()), now + feed.interval.unwrap_or_default(), count));
         Ok(())

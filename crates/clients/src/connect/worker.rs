@@ -11,7 +11,7 @@ use super::logs::Logs;
 use super::member::Member;
 use super::plugins::Plugin;
 use super::protocol::JobId;
-use super::rest::{Pending, SIGNED};
+use super::rest::{PendingRequest, SIGNATURE_ALGORITHM_HEADER};
 use super::stores::{Change, TargetState};
 use super::systems::Systems;
 use crate::base::{Endpoint, Json, SimDuration, SimTime, Sort, earlier, uuid_text};
@@ -24,7 +24,7 @@ use std::sync::Arc;
 /// The maximum time that a stopping worker waits for its tasks and its group.
 const STOP_TIMEOUT: SimDuration = SimDuration::from_secs(10);
 /// How often connectors check whether their task configs should change (`table.poll.interval.ms`).
-const RECONFIGURE: SimDuration = SimDuration::from_secs(60);
+const RECONFIGURE_INTERVAL: SimDuration = SimDuration::from_secs(60);
 /// The delay before a connector asks the leader again to write its task configs.
 const RECONFIGURE_BACKOFF: SimDuration = SimDuration::from_millis(250);
 
@@ -40,14 +40,14 @@ pub struct Worker {
     pub(super) jobs: Vec<Job>,
     /// Tasks that didn't stop in time and whose clients are still closing.
     abandoned: Vec<Job>,
-    pub(super) requests: Vec<Pending>,
+    pub(super) requests: Vec<PendingRequest>,
     /// When the connectors next recheck their task configs, unless the config topic changes first.
     reconfigure_at: SimTime,
     /// The pending request for the leader to write task configs.
-    reconfiguring: Option<HttpCall>,
+    reconfigure_call: Option<HttpCall>,
     /// The last generation in which this worker did the leader's housekeeping.
-    tidied: i32,
-    stops_by: Option<SimTime>,
+    housekeeping_generation: i32,
+    stop_deadline: Option<SimTime>,
     /// The time of the worker's last turn.
     now: SimTime,
     has_ended: bool,
@@ -69,9 +69,9 @@ impl Worker {
             abandoned: Vec::new(),
             requests: Vec::new(),
             reconfigure_at: SimTime::ZERO,
-            reconfiguring: None,
-            tidied: -1,
-            stops_by: None,
+            reconfigure_call: None,
+            housekeeping_generation: -1,
+            stop_deadline: None,
             now: SimTime::ZERO,
             has_ended: false,
             error: None,
@@ -84,21 +84,21 @@ impl Worker {
     }
 
     /// Returns whether the worker has read this connector's config.
-    pub fn knows(&self, connector: &str) -> bool {
+    pub fn has_connector(&self, connector: &str) -> bool {
         self.logs.stores.connectors.contains_key(connector)
     }
 
     /// Counts this worker's tasks of `connector` that are in a state such as `RUNNING`.
     pub fn tasks_in(&self, connector: &str, state: &str) -> usize {
-        let own = self.jobs.iter().filter(|job| *job.id.connector == *connector && job.id.task.is_some());
-        own.filter(|job| job.written == state && job.stops_by.is_none()).count()
+        let tasks = self.jobs.iter().filter(|job| *job.id.connector == *connector && job.id.task.is_some());
+        tasks.filter(|job| job.written_state == state && job.stop_deadline.is_none()).count()
     }
 
     /// Returns why one of this worker's jobs failed. `name` is a task, such as `sink-0`, or its connector. The outer
     /// `None` means that the worker has no such job.
     pub fn job_error(&self, name: &str) -> Option<Option<&str>> {
-        let named = || self.jobs.iter().filter(|job| *job.id.connector == *name || job.id.to_string() == name);
-        named().next().map(|_| named().find_map(Job::error))
+        let matching = || self.jobs.iter().filter(|job| *job.id.connector == *name || job.id.to_string() == name);
+        matching().next().map(|_| matching().find_map(Job::error))
     }
 
     /// Returns each of this worker's connectors that has settings with no effect, and a sentence that lists them.
@@ -114,34 +114,34 @@ impl Worker {
 
     /// Returns whether the group is stable and the worker has caught up with the leader's configs.
     pub(super) fn is_ready(&self, now: SimTime) -> bool {
-        let is_read = self.member.settled(now).is_some_and(|it| it.config_offset <= self.logs.stores.offset);
-        is_read && self.stops_by.is_none()
+        let is_caught_up = self.member.stable_assignment(now).is_some_and(|it| it.config_offset <= self.logs.stores.config_offset);
+        is_caught_up && self.stop_deadline.is_none()
     }
 
     fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
         self.now = ctx.now();
         self.systems.catch_up(ctx.now());
-        self.read_logs(ctx);
+        self.apply_config_changes(ctx);
         while self.logs.drive(ctx)? {}
         for job in self.jobs.iter_mut().chain(&mut self.abandoned) {
             job.drive(&mut self.logs, &mut self.systems, ctx);
         }
         self.abandoned.retain(|job| !job.has_ended());
-        self.serve(ctx);
+        self.serve_requests(ctx);
         self.stop_jobs(ctx);
-        if self.logs.is_loaded() && self.stops_by.is_none() {
+        if self.logs.is_loaded() && self.stop_deadline.is_none() {
             self.start_jobs(ctx);
-            self.lead(ctx);
+            self.do_leader_housekeeping(ctx);
             self.reconfigure(ctx);
         }
         self.write_statuses(ctx);
         while self.logs.drive(ctx)? {}
-        if let Some(limit) = self.stops_by {
+        if let Some(deadline) = self.stop_deadline {
             let is_done = self.jobs.is_empty() && self.logs.is_flushed() && self.member.leave(ctx);
-            self.has_ended = is_done || limit <= ctx.now();
+            self.has_ended = is_done || deadline <= ctx.now();
         }
         if self.logs.is_loaded() && !self.has_ended {
-            let may_join = self.stops_by.is_none() && self.jobs.iter().all(|job| job.stops_by.is_none());
+            let may_join = self.stop_deadline.is_none() && self.jobs.iter().all(|job| job.stop_deadline.is_none());
             self.member.drive(&self.logs.stores, may_join, ctx);
         }
         // The worker may have just lost its assignment.
@@ -149,20 +149,20 @@ impl Worker {
         Ok(())
     }
 
-    fn read_logs(&mut self, ctx: &mut Ctx<'_>) {
-        let before = self.logs.stores.offset;
+    fn apply_config_changes(&mut self, ctx: &mut Ctx<'_>) {
+        let before = self.logs.stores.config_offset;
         for change in self.logs.take_changes(ctx) {
             match change {
                 Change::Rebalance => self.member.rejoin(ctx.now()),
                 Change::Restart { connector, include_tasks, only_failed } => {
                     for job in self.jobs.iter_mut().filter(|job| job.id.connector == connector) {
-                        job.restarts |=
-                            (include_tasks || job.id.task.is_none()) && (job.trace.is_some() || !only_failed);
+                        job.needs_restart |=
+                            (include_tasks || job.id.task.is_none()) && (job.stack_trace.is_some() || !only_failed);
                     }
                 }
             }
         }
-        if self.logs.stores.offset != before {
+        if self.logs.stores.config_offset != before {
             self.reconfigure_at = ctx.now();
         }
     }
@@ -170,19 +170,19 @@ impl Worker {
     /// Stops the jobs that were revoked, have a new config, or need to restart.
     fn stop_jobs(&mut self, ctx: &mut Ctx<'_>) {
         for job in &mut self.jobs {
-            let is_outdated = self.logs.stores.config(&job.id).is_some_and(|(_, version)| version != job.version);
-            if job.restarts || is_outdated || self.stops_by.is_some() || !self.member.holds().contains(&job.id) {
+            let is_outdated = self.logs.stores.config(&job.id).is_some_and(|(_, version)| version != job.config_version);
+            if job.needs_restart || is_outdated || self.stop_deadline.is_some() || !self.member.assigned_jobs().contains(&job.id) {
                 job.stop(ctx);
             }
         }
         let now = ctx.now();
-        let is_over = |job: &Job| job.stops_by.is_some_and(|limit| limit <= now || job.has_ended());
-        while let Some(job) = self.jobs.iter().position(is_over).map(|n| self.jobs.remove(n)) {
+        let has_stopped = |job: &Job| job.stop_deadline.is_some_and(|deadline| deadline <= now || job.has_ended());
+        while let Some(job) = self.jobs.iter().position(has_stopped).map(|n| self.jobs.remove(n)) {
             // Another worker may have taken over the job and written its status already.
-            let is_mine = self.logs.stores.status(&job.id, "worker_id").is_none_or(|worker| worker == self.id());
+            let is_owner = self.logs.stores.status(&job.id, "worker_id").is_none_or(|worker| worker == self.id());
             if self.logs.stores.config(&job.id).is_none() {
                 self.logs.write_status(&job.id, None, ctx);
-            } else if is_mine && job.trace.is_none() {
+            } else if is_owner && job.stack_trace.is_none() {
                 self.write_status(&job.id, "UNASSIGNED", None, ctx);
             }
             self.abandoned.extend(Some(job).filter(|job| !job.has_ended()));
@@ -194,7 +194,7 @@ impl Worker {
             return;
         }
         let is_new = |id: &&JobId| self.jobs.iter().all(|job| job.id != **id);
-        for id in self.member.holds().iter().filter(is_new).cloned().collect::<Vec<_>>() {
+        for id in self.member.assigned_jobs().iter().filter(is_new).cloned().collect::<Vec<_>>() {
             let Some(mut job) = Job::start(&id, &self.config, &mut self.logs, ctx) else { continue };
             job.drive(&mut self.logs, &mut self.systems, ctx);
             self.jobs.push(job);
@@ -206,9 +206,9 @@ impl Worker {
     fn write_statuses(&mut self, ctx: &mut Ctx<'_>) {
         for n in 0..self.jobs.len() {
             let job = &mut self.jobs[n];
-            let state = job.state(self.logs.stores.target(&job.id.connector));
-            if job.stops_by.is_none() && std::mem::replace(&mut job.written, state) != state {
-                let (id, trace) = (job.id.clone(), job.trace.clone());
+            let state = job.state(self.logs.stores.target_state(&job.id.connector));
+            if job.stop_deadline.is_none() && std::mem::replace(&mut job.written_state, state) != state {
+                let (id, trace) = (job.id.clone(), job.stack_trace.clone());
                 self.write_status(&id, state, trace, ctx);
             }
         }
@@ -227,11 +227,11 @@ impl Worker {
 
     /// Does the leader's housekeeping: creates the session key, and deletes the statuses that dead workers left for
     /// deleted jobs.
-    fn lead(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.member.is_leader() || !self.is_ready(ctx.now()) || self.tidied == self.member.completed_generation() {
+    fn do_leader_housekeeping(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.member.is_leader() || !self.is_ready(ctx.now()) || self.housekeeping_generation == self.member.completed_generation() {
             return;
         }
-        self.tidied = self.member.completed_generation();
+        self.housekeeping_generation = self.member.completed_generation();
         if !self.logs.stores.has_session_key && !self.logs.is_writing_configs() {
             let key = format!("{}{}", uuid_text(ctx.rng().uuid()), uuid_text(ctx.rng().uuid()));
             let created = ctx.wall_clock_ms().into();
@@ -246,47 +246,50 @@ impl Worker {
 
     /// Finds a connector whose task configs are outdated, and writes new ones or asks the leader to.
     fn reconfigure(&mut self, ctx: &mut Ctx<'_>) {
-        let is_busy = self.reconfiguring.is_some() || self.logs.is_writing_configs();
+        let is_busy = self.reconfigure_call.is_some() || self.logs.is_writing_configs();
         if is_busy || self.reconfigure_at > ctx.now() || !self.is_ready(ctx.now()) {
             return;
         }
-        self.reconfigure_at = ctx.after(RECONFIGURE);
+        self.reconfigure_at = ctx.after(RECONFIGURE_INTERVAL);
         let stores = &self.logs.stores;
-        let different =
-            self.jobs.iter().filter(|job| job.id.task.is_none() && job.stops_by.is_none()).find_map(|job| {
+        let outdated =
+            self.jobs.iter().filter(|job| job.id.task.is_none() && job.stop_deadline.is_none()).find_map(|job| {
                 let (name, connector) = (&job.id.connector, stores.connectors.get(&job.id.connector)?);
-                let setup = job.setup.as_ref().filter(|_| job.version == connector.version)?;
-                let tasks = setup.tasks(&connector.config, &self.systems);
-                (stores.target(name) == TargetState::Started && *tasks != *connector.tasks)
+                let setup = job.setup.as_ref().filter(|_| job.config_version == connector.version)?;
+                let tasks = setup.task_configs(&connector.config, &self.systems);
+                (stores.target_state(name) == TargetState::Started && *tasks != *connector.tasks)
                     .then(|| (name.clone(), tasks))
             });
-        let Some((name, tasks)) = different else { return };
+        let Some((name, tasks)) = outdated else { return };
         if self.member.is_leader() {
             return self.logs.write_tasks(&name, &tasks, ctx);
         }
         let request = HttpRequest::new("POST", &format!("/connectors/{}/tasks", percent_encoded(&name)));
         let request = request
-            .with_header(SIGNED, "HmacSHA256")
-            .with_json(&Json::array(tasks.iter().map(super::config::Properties::json)));
-        self.reconfiguring = self.leader(ctx.now()).map(|leader| HttpCall::start(&leader, request, RECONFIGURE, ctx));
+            .with_header(SIGNATURE_ALGORITHM_HEADER, "HmacSHA256")
+            .with_json(&Json::array(tasks.iter().map(super::config::Properties::to_json)));
+        self.reconfigure_call = self.leader_endpoint(ctx.now()).map(|leader| HttpCall::start(&leader, request, RECONFIGURE_INTERVAL, ctx));
     }
 
     /// Returns the leader's HTTP endpoint.
-    pub(super) fn leader(&self, now: SimTime) -> Option<Endpoint> {
-        Url::parse(&self.member.settled(now)?.leader_url).ok().map(|url| url.endpoint)
+    pub(super) fn leader_endpoint(&self, now: SimTime) -> Option<Endpoint> {
+        Url::parse(&self.member.stable_assignment(now)?.leader_url).ok().map(|url| url.endpoint)
     }
 
-    fn take_turn(&mut self, ctx: &mut Ctx<'_>) {
+    fn drive_or_exit(&mut self, ctx: &mut Ctx<'_>) {
         if let Err(message) = self.drive(ctx) {
-            self.error = message.split_once(": ").map(|(_, why)| why.into());
+            self.error = message.split_once(": ").map(|(_, reason)| reason.into());
             ctx.fact(ConnectFact::Trouble { message }.into());
             self.has_ended = true;
         }
-        ctx.stay();
+        ctx.cancel_exit();
         if self.has_ended {
             ctx.exit();
         }
     }
+
+    #[deprecated(note = "renamed to `has_connector`")]
+    pub fn knows(&self, connector: &str) -> bool { self.has_connector(connector) }
 }
 
 /// Returns the estimated bytes of memory for a worker's state and its tasks' clients. Files and tables have their own
@@ -310,35 +313,35 @@ impl ApplicationProcess for Worker {
         self.logs.handle(&input, ctx);
         self.member.handle(&input, ctx);
         self.jobs.iter_mut().chain(&mut self.abandoned).for_each(|job| job.handle(&input, ctx));
-        self.hear_http(&input, ctx);
-        if self.reconfiguring.as_mut().and_then(|call| call.handle(&input, ctx)).is_some() {
-            (self.reconfiguring, self.reconfigure_at) = (None, ctx.after(RECONFIGURE_BACKOFF));
+        self.handle_http(&input, ctx);
+        if self.reconfigure_call.as_mut().and_then(|call| call.handle(&input, ctx)).is_some() {
+            (self.reconfigure_call, self.reconfigure_at) = (None, ctx.after(RECONFIGURE_BACKOFF));
         }
-        self.take_turn(ctx);
+        self.drive_or_exit(ctx);
     }
 
     fn next_deadline(&self) -> Option<SimTime> {
-        let own = [
+        let deadlines = [
             self.logs.next_deadline(),
             self.member.next_deadline(),
-            self.reconfiguring.as_ref().map(HttpCall::deadline),
+            self.reconfigure_call.as_ref().map(HttpCall::deadline),
             Some(self.reconfigure_at).filter(|at| *at > self.now),
-            self.stops_by,
+            self.stop_deadline,
         ];
         let jobs = self.jobs.iter().chain(&self.abandoned).map(Job::next_deadline);
-        let limits = self.jobs.iter().map(|job| job.stops_by).chain(self.requests.iter().map(Pending::next_deadline));
-        own.into_iter().chain(jobs).chain(limits).fold(None, earlier)
+        let timeouts = self.jobs.iter().map(|job| job.stop_deadline).chain(self.requests.iter().map(PendingRequest::next_deadline));
+        deadlines.into_iter().chain(jobs).chain(timeouts).fold(None, earlier)
     }
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
-        self.stops_by.get_or_insert(ctx.after(STOP_TIMEOUT));
-        self.take_turn(ctx);
+        self.stop_deadline.get_or_insert(ctx.after(STOP_TIMEOUT));
+        self.drive_or_exit(ctx);
     }
 
     fn report(&self) -> ProcessReport {
         let stores = &self.logs.stores;
         let (state, health) = match self.member.is_leader() {
-            _ if self.stops_by.is_some() => ("stopping", TaskHealth::Waiting),
+            _ if self.stop_deadline.is_some() => ("stopping", TaskHealth::Waiting),
             _ if self.member.completed_generation() < 0 => ("starting", TaskHealth::Waiting),
             _ if self.member.is_rebalancing() => ("rebalancing", TaskHealth::Waiting),
             true => ("leader", TaskHealth::Working),
@@ -348,14 +351,14 @@ impl ApplicationProcess for Worker {
         details.extend(self.member.delayed_until().map(|at| ("Lost tasks reassigned at".into(), at.to_string())));
         details.extend(self.notes());
         let flows =
-            stores.connectors.iter().filter_map(|(name, it)| Some(Plugin::of(&it.config)?.flow(name, &it.config)));
+            stores.connectors.iter().filter_map(|(name, connector)| Some(Plugin::from_config(&connector.config)?.describe_flow(name, &connector.config)));
         ProcessReport {
-            application: self.config.name("group.id").into(),
+            application: self.config.string("group.id").into(),
             topology: flows.collect(),
             state: state.into(),
             health,
             details,
-            tasks: self.jobs.iter().map(|job| job.report(stores.target(&job.id.connector))).collect(),
+            tasks: self.jobs.iter().map(|job| job.report(stores.target_state(&job.id.connector))).collect(),
             hidden_topics: self.config.topics().map(Into::into).into(),
         }
     }

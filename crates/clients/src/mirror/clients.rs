@@ -1,6 +1,6 @@
 //! MirrorMaker's clients. Each connects to one of the two clusters, and its facts use that cluster's name prefix.
 
-use super::config::Replicas;
+use super::config::ReplicationFactor;
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
 use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop};
 use crate::client::process::{self, Client};
@@ -16,7 +16,7 @@ use std::sync::Arc;
 const RETRY_BACKOFF: SimDuration = SimDuration::from_secs(1);
 
 /// The ListOffsets timestamp for the end of a log.
-const LATEST: i64 = -1;
+const LATEST_TIMESTAMP: i64 = -1;
 
 pub(super) type Offsets = SortedMap<TopicPartition, i64>;
 
@@ -35,21 +35,21 @@ pub struct Site {
 
 impl Site {
     /// Returns a topic's name in the trace.
-    pub(super) fn name(&self, topic: &str) -> Arc<str> {
+    pub(super) fn qualified_topic(&self, topic: &str) -> Arc<str> {
         qualified(self.prefix.as_deref(), topic)
     }
 
     /// Returns a partition's name in the trace.
-    pub(super) fn partition(&self, tp: &TopicPartition) -> TopicPartition {
+    pub(super) fn qualified_partition(&self, tp: &TopicPartition) -> TopicPartition {
         qualified_partition(self.prefix.as_deref(), tp)
     }
 
     /// Defines a compacted topic for this cluster.
-    pub(super) fn log(&self, name: String, partitions: i32, replicas: Replicas) -> NewTopic {
+    pub(super) fn compacted_topic(&self, name: String, partitions: i32, replicas: ReplicationFactor) -> NewTopic {
         NewTopic {
             name,
             partitions: Some(partitions),
-            replication_factor: Some(replicas.on(self.brokers)),
+            replication_factor: Some(replicas.for_brokers(self.brokers)),
             assignments: Vec::new(),
             configs: vec![("cleanup.policy".into(), "compact".into())],
         }
@@ -66,19 +66,19 @@ pub(super) struct SiteClient<C> {
 impl<C: Client> SiteClient<C> {
     fn start(site: &Site, client: C, ctx: &mut Ctx<'_>) -> Self {
         let mut started = Self { prefix: site.prefix.clone(), client };
-        started.give(&Input::Started, ctx);
+        started.handle(&Input::Started, ctx);
         started
     }
 
-    fn with<T>(&mut self, ctx: &mut Ctx<'_>, act: impl FnOnce(&mut C, &mut Ctx<'_>) -> T) -> T {
-        let result = ctx.in_cluster(self.prefix.as_deref(), |ctx| act(&mut self.client, ctx));
-        ctx.stay();
+    fn with_client<T>(&mut self, ctx: &mut Ctx<'_>, action: impl FnOnce(&mut C, &mut Ctx<'_>) -> T) -> T {
+        let result = ctx.in_cluster(self.prefix.as_deref(), |ctx| action(&mut self.client, ctx));
+        ctx.cancel_exit();
         result
     }
 
     /// Passes an input to the client, if it's relevant.
-    pub(super) fn give(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
-        self.with(ctx, |client, ctx| process::give(&mut [client], input, ctx));
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        self.with_client(ctx, |client, ctx| process::route_input(&mut [client], input, ctx));
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -100,7 +100,7 @@ impl Writer {
 
     /// Sends a record, using the current time if it has no timestamp. Fails if the producer rejects it immediately.
     pub(super) fn send(&mut self, record: ProducerRecord, ctx: &mut Ctx<'_>) -> Result<(), String> {
-        self.with(ctx, |producer, ctx| producer.send(record, ctx)).map_err(|error| error.0)
+        self.with_client(ctx, |producer, ctx| producer.send(record, ctx)).map_err(|error| error.0)
     }
 
     /// Sends one of MirrorMaker's internal records. Kafka only logs a failure, because the next record supersedes this
@@ -119,7 +119,7 @@ impl Writer {
 /// A replaceable consumer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reader {
-    open: Option<SiteClient<Consumer>>,
+    current: Option<SiteClient<Consumer>>,
     closing: Vec<SiteClient<Consumer>>,
 }
 
@@ -141,87 +141,87 @@ impl Reader {
         for (tp, offset) in partitions {
             if let Some(offset) = offset {
                 let seek = Call::Seek(tp, SeekTo::Offset(offset));
-                consumer.with(ctx, |consumer, ctx| consumer.call(seek, ctx)).expect("the partition is assigned");
+                consumer.with_client(ctx, |consumer, ctx| consumer.call(seek, ctx)).expect("the partition is assigned");
             }
         }
-        self.open = Some(consumer);
+        self.current = Some(consumer);
     }
 
     /// Reads the partitions of an internal MirrorMaker topic from the beginning.
     pub(super) fn replay(&mut self, site: &Site, id: &str, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         let partitions = partitions.into_iter().map(|tp| (tp, None)).collect();
-        self.assign((site, id, &super::config::consumer()), partitions, ctx);
+        self.assign((site, id, &super::config::consumer_config()), partitions, ctx);
     }
 
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
-        if let Some(mut consumer) = self.open.take() {
-            consumer.with(ctx, Consumer::close);
+        if let Some(mut consumer) = self.current.take() {
+            consumer.with_client(ctx, Consumer::close);
             self.closing.push(consumer);
         }
     }
 
     /// Handles an input and returns the records that were read.
-    pub(super) fn give(&mut self, input: &Input, ctx: &mut Ctx<'_>) -> Vec<ConsumerRecord> {
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) -> Vec<ConsumerRecord> {
         self.closing.retain(|consumer| !consumer.client.has_ended());
-        self.closing.iter_mut().chain(&mut self.open).for_each(|consumer| consumer.give(input, ctx));
-        self.open.as_mut().map(|consumer| consumer.client.take_records()).unwrap_or_default()
+        self.closing.iter_mut().chain(&mut self.current).for_each(|consumer| consumer.handle(input, ctx));
+        self.current.as_mut().map(|consumer| consumer.client.take_records()).unwrap_or_default()
     }
 
     /// Returns whether the consumer has reached all of these offsets.
     pub(super) fn has_reached(&self, ends: &Offsets) -> bool {
-        let positions = self.open.as_ref().map(|consumer| consumer.client.positions()).unwrap_or_default();
-        ends.iter().all(|(tp, end)| positions.iter().any(|(of, position)| of == tp && position >= end))
+        let positions = self.current.as_ref().map(|consumer| consumer.client.positions()).unwrap_or_default();
+        ends.iter().all(|(tp, end)| positions.iter().any(|(partition, position)| partition == tp && position >= end))
     }
 
     /// Returns the exception that stopped the consumer, if any.
     pub(super) fn failure(&self) -> Option<&str> {
-        self.open.as_ref().filter(|consumer| consumer.client.is_closing())?.client.last_error()
+        self.current.as_ref().filter(|consumer| consumer.client.is_closing())?.client.last_error()
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        self.closing.iter().chain(&self.open).map(SiteClient::next_deadline).fold(None, earlier)
+        self.closing.iter().chain(&self.current).map(SiteClient::next_deadline).fold(None, earlier)
     }
 }
 
 /// An admin client that runs one job at a time and retries each until it succeeds.
 #[derive(Clone, Debug)]
-pub(super) struct Jobs {
+pub(super) struct AdminRunner {
     admin: SiteClient<AdminClient>,
     /// When to retry after a failure.
-    retries_at: Option<SimTime>,
+    retry_at: Option<SimTime>,
     /// Why the last attempt failed.
-    pub(super) trouble: Option<String>,
+    pub(super) last_error: Option<String>,
 }
 
-impl Jobs {
+impl AdminRunner {
     pub(super) fn new(site: &Site, id: String, ctx: &mut Ctx<'_>) -> Self {
         let admin = AdminClient::new(AdminConfig::new(id, site.servers.clone()));
-        Self { admin: SiteClient::start(site, admin, ctx), retries_at: None, trouble: None }
+        Self { admin: SiteClient::start(site, admin, ctx), retry_at: None, last_error: None }
     }
 
-    pub(super) fn give(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
-        self.admin.give(input, ctx);
-        self.retries_at = self.retries_at.filter(|at| *at > ctx.now());
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        self.admin.handle(input, ctx);
+        self.retry_at = self.retry_at.filter(|at| *at > ctx.now());
     }
 
     /// Advances a job and returns its result once it completes. The caller must keep passing the same job until then.
     pub(super) fn run<T>(&mut self, ctx: &mut Ctx<'_>, job: impl FnOnce(&mut Admin<'_, '_>) -> Step<T>) -> Option<T> {
-        if self.retries_at.is_some() || !self.admin.client.has_news() {
+        if self.retry_at.is_some() || !self.admin.client.has_completed_step() {
             return None;
         }
-        let result = match self.admin.with(ctx, |admin, ctx| admin.pass(ctx, job)) {
+        let result = match self.admin.with_client(ctx, |admin, ctx| admin.run_program(ctx, job)) {
             Ok(result) => Ok(result),
             Err(Stop::Failed(thrown)) => Err(thrown.message().to_owned()),
             Err(Stop::Pending | Stop::Exit(_)) => return None,
         };
         self.admin.client.finish();
-        self.trouble = result.as_ref().err().cloned();
-        self.retries_at = result.is_err().then(|| ctx.after(RETRY_BACKOFF));
+        self.last_error = result.as_ref().err().cloned();
+        self.retry_at = result.is_err().then(|| ctx.after(RETRY_BACKOFF));
         result.ok()
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        earlier(self.admin.next_deadline(), self.retries_at)
+        earlier(self.admin.next_deadline(), self.retry_at)
     }
 }
 
@@ -239,10 +239,10 @@ pub(super) fn open_offsets_log(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> S
     if create_if_missing(admin, topic)? {
         return Ok(Ok(Offsets::new()));
     }
-    if let Some(Err(why)) =
+    if let Some(Err(reason)) =
         cleanup_policy(&topic.name, admin)?.map(|policy| check_compacted("offset", &topic.name, &policy))
     {
-        return Ok(Err(why));
+        return Ok(Err(reason));
     }
     let described = admin.describe_all_topics(&[topic.name.clone()].into_iter().collect(), 2_000)?;
     end_offsets(admin, &topic.name, described.iter().map(|topic| topic.partitions.len() as i32).sum()).map(Ok)
@@ -257,7 +257,7 @@ fn create_if_missing(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> Step<bool> 
 }
 
 fn end_offsets(admin: &mut Admin<'_, '_>, topic: &str, partitions: i32) -> Step<Offsets> {
-    let partition = |index| (TopicPartition::new(topic, index), LATEST);
+    let partition = |index| (TopicPartition::new(topic, index), LATEST_TIMESTAMP);
     let mut ends = Offsets::new();
     for (tp, end) in admin.list_offsets(&(0..partitions).map(partition).collect(), None)? {
         ends.insert(tp, end?.offset);
@@ -277,7 +277,7 @@ impl Timer {
     }
 
     /// Returns whether the timer is due, and clears it if so.
-    pub(super) fn rings(&mut self, ctx: &Ctx<'_>) -> bool {
+    pub(super) fn take_if_due(&mut self, ctx: &Ctx<'_>) -> bool {
         self.0.take_if(|at| *at <= ctx.now()).is_some()
     }
 }

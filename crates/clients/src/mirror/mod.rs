@@ -67,21 +67,20 @@ impl Flow {
 
     /// Returns a source topic's name on the target.
     fn remote_topic(&self, topic: &str) -> String {
-        match self.config.keeps_names && !topics::is_heartbeats(topic) {
+        match self.config.is_identity_policy && !topics::is_heartbeats(topic) {
             true => topic.to_owned(),
             false => format!("{}.{topic}", self.source.alias),
         }
     }
 
-    /// Returns MirrorMaker's internal topics.
-    fn own_topics(&self) -> [Arc<str>; 5] {
+    fn internal_topics(&self) -> [Arc<str>; 5] {
         let Self { source, target, .. } = self;
         [
-            source.name(&self.offset_syncs_topic()),
-            target.name(&self.checkpoints_topic()),
-            target.name(&self.offsets_topic()),
-            target.name(heartbeat::TOPIC),
-            target.name(&self.remote_topic(heartbeat::TOPIC)),
+            source.qualified_topic(&self.offset_syncs_topic()),
+            target.qualified_topic(&self.checkpoints_topic()),
+            target.qualified_topic(&self.offsets_topic()),
+            target.qualified_topic(heartbeat::TOPIC),
+            target.qualified_topic(&self.remote_topic(heartbeat::TOPIC)),
         ]
     }
 }
@@ -93,35 +92,35 @@ pub struct MirrorMaker {
     checkpoints: Vec<CheckpointTask>,
     heartbeats: Vec<HeartbeatTask>,
     /// The shutdown deadline, once the process has been told to stop.
-    stops_at: Option<SimTime>,
+    stop_deadline: Option<SimTime>,
 }
 
 impl MirrorMaker {
     /// Creates an unstarted MirrorMaker. The two sites must be in the order of [`MirrorConfig::clusters`].
     pub fn new(config: MirrorConfig, [a, b]: [Site; 2]) -> Self {
-        let [there, back] = config.flows;
-        let there = Flow { source: a.clone(), target: b.clone(), config: there };
-        let flows = [there, Flow { source: b, target: a, config: back }].map(Arc::new);
-        Self { flows, sources: Vec::new(), checkpoints: Vec::new(), heartbeats: Vec::new(), stops_at: None }
+        let [forward, reverse] = config.flows;
+        let forward = Flow { source: a.clone(), target: b.clone(), config: forward };
+        let flows = [forward, Flow { source: b, target: a, config: reverse }].map(Arc::new);
+        Self { flows, sources: Vec::new(), checkpoints: Vec::new(), heartbeats: Vec::new(), stop_deadline: None }
     }
 
     /// Creates the tasks. MirrorMaker has no local state, so it always starts from what's stored in the clusters.
     fn start(&mut self, ctx: &mut Ctx<'_>) {
-        let flows = |runs: fn(&FlowConfig) -> bool| self.flows.iter().filter(move |flow| runs(&flow.config));
+        let flows = |is_wanted: fn(&FlowConfig) -> bool| self.flows.iter().filter(move |flow| is_wanted(&flow.config));
         self.sources = flows(|it| it.is_enabled).map(|flow| SourceTask::new(flow, ctx)).collect();
-        let checkpoints = flows(|it| it.is_enabled && it.emit_checkpoints.is_some());
+        let checkpoints = flows(|it| it.is_enabled && it.emit_checkpoints_interval.is_some());
         self.checkpoints = checkpoints.map(|flow| CheckpointTask::new(flow, ctx)).collect();
-        self.heartbeats = flows(|it| it.emit_heartbeats.is_some()).map(|flow| HeartbeatTask::new(flow, ctx)).collect();
-        self.stops_at = None;
+        self.heartbeats = flows(|it| it.emit_heartbeats_interval.is_some()).map(|flow| HeartbeatTask::new(flow, ctx)).collect();
+        self.stop_deadline = None;
     }
 
     fn exit_if_stopped(&mut self, ctx: &mut Ctx<'_>) {
-        if self.stops_at.is_some_and(|at| at <= ctx.now() || self.sources.iter().all(SourceTask::has_stopped)) {
+        if self.stop_deadline.is_some_and(|at| at <= ctx.now() || self.sources.iter().all(SourceTask::has_stopped)) {
             ctx.exit();
         }
     }
 
-    fn enabled(&self) -> impl Iterator<Item = &Arc<Flow>> {
+    fn enabled_flows(&self) -> impl Iterator<Item = &Arc<Flow>> {
         self.flows.iter().filter(|flow| flow.config.is_enabled)
     }
 }
@@ -145,8 +144,8 @@ impl ApplicationProcess for MirrorMaker {
         self.sources.iter_mut().for_each(|task| task.handle(&input, ctx));
         self.checkpoints.iter_mut().for_each(|task| task.handle(&input, ctx));
         self.heartbeats.iter_mut().for_each(|task| task.handle(&input, ctx));
-        if let Some(why) = self.sources.iter().find_map(SourceTask::fatal_error) {
-            ctx.fact(Fact::ClientError { message: format!("exits: {why}") });
+        if let Some(reason) = self.sources.iter().find_map(SourceTask::fatal_error) {
+            ctx.fact(Fact::ClientError { message: format!("exits: {reason}") });
             return ctx.exit();
         }
         self.exit_if_stopped(ctx);
@@ -156,11 +155,11 @@ impl ApplicationProcess for MirrorMaker {
         let sources = self.sources.iter().map(SourceTask::next_deadline);
         let checkpoints = self.checkpoints.iter().map(CheckpointTask::next_deadline);
         let heartbeats = self.heartbeats.iter().map(HeartbeatTask::next_deadline);
-        sources.chain(checkpoints).chain(heartbeats).fold(self.stops_at, earlier)
+        sources.chain(checkpoints).chain(heartbeats).fold(self.stop_deadline, earlier)
     }
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
-        self.stops_at.get_or_insert(ctx.after(GRACEFUL_TIMEOUT));
+        self.stop_deadline.get_or_insert(ctx.after(GRACEFUL_TIMEOUT));
         self.sources.iter_mut().for_each(|task| task.stop(ctx));
         self.exit_if_stopped(ctx);
     }
@@ -170,13 +169,13 @@ impl ApplicationProcess for MirrorMaker {
         let checkpoints = self.checkpoints.iter().map(CheckpointTask::report);
         let tasks: Vec<TaskReport> =
             sources.chain(checkpoints).chain(self.heartbeats.iter().map(HeartbeatTask::report)).collect();
-        let (state, health) = match self.stops_at {
+        let (state, health) = match self.stop_deadline {
             Some(_) => ("stopping", TaskHealth::Waiting),
             None => ("running", TaskHealth::Working),
         };
-        let names: Vec<String> = self.enabled().map(|flow| flow.name()).collect();
+        let names: Vec<String> = self.enabled_flows().map(|flow| flow.name()).collect();
         let mut details: Vec<(String, String)> =
-            self.enabled().flat_map(|flow| flow.config.details(&flow.name())).collect();
+            self.enabled_flows().flat_map(|flow| flow.config.details(&flow.name())).collect();
         details.push(("Simplified".into(), "one process runs all tasks, without a group of Connect workers".into()));
         ProcessReport {
             application: format!("MirrorMaker {}", names.join(", ")).trim_end().into(),
@@ -185,7 +184,7 @@ impl ApplicationProcess for MirrorMaker {
             health,
             details,
             tasks,
-            hidden_topics: self.flows.iter().flat_map(|flow| flow.own_topics()).collect(),
+            hidden_topics: self.flows.iter().flat_map(|flow| flow.internal_topics()).collect(),
         }
     }
 
@@ -205,9 +204,9 @@ pub fn mirror_memory(mirror: &MirrorMaker) -> u64 {
     mirror.sources.iter().map(SourceTask::memory).sum()
 }
 
-/// Builds a task's report. `trouble` is the error from its last admin call, if that failed.
-fn task_report(label: String, is_ready: bool, detail: String, trouble: Option<&str>) -> TaskReport {
+/// Builds a task's report. `error` is the error from its last admin call, if that failed.
+fn task_report(label: String, is_ready: bool, detail: String, error: Option<&str>) -> TaskReport {
     let (state, health) = if is_ready { ("RUNNING", TaskHealth::Working) } else { ("UNASSIGNED", TaskHealth::Waiting) };
-    let detail = trouble.map_or(detail.clone(), |trouble| format!("{detail} · {trouble}"));
+    let detail = error.map_or(detail.clone(), |error| format!("{detail} · {error}"));
     TaskReport { label, state: state.into(), health, detail }
 }

@@ -8,16 +8,16 @@ use crate::base::{SortedMap, TopicPartition};
 use crate::wire::mirror_records::OffsetSync;
 
 /// The number of syncs kept in memory per partition.
-const KEPT: usize = 64;
+const SYNCS_PER_PARTITION: usize = 64;
 
 /// Decides which offset pairs are written as syncs (`OffsetSyncWriter`).
 #[derive(Clone, Debug, Default)]
 pub struct OffsetSyncWriter {
-    partitions: SortedMap<TopicPartition, Progress>,
+    partitions: SortedMap<TopicPartition, PartitionState>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Progress {
+struct PartitionState {
     /// The source and target offsets of the last copied record.
     last: (i64, i64),
     /// The target offset in the last sync that was written immediately.
@@ -34,24 +34,24 @@ impl OffsetSyncWriter {
         (upstream, downstream): (i64, i64),
         lag_max: i64,
     ) -> Option<OffsetSync> {
-        let follows = |known: &Progress| {
-            upstream == known.last.0 + 1 && downstream >= known.last.1 && downstream - (known.synced + 1) < lag_max
+        let can_delay = |state: &PartitionState| {
+            upstream == state.last.0 + 1 && downstream >= state.last.1 && downstream - (state.synced + 1) < lag_max
         };
         let last = (upstream, downstream);
-        if let Some(known) = self.partitions.get_mut(tp).filter(|known| follows(known)) {
-            (known.last, known.is_delayed) = (last, true);
+        if let Some(state) = self.partitions.get_mut(tp).filter(|state| can_delay(state)) {
+            (state.last, state.is_delayed) = (last, true);
             return None;
         }
-        self.partitions.insert(tp.clone(), Progress { last, synced: downstream, is_delayed: false });
+        self.partitions.insert(tp.clone(), PartitionState { last, synced: downstream, is_delayed: false });
         Some(OffsetSync { partition: tp.clone(), upstream, downstream })
     }
 
     /// Returns a sync for each partition that has advanced since its last one. Called when the task flushes its
     /// offsets.
     pub fn flush(&mut self) -> Vec<OffsetSync> {
-        let delayed = |(tp, known): (&TopicPartition, &mut Progress)| {
-            let (upstream, downstream) = known.last;
-            std::mem::take(&mut known.is_delayed).then(|| OffsetSync { partition: tp.clone(), upstream, downstream })
+        let delayed = |(tp, state): (&TopicPartition, &mut PartitionState)| {
+            let (upstream, downstream) = state.last;
+            std::mem::take(&mut state.is_delayed).then(|| OffsetSync { partition: tp.clone(), upstream, downstream })
         };
         self.partitions.iter_mut().filter_map(delayed).collect()
     }
@@ -72,13 +72,13 @@ impl OffsetSyncStore {
             pairs.clear();
         }
         pairs.push((sync.upstream, sync.downstream));
-        if pairs.len() > KEPT {
+        if pairs.len() > SYNCS_PER_PARTITION {
             // Drop the pair that leaves the smallest gap relative to its age, so that old pairs are sparse and recent
             // ones dense.
             let age = |at: usize| sync.upstream as f64 - pairs[at].0 as f64 + 1.0;
             let loss = |at: &usize| age(at - 1) / age(at + 1);
-            let least = (1..KEPT).min_by(|a, b| loss(a).total_cmp(&loss(b)));
-            pairs.remove(least.expect("the range isn't empty"));
+            let least_useful = (1..SYNCS_PER_PARTITION).min_by(|a, b| loss(a).total_cmp(&loss(b)));
+            pairs.remove(least_useful.expect("the range isn't empty"));
         }
     }
 

@@ -8,7 +8,7 @@ use crate::client::admin::{Admin, ConfigChange, ConfigEntry, ConfigResource, New
 const PARTITION_LIMIT: i32 = 2_000;
 
 /// `config.properties.exclude`: the configs that aren't copied to a mirror topic.
-const NOT_COPIED: [&str; 6] = [
+const EXCLUDED_CONFIGS: [&str; 6] = [
     "follower.replication.throttled.replicas",
     "leader.replication.throttled.replicas",
     "message.timestamp.difference.max.ms",
@@ -31,15 +31,15 @@ pub(super) fn is_heartbeats(topic: &str) -> bool {
 }
 
 fn is_mirrored(flow: &Flow, topic: &str) -> bool {
-    let is_own = topic.ends_with(".checkpoints.internal") || topic.starts_with("mm2") && topic.ends_with(".internal");
-    let is_internal = is_own || topic.starts_with("__") || topic.starts_with('.');
+    let is_mm2_internal = topic.ends_with(".checkpoints.internal") || topic.starts_with("mm2") && topic.ends_with(".internal");
+    let is_internal = is_mm2_internal || topic.starts_with("__") || topic.starts_with('.');
     // A topic's prefixes show where it came from. Never mirror it back there.
     let is_cycle = topic.rsplit('.').skip(1).any(|alias| alias == flow.target.alias);
-    (flow.config.topics.takes(topic) || is_heartbeats(topic)) && !is_internal && !is_cycle
+    (flow.config.topics.is_match(topic) || is_heartbeats(topic)) && !is_internal && !is_cycle
 }
 
 /// Lists the source topics to mirror.
-pub(super) fn find(admin: &mut Admin<'_, '_>, flow: &Flow) -> Step<Vec<SourceTopic>> {
+pub(super) fn find_source_topics(admin: &mut Admin<'_, '_>, flow: &Flow) -> Step<Vec<SourceTopic>> {
     let names = admin.list_topics(false)?.into_iter().map(|topic| topic.name);
     let names: SortedSet<String> = names.filter(|name| is_mirrored(flow, name)).collect();
     if names.is_empty() {
@@ -49,7 +49,7 @@ pub(super) fn find(admin: &mut Admin<'_, '_>, flow: &Flow) -> Step<Vec<SourceTop
     let resources: Vec<_> =
         topics.iter().map(|topic| ConfigResource::new(ConfigResource::TOPIC, &topic.name)).collect();
     let is_copied =
-        |entry: &ConfigEntry| entry.source == ConfigEntry::TOPIC_CONFIG && !NOT_COPIED.contains(&&*entry.name);
+        |entry: &ConfigEntry| entry.source == ConfigEntry::TOPIC_CONFIG && !EXCLUDED_CONFIGS.contains(&&*entry.name);
     let mut found = Vec::new();
     for (topic, configs) in topics.into_iter().zip(admin.describe_configs(&resources, false, None)?) {
         let configs = configs?.into_iter().filter(is_copied).filter_map(|it| Some((it.name, it.value?))).collect();
@@ -59,18 +59,18 @@ pub(super) fn find(admin: &mut Admin<'_, '_>, flow: &Flow) -> Step<Vec<SourceTop
 }
 
 /// Creates the mirror topics on the target. Existing ones get the source's new partitions and configs.
-pub(super) fn create_copies(admin: &mut Admin<'_, '_>, flow: &Flow, topics: &[SourceTopic]) -> Step<()> {
+pub(super) fn create_mirror_topics(admin: &mut Admin<'_, '_>, flow: &Flow, topics: &[SourceTopic]) -> Step<()> {
     let listed = admin.list_topics(false)?;
     for topic in topics {
         let name = flow.remote_topic(&topic.name);
         if listed.iter().any(|listed| listed.name == name) {
-            update_copy(admin, name, topic)?;
+            update_mirror_topic(admin, name, topic)?;
             continue;
         }
         admin.create_topic(&NewTopic {
             name,
             partitions: Some(topic.partitions),
-            replication_factor: Some(flow.config.replicas.on(flow.target.brokers)),
+            replication_factor: Some(flow.config.replication_factor.for_brokers(flow.target.brokers)),
             assignments: Vec::new(),
             configs: topic.configs.clone(),
         })?;
@@ -78,10 +78,10 @@ pub(super) fn create_copies(admin: &mut Admin<'_, '_>, flow: &Flow, topics: &[So
     Ok(())
 }
 
-fn update_copy(admin: &mut Admin<'_, '_>, name: String, topic: &SourceTopic) -> Step<()> {
+fn update_mirror_topic(admin: &mut Admin<'_, '_>, name: String, topic: &SourceTopic) -> Step<()> {
     let resource = ConfigResource::new(ConfigResource::TOPIC, &name);
     let described = admin.describe_all_topics(&SortedSet::from([name.clone()]), PARTITION_LIMIT)?;
-    if described.iter().any(|copy| (copy.partitions.len() as i32) < topic.partitions) {
+    if described.iter().any(|mirror| (mirror.partitions.len() as i32) < topic.partitions) {
         admin.create_partitions(&[(name, topic.partitions, None)])?;
     }
     let changes: Vec<_> = topic.configs.iter().cloned().map(|(name, value)| ConfigChange::Set(name, value)).collect();

@@ -20,7 +20,7 @@ impl Client {
         self.active.len() + self.standby.len()
     }
 
-    fn has(&self, task: TaskId) -> bool {
+    fn has_task(&self, task: TaskId) -> bool {
         self.active.contains(&task) || self.standby.contains(&task)
     }
 
@@ -51,25 +51,25 @@ pub fn assign(clients: &mut [Client], stateful: &[TaskId], stateless: &[TaskId],
     }
     for task in stateful {
         for _ in 0..limits.standbys.min(clients.len() - 1) {
-            let least = clients.iter_mut().filter(|client| !client.has(*task)).min_by_key(|client| client.load());
-            least.expect("some client doesn't have the task yet").standby.insert(*task);
+            let least_loaded = clients.iter_mut().filter(|client| !client.has_task(*task)).min_by_key(|client| client.load());
+            least_loaded.expect("some client doesn't have the task yet").standby.insert(*task);
         }
     }
-    while move_a_standby(clients) {}
-    let mut moves = Moves { clients, limits, warmups: Vec::new() };
-    let probes = moves.move_actives() | moves.move_standbys();
+    while balance_one_standby(clients) {}
+    let mut mover = TaskMover { clients, limits, warmups: Vec::new() };
+    let needs_probing = mover.move_actives() | mover.move_standbys();
     for task in stateless {
-        let least = clients.iter_mut().min_by_key(|client| client.active.len());
-        least.expect("there is at least one client").active.insert(*task);
+        let least_loaded = clients.iter_mut().min_by_key(|client| client.active.len());
+        least_loaded.expect("there is at least one client").active.insert(*task);
     }
-    probes
+    needs_probing
 }
 
 /// Moves one standby to a client with at least two fewer tasks. Returns whether it found one to move.
-fn move_a_standby(clients: &mut [Client]) -> bool {
+fn balance_one_standby(clients: &mut [Client]) -> bool {
     let mut pairs = (0..clients.len()).flat_map(|from| (0..clients.len()).map(move |to| (from, to)));
     let found = pairs.find_map(|(from, to)| {
-        let task = clients[from].standby.iter().find(|task| !clients[to].has(**task))?;
+        let task = clients[from].standby.iter().find(|task| !clients[to].has_task(**task))?;
         (clients[from].load() >= clients[to].load() + 2).then_some((from, to, *task))
     });
     let Some((from, to, task)) = found else { return false };
@@ -78,14 +78,14 @@ fn move_a_standby(clients: &mut [Client]) -> bool {
 }
 
 /// Moves tasks from their intended clients to clients that already have their state (`TaskMovement`).
-struct Moves<'a> {
+struct TaskMover<'a> {
     clients: &'a mut [Client],
     limits: Limits,
     /// Warmup replicas, which are in addition to the configured standbys, and their clients.
     warmups: Vec<(usize, TaskId)>,
 }
 
-impl Moves<'_> {
+impl TaskMover<'_> {
     fn is_caught_up(&self, client: usize, task: TaskId) -> bool {
         self.clients[client].lag(task) <= self.limits.acceptable_lag
     }
@@ -93,29 +93,29 @@ impl Moves<'_> {
     /// Finds the tasks whose client isn't caught up while another client has less lag. Those with the fewest caught-up
     /// clients come first.
     fn misplaced(&self, tasks: fn(&Client) -> &SortedSet<TaskId>) -> Vec<(usize, TaskId)> {
-        let all =
+        let assigned =
             self.clients.iter().enumerate().flat_map(|(at, client)| tasks(client).iter().map(move |it| (at, *it)));
         let is_behind = |(at, task): &(usize, TaskId)| {
             let lag = self.clients[*at].lag(*task);
             !self.is_caught_up(*at, *task) && self.clients.iter().any(|other| other.lag(*task) < lag)
         };
-        let mut found: Vec<_> = all.filter(is_behind).filter(|it| !self.warmups.contains(it)).collect();
-        let choices = |task: TaskId| (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task)).count();
-        found.order_by_key(|(_, task)| (choices(*task), *task));
+        let mut found: Vec<_> = assigned.filter(is_behind).filter(|it| !self.warmups.contains(it)).collect();
+        let caught_up_count = |task: TaskId| (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task)).count();
+        found.order_by_key(|(_, task)| (caught_up_count(*task), *task));
         found
     }
 
-    /// Returns the least loaded client that is caught up and satisfies `wanted`.
-    fn caught_up(&self, task: TaskId, wanted: impl Fn(&Client) -> bool) -> Option<usize> {
-        let able = (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task) && wanted(&self.clients[*at]));
-        able.min_by_key(|at| self.clients[*at].load())
+    /// Returns the least loaded client that is caught up and satisfies `is_eligible`.
+    fn least_loaded_caught_up(&self, task: TaskId, is_eligible: impl Fn(&Client) -> bool) -> Option<usize> {
+        let candidates = (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task) && is_eligible(&self.clients[*at]));
+        candidates.min_by_key(|at| self.clients[*at].load())
     }
 
     fn move_actives(&mut self) -> bool {
         let misplaced = self.misplaced(|client| &client.active);
         for &(target, task) in &misplaced {
-            let source = self.caught_up(task, |client| client.standby.contains(&task));
-            let source = source.or_else(|| self.caught_up(task, |_| true));
+            let source = self.least_loaded_caught_up(task, |client| client.standby.contains(&task));
+            let source = source.or_else(|| self.least_loaded_caught_up(task, |_| true));
             let source = source.or_else(|| (0..self.clients.len()).min_by_key(|at| self.clients[*at].lag(task)));
             let source = source.expect("there is at least one client");
             self.clients[target].active.remove(&task);
@@ -133,7 +133,7 @@ impl Moves<'_> {
     fn move_standbys(&mut self) -> bool {
         let mut moved = false;
         for (target, task) in self.misplaced(|client| &client.standby) {
-            let Some(source) = self.caught_up(task, |client| !client.has(task)) else { continue };
+            let Some(source) = self.least_loaded_caught_up(task, |client| !client.has_task(task)) else { continue };
             self.clients[source].standby.insert(task);
             if self.warmups.len() < self.limits.warmups {
                 self.warmups.push((target, task));

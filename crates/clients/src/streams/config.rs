@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The Streams-specific configs that are simulated.
-const OWN: [&str; 11] = [
+const STREAMS_CONFIGS: [&str; 11] = [
     "processing.guarantee",
     "commit.interval.ms",
     "statestore.cache.max.bytes",
@@ -22,7 +22,7 @@ const OWN: [&str; 11] = [
 ];
 
 /// Client configs that Streams controls.
-const FIXED: [&str; 7] = [
+const CONTROLLED_CLIENT_CONFIGS: [&str; 7] = [
     "application.id",
     "client.id",
     "group.id",
@@ -80,8 +80,8 @@ impl StreamsConfig {
             purge_interval: SimDuration::from_secs(30),
             cleanup_delay: SimDuration::from_secs(600),
             topic: Vec::new(),
-            consumer: consumer(application)?,
-            producer: producer(exactly_once)?,
+            consumer: consumer_config(application)?,
+            producer: producer_config(exactly_once)?,
         };
         for (name, value) in &properties {
             config.set(name, value)?;
@@ -97,15 +97,15 @@ impl StreamsConfig {
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        let invalid = |why: &str| ConfigError(format!("Invalid value {value} for configuration {name}: {why}"));
-        let number = |least: i64, most: i64| match value.parse::<i64>() {
+        let invalid = |reason: &str| ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"));
+        let number = |min: i64, max: i64| match value.parse::<i64>() {
             Err(_) => Err(invalid("Not a number of type LONG")),
-            Ok(number) if number < least => Err(invalid(&format!("Value must be at least {least}"))),
-            Ok(number) => Ok(number.min(most)),
+            Ok(number) if number < min => Err(invalid(&format!("Value must be at least {min}"))),
+            Ok(number) => Ok(number.min(max)),
         };
         // The cap is over a century, which is effectively never, but can't overflow when it's added to a time.
-        let millis = |least: i64| number(least, 1 << 42).map(|ms| SimDuration::from_millis(ms as u64));
-        let count = |least: i64| number(least, i32::MAX.into()).map(|count| count as usize);
+        let millis = |min: i64| number(min, 1 << 42).map(|ms| SimDuration::from_millis(ms as u64));
+        let count = |min: i64| number(min, i32::MAX.into()).map(|count| count as usize);
         match name {
             "processing.guarantee" if ["at_least_once", "exactly_once_v2"].contains(&value) => {}
             "processing.guarantee" => return Err(invalid("String must be one of: at_least_once, exactly_once_v2")),
@@ -129,20 +129,20 @@ impl StreamsConfig {
             "num.stream.threads" => {
                 return Err(ConfigError(format!("{name}={value} isn't simulated: each instance has one thread")));
             }
-            _ => return self.set_of_clients(name, value),
+            _ => return self.set_client_config(name, value),
         }
         Ok(())
     }
 
     /// Sets a client config. A prefixed property applies to that client, and an unprefixed one to every client that has
     /// it.
-    fn set_of_clients(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        let of_consumer = name.strip_prefix("consumer.").or(name.strip_prefix("main.consumer."));
-        let of_producer = name.strip_prefix("producer.");
-        if FIXED.contains(&of_consumer.or(of_producer).unwrap_or(name)) {
+    fn set_client_config(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+        let consumer_name = name.strip_prefix("consumer.").or(name.strip_prefix("main.consumer."));
+        let producer_name = name.strip_prefix("producer.");
+        if CONTROLLED_CLIENT_CONFIGS.contains(&consumer_name.or(producer_name).unwrap_or(name)) {
             return Err(ConfigError(format!("cannot set {name}: Kafka Streams sets it automatically")));
         }
-        match (of_consumer, of_producer, name.strip_prefix("topic.")) {
+        match (consumer_name, producer_name, name.strip_prefix("topic.")) {
             (Some(name), ..) => self.consumer.set(name, value),
             (_, Some(name), _) => self.producer.set(name, value),
             (.., Some(name)) => {
@@ -150,10 +150,10 @@ impl StreamsConfig {
                 Ok(())
             }
             _ => match (self.consumer.set(name, value), self.producer.set(name, value)) {
-                (Err(one), Err(other)) => {
-                    let of_client =
-                        [one, other].into_iter().find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
-                    Err(of_client.unwrap_or_else(|| unknown(name)))
+                (Err(consumer_error), Err(producer_error)) => {
+                    let client_error =
+                        [consumer_error, producer_error].into_iter().find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
+                    Err(client_error.unwrap_or_else(|| unknown_config_error(name)))
                 }
                 _ => Ok(()),
             },
@@ -179,16 +179,16 @@ impl StreamsConfig {
     }
 }
 
-fn unknown(name: &str) -> ConfigError {
-    let hint = match nearest(name, &OWN) {
-        Some(near) => format!("did you mean {near}?"),
-        None => format!("expected one of {}, or a consumer or producer config", OWN.join(", ")),
+fn unknown_config_error(name: &str) -> ConfigError {
+    let hint = match nearest(name, &STREAMS_CONFIGS) {
+        Some(suggestion) => format!("did you mean {suggestion}?"),
+        None => format!("expected one of {}, or a consumer or producer config", STREAMS_CONFIGS.join(", ")),
     };
     ConfigError(format!("unknown or unsupported Streams config {name}: {hint}"))
 }
 
 /// Returns the consumer config with Streams' overrides.
-fn consumer(application: &str) -> Result<ConsumerConfig, ConfigError> {
+fn consumer_config(application: &str) -> Result<ConsumerConfig, ConfigError> {
     let mut config = ConsumerConfig {
         group_id: Some(application.into()),
         enable_auto_commit: Some(false),
@@ -204,7 +204,7 @@ fn consumer(application: &str) -> Result<ConsumerConfig, ConfigError> {
 }
 
 /// Returns the producer config with Streams' overrides.
-fn producer(exactly_once: bool) -> Result<ProducerConfig, ConfigError> {
+fn producer_config(exactly_once: bool) -> Result<ProducerConfig, ConfigError> {
     let mut config = ProducerConfig::default();
     config.set("linger.ms", "100")?;
     if exactly_once {

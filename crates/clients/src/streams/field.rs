@@ -46,7 +46,7 @@ impl Field {
     }
 
     /// Extracts the field from a record. Returns `None` if it's null or missing.
-    pub(super) fn of(&self, record: &Record) -> Option<Bytes> {
+    pub(super) fn extract(&self, record: &Record) -> Option<Bytes> {
         let mut bytes = if self.of_key { record.key.clone()? } else { record.value.clone()? };
         if !self.path.is_empty() {
             let json = Json::parse(std::str::from_utf8(&bytes).ok()?).ok()?;
@@ -104,8 +104,8 @@ impl Condition {
     }
 
     /// Evaluates the condition. Numbers compare numerically, and a record without the field never matches.
-    pub(super) fn holds(&self, record: &Record) -> bool {
-        let Some(bytes) = self.field.of(record) else { return false };
+    pub(super) fn matches(&self, record: &Record) -> bool {
+        let Some(bytes) = self.field.extract(record) else { return false };
         let text = String::from_utf8_lossy(&bytes);
         let order = match (text.parse::<f64>(), self.operand.parse::<f64>()) {
             (Ok(left), Ok(right)) => left.partial_cmp(&right),
@@ -131,6 +131,6 @@ impl fmt::Display for Condition {
 }
 
 /// Parses bytes as a decimal integer.
-pub(super) fn number(bytes: &[u8]) -> Option<i64> {
+pub(super) fn parse_number(bytes: &[u8]) -> Option<i64> {
     std::str::from_utf8(bytes).ok()?.trim().parse().ok()
 }

@@ -20,35 +20,35 @@ const WINDOW_RETENTION_MS: u64 = 86_400_000;
 const PARTITION_LIMIT: i32 = 2_000;
 
 /// The ListOffsets timestamp for the end of a log.
-const LATEST: i64 = -1;
+const LATEST_TIMESTAMP: i64 = -1;
 
 /// Changelog end offsets.
 pub(super) type ChangelogEndOffsets = SortedMap<TopicPartition, i64>;
 
 /// An assignment failure: the error code sent to all members, and the reason.
-pub(super) type Failure = (i32, String);
+pub(super) type AssignmentFailure = (i32, String);
 
 /// Derives each sub-topology's task count from the partition counts of the existing topics.
-pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, i32>) -> Result<Vec<i32>, Failure> {
-    let of = |topic: &Arc<str>| partitions.get(topic).copied().unwrap_or(0);
-    if let Some(topic) = topology.sources().find(|topic| of(topic) == 0) {
+pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, i32>) -> Result<Vec<i32>, AssignmentFailure> {
+    let partition_count = |topic: &Arc<str>| partitions.get(topic).copied().unwrap_or(0);
+    if let Some(topic) = topology.sources().find(|topic| partition_count(topic) == 0) {
         return Err((MISSING_SOURCE_TOPIC, format!("Missing source topics: [{topic}]")));
     }
     let mut counts: Vec<i32> = Vec::new();
-    for sub in &topology.subtopologies {
+    for subtopology in &topology.subtopologies {
         // A repartition topic is sized to match the tables that it's joined with.
-        let given: Vec<&Arc<str>> = sub.inputs().filter(|topic| counts.is_empty() || **topic != sub.source).collect();
-        if given.iter().any(|topic| of(topic) != of(given[0])) {
-            let told: Vec<String> = given.iter().map(|topic| format!("{topic}={}", of(topic))).collect();
-            return Err((ASSIGNMENT_ERROR, format!("Topics not co-partitioned: [{{{}}}]", told.join(", "))));
+        let copartitioned: Vec<&Arc<str>> = subtopology.inputs().filter(|topic| counts.is_empty() || **topic != subtopology.source).collect();
+        if copartitioned.iter().any(|topic| partition_count(topic) != partition_count(copartitioned[0])) {
+            let described: Vec<String> = copartitioned.iter().map(|topic| format!("{topic}={}", partition_count(topic))).collect();
+            return Err((ASSIGNMENT_ERROR, format!("Topics not co-partitioned: [{{{}}}]", described.join(", "))));
         }
-        counts.push(given.first().map(|topic| of(topic)).or(counts.last().copied()).unwrap_or(0));
+        counts.push(copartitioned.first().map(|topic| partition_count(topic)).or(counts.last().copied()).unwrap_or(0));
     }
     Ok(counts)
 }
 
 /// Creates any missing internal topics, and returns the end offsets of the existing changelogs.
-pub(super) fn prepare(admin: &mut Admin<'_, '_>, config: &StreamsConfig, counts: &[i32]) -> Step<ChangelogEndOffsets> {
+pub(super) fn prepare_internal_topics(admin: &mut Admin<'_, '_>, config: &StreamsConfig, counts: &[i32]) -> Step<ChangelogEndOffsets> {
     let wanted = internal_topics(config, counts);
     let names: SortedSet<String> = wanted.iter().map(|topic| topic.name.clone()).collect();
     let described = admin.describe_topics(&names, PARTITION_LIMIT)?;
@@ -58,41 +58,41 @@ pub(super) fn prepare(admin: &mut Admin<'_, '_>, config: &StreamsConfig, counts:
         match described.iter().find(|(name, _)| *name == topic.name).map(|(_, found)| found) {
             Some(Ok(found)) if found.partitions.len() != expected as usize => {
                 let (name, actual) = (&topic.name, found.partitions.len());
-                let what = format!(
+                let message = format!(
                     "Existing internal topic {name} has invalid partitions: expected: {expected}; actual: {actual}"
                 );
-                return Err(Throwable::new("org.apache.kafka.streams.errors.StreamsException", what).into());
+                return Err(Throwable::new("org.apache.kafka.streams.errors.StreamsException", message).into());
             }
             Some(Ok(_)) if topic.name.ends_with("-changelog") => {
                 changelogs.extend((0..expected).map(|partition| TopicPartition::new(&*topic.name, partition)));
             }
             Some(Ok(_)) => {}
-            Some(Err(why)) if !why.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => return Err(why.clone().into()),
+            Some(Err(error)) if !error.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => return Err(error.clone().into()),
             _ => match caught(admin.create_topic(topic))? {
-                Err(why) if !why.is(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(why.into()),
+                Err(error) if !error.is(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(error.into()),
                 _ => {}
             },
         }
     }
     // Treat a changelog without a leader as empty, so that it doesn't block the other tasks.
-    Ok(caught(ends(admin, &changelogs))?.unwrap_or_default())
+    Ok(caught(changelog_end_offsets(admin, &changelogs))?.unwrap_or_default())
 }
 
 /// Fetches changelog end offsets. They include open transactions, because restoration must wait for those to complete.
-pub(super) fn ends(admin: &mut Admin<'_, '_>, changelogs: &[TopicPartition]) -> Step<ChangelogEndOffsets> {
+pub(super) fn changelog_end_offsets(admin: &mut Admin<'_, '_>, changelogs: &[TopicPartition]) -> Step<ChangelogEndOffsets> {
     if changelogs.is_empty() {
         return Ok(ChangelogEndOffsets::new());
     }
-    let listed = admin.list_offsets(&changelogs.iter().map(|tp| (tp.clone(), LATEST)).collect(), None)?;
+    let listed = admin.list_offsets(&changelogs.iter().map(|tp| (tp.clone(), LATEST_TIMESTAMP)).collect(), None)?;
     listed.into_iter().map(|(tp, end)| Ok((tp, end.map_err(Stop::from)?.offset))).collect()
 }
 
 /// Returns the repartition topics, followed by the changelogs.
 fn internal_topics(config: &StreamsConfig, counts: &[i32]) -> Vec<NewTopic> {
-    let topic = |name: &str, partitions: i32, own: &[(&str, &str)]| {
-        let own = [("message.timestamp.type", "CreateTime")].iter().chain(own);
+    let topic = |name: &str, partitions: i32, defaults: &[(&str, &str)]| {
+        let defaults = [("message.timestamp.type", "CreateTime")].iter().chain(defaults);
         let mut configs: SortedMap<String, String> =
-            own.map(|(name, value)| ((*name).into(), (*value).into())).collect();
+            defaults.map(|(name, value)| ((*name).into(), (*value).into())).collect();
         config.topic.iter().for_each(|(name, value)| drop(configs.insert(name.clone(), value.clone())));
         NewTopic {
             name: name.into(),
@@ -109,17 +109,17 @@ fn internal_topics(config: &StreamsConfig, counts: &[i32]) -> Vec<NewTopic> {
             topic(&store.changelog, partitions, &[("cleanup.policy", "compact,delete"), ("retention.ms", &retention)])
         }
     };
-    let subs = || config.topology.subtopologies.iter().zip(counts.iter().copied());
-    let purged = [("cleanup.policy", "delete"), ("segment.bytes", "52428800"), ("retention.ms", "-1")];
-    let mut topics: Vec<NewTopic> = subs().skip(1).map(|(sub, count)| topic(&sub.source, count, &purged)).collect();
-    for (sub, count) in subs() {
-        topics.extend(sub.stores.iter().map(|store| changelog(store, count)));
+    let subtopologies = || config.topology.subtopologies.iter().zip(counts.iter().copied());
+    let repartition_configs = [("cleanup.policy", "delete"), ("segment.bytes", "52428800"), ("retention.ms", "-1")];
+    let mut topics: Vec<NewTopic> = subtopologies().skip(1).map(|(sub, count)| topic(&sub.source, count, &repartition_configs)).collect();
+    for (subtopology, count) in subtopologies() {
+        topics.extend(subtopology.stores.iter().map(|store| changelog(store, count)));
     }
     topics
 }
 
 /// Gives every member an empty assignment with the same error code.
-pub(super) fn refuse(members: &[Member], error: i32) -> Vec<(Arc<str>, Assignment)> {
+pub(super) fn error_assignments(members: &[Member], error: i32) -> Vec<(Arc<str>, Assignment)> {
     let assignment = Assignment { partitions: Vec::new(), user_data: Some(AssignmentInfo::failed(error).encode()) };
     members.iter().map(|member| (member.id.clone(), assignment.clone())).collect()
 }
@@ -128,20 +128,20 @@ pub(super) fn refuse(members: &[Member], error: i32) -> Vec<(Arc<str>, Assignmen
 pub(super) struct Group<'a> {
     pub(super) config: &'a StreamsConfig,
     pub(super) members: &'a [Member],
-    pub(super) counts: &'a [i32],
-    pub(super) ends: &'a ChangelogEndOffsets,
+    pub(super) task_counts: &'a [i32],
+    pub(super) end_offsets: &'a ChangelogEndOffsets,
 }
 
 impl Group<'_> {
     /// Computes each member's assignment. If a probing rebalance is needed, the leader's process is told to trigger it.
-    pub(super) fn assign(&self, leader: Uuid, now_ms: i64) -> Result<Vec<(Arc<str>, Assignment)>, Failure> {
-        let read = |member| Some((member, info_of(member)?));
-        let members: Option<Vec<(&Member, SubscriptionInfo)>> = self.members.iter().map(read).collect();
+    pub(super) fn assign(&self, leader: Uuid, now_ms: i64) -> Result<Vec<(Arc<str>, Assignment)>, AssignmentFailure> {
+        let with_info = |member| Some((member, subscription_info(member)?));
+        let members: Option<Vec<(&Member, SubscriptionInfo)>> = self.members.iter().map(with_info).collect();
         let mut members = members.ok_or((ASSIGNMENT_ERROR, "a member's subscription cannot be read".to_owned()))?;
         // Java compares the two halves of a UUID as signed numbers.
         members.order_by_key(|(_, info)| (info.process.as_u64_pair().0 as i64, info.process.as_u64_pair().1 as i64));
         let tasks = self
-            .counts
+            .task_counts
             .iter()
             .enumerate()
             .flat_map(|(subtopology, count)| (0..*count).map(move |partition| TaskId { subtopology, partition }));
@@ -156,10 +156,10 @@ impl Group<'_> {
             acceptable_lag: self.config.acceptable_recovery_lag,
             warmups: self.config.max_warmup_replicas,
         };
-        let probes = assignor::assign(&mut clients, &stateful, &stateless, limits);
+        let needs_probing = assignor::assign(&mut clients, &stateful, &stateless, limits);
         let probe_ms = now_ms + self.config.probing_rebalance_interval.as_millis() as i64;
         let assignment = |((member, info), client): (&(&Member, SubscriptionInfo), Client)| {
-            let next_rebalance_ms = if probes && info.process == leader { probe_ms } else { NEVER };
+            let next_rebalance_ms = if needs_probing && info.process == leader { probe_ms } else { NEVER };
             (member.id.clone(), self.assignment(member, info, client, next_rebalance_ms))
         };
         Ok(members.iter().zip(clients).map(assignment).collect())
@@ -175,7 +175,7 @@ impl Group<'_> {
     }
 
     fn lag(&self, task: TaskId, info: &SubscriptionInfo) -> i64 {
-        let end = |store: &StoreSpec| self.ends.get(&TopicPartition::new(store.changelog.clone(), task.partition));
+        let end = |store: &StoreSpec| self.end_offsets.get(&TopicPartition::new(store.changelog.clone(), task.partition));
         let end: i64 = self.stores(task).iter().filter_map(end).sum();
         match info.offset_sums.get(&task).copied().unwrap_or(0) {
             RUNNING => RUNNING,
@@ -188,14 +188,14 @@ impl Group<'_> {
     /// Builds one member's assignment. A task that another member still owns is withheld, and the new owner rejoins
     /// immediately to get it.
     fn assignment(&self, member: &Member, info: &SubscriptionInfo, mut client: Client, next_ms: i64) -> Assignment {
-        let is_taken = |tp: &TopicPartition| {
+        let is_owned_by_other = |tp: &TopicPartition| {
             let owns = |member: &Member| member.subscription.owned_partitions.contains(tp);
             self.members.iter().any(|other| other.id != member.id && owns(other))
         };
         let (mut active, mut next_rebalance_ms) = (Vec::new(), next_ms);
         for task in client.active.iter().copied() {
             let partitions = self.partitions(task);
-            if !partitions.iter().any(is_taken) {
+            if !partitions.iter().any(is_owned_by_other) {
                 active.extend(partitions.into_iter().map(|tp| (tp, task)));
                 continue;
             }
@@ -212,6 +212,6 @@ impl Group<'_> {
     }
 }
 
-fn info_of(member: &Member) -> Option<SubscriptionInfo> {
+fn subscription_info(member: &Member) -> Option<SubscriptionInfo> {
     SubscriptionInfo::decode(member.subscription.user_data.as_ref()?)
 }

@@ -50,7 +50,7 @@ pub struct AssignmentInfo {
 
 impl SubscriptionInfo {
     pub fn encode(&self) -> Bytes {
-        let mut out = begin();
+        let mut out = versioned_buffer();
         out.put_slice(self.process.as_bytes());
         out.put_i32(0); // No endpoint.
         out.put_i32(self.offset_sums.len() as i32);
@@ -70,13 +70,13 @@ impl SubscriptionInfo {
         let rest = &mut bytes;
         read_versions(rest)?;
         let process = Uuid::from_u128(rest.try_get_u128().ok()?);
-        let endpoint = count(rest)?;
+        let endpoint = read_count(rest)?;
         rest.split_off(..endpoint)?;
         let mut offset_sums = SortedMap::new();
-        for _ in 0..count(rest)? {
+        for _ in 0..read_count(rest)? {
             offset_sums.insert(read_task(rest)?, rest.try_get_i64().ok()?);
-            let name = rest.try_get_i16().ok()?;
-            rest.split_off(..name.max(0) as usize)?;
+            let name_len = rest.try_get_i16().ok()?;
+            rest.split_off(..name_len.max(0) as usize)?;
         }
         Some(Self { process, offset_sums, unique: rest.try_get_u8().ok()? })
     }
@@ -89,7 +89,7 @@ impl AssignmentInfo {
     }
 
     pub fn encode(&self) -> Bytes {
-        let mut out = begin();
+        let mut out = versioned_buffer();
         out.put_i32(self.active.len() as i32);
         for task in &self.active {
             put_task(&mut out, *task);
@@ -118,19 +118,19 @@ impl AssignmentInfo {
         let rest = &mut bytes;
         read_versions(rest)?;
         let named_task = |rest: &mut &[u8]| {
-            let (task, name) = (read_task(rest)?, count(rest)?);
-            rest.split_off(..name.checked_mul(2)?).map(|_| task)
+            let (task, name_len) = (read_task(rest)?, read_count(rest)?);
+            rest.split_off(..name_len.checked_mul(2)?).map(|_| task)
         };
         let partition = |rest: &mut &[u8]| {
             let length = rest.try_get_u16().ok()?;
             let topic = std::str::from_utf8(rest.split_off(..usize::from(length))?).ok()?;
             Some(TopicPartition::new(topic, rest.try_get_i32().ok()?))
         };
-        let active = (0..count(rest)?).map(|_| named_task(rest)).collect::<Option<_>>()?;
+        let active = (0..read_count(rest)?).map(|_| named_task(rest)).collect::<Option<_>>()?;
         let mut standby = SortedMap::new();
-        for _ in 0..count(rest)? {
+        for _ in 0..read_count(rest)? {
             let task = named_task(rest)?;
-            standby.insert(task, (0..count(rest)?).map(|_| partition(rest)).collect::<Option<_>>()?);
+            standby.insert(task, (0..read_count(rest)?).map(|_| partition(rest)).collect::<Option<_>>()?);
         }
         // Skip the endpoints, which come before the last two fields.
         let mut last = rest.get(rest.len().checked_sub(12)?..)?;
@@ -139,7 +139,7 @@ impl AssignmentInfo {
 }
 
 /// Starts a buffer with the version in use and the latest supported version.
-fn begin() -> BytesMut {
+fn versioned_buffer() -> BytesMut {
     let mut out = BytesMut::new();
     out.put_i32(VERSION);
     out.put_i32(VERSION);
@@ -151,7 +151,7 @@ fn read_versions(rest: &mut &[u8]) -> Option<()> {
     (used == VERSION).then_some(())
 }
 
-fn count(rest: &mut &[u8]) -> Option<usize> {
+fn read_count(rest: &mut &[u8]) -> Option<usize> {
     usize::try_from(rest.try_get_i32().ok()?).ok()
 }
 
@@ -161,5 +161,5 @@ fn put_task(out: &mut BytesMut, task: TaskId) {
 }
 
 fn read_task(rest: &mut &[u8]) -> Option<TaskId> {
-    Some(TaskId { subtopology: count(rest)?, partition: count(rest)? as i32 })
+    Some(TaskId { subtopology: read_count(rest)?, partition: read_count(rest)? as i32 })
 }

@@ -1,6 +1,6 @@
 //! A state store: a key-value table, its write cache, and its changelog position.
 
-use super::field::number;
+use super::field::parse_number;
 use super::topology::{StoreSpec, Window};
 use crate::base::{OrdMap, TopicPartition};
 use crate::wire::records::Record;
@@ -55,7 +55,7 @@ impl Store {
 
     /// Returns a key's value as a number.
     pub fn number(&self, key: &[u8]) -> Option<i64> {
-        number(self.get(key)?)
+        parse_number(self.get(key)?)
     }
 
     /// Returns the entries, sorted by key.
@@ -78,8 +78,8 @@ impl Store {
     }
 
     fn write(&mut self, key: Bytes, value: Option<Bytes>) {
-        let worth = |value: Option<&Bytes>| value.and_then(|value| number(value)).unwrap_or(0);
-        let new = worth(value.as_ref());
+        let numeric = |value: Option<&Bytes>| value.and_then(|value| parse_number(value)).unwrap_or(0);
+        let new = numeric(value.as_ref());
         let key_size = key.len();
         let memory = |value: &Bytes| ENTRY_MEMORY + (key_size + value.len()) as u64;
         self.memory += value.as_ref().map_or(0, memory);
@@ -88,7 +88,7 @@ impl Store {
             None => self.table.remove(&key),
         };
         self.memory -= old.as_ref().map_or(0, memory);
-        self.total = self.total.wrapping_add(new).wrapping_sub(worth(old.as_ref()));
+        self.total = self.total.wrapping_add(new).wrapping_sub(numeric(old.as_ref()));
     }
 
     /// Sets a key, or deletes it if `value` is `None`. The change stays in the cache until the next flush.
@@ -137,9 +137,9 @@ impl Store {
     }
 
     /// Removes closed windows. The cache must be empty.
-    pub(super) fn expire(&mut self) {
+    pub(super) fn remove_closed_windows(&mut self) {
         let Some(window) = self.window else { return };
-        let end = |key: &Bytes| key.rsplit(|byte| *byte == b'/').next().and_then(number);
+        let end = |key: &Bytes| key.rsplit(|byte| *byte == b'/').next().and_then(parse_number);
         let is_closed = |key: &&Bytes| end(key).is_some_and(|end| self.is_closed(window, end));
         for key in self.table.keys().filter(is_closed).cloned().collect::<Vec<_>>() {
             self.write(key, None);

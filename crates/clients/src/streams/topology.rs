@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Kafka's limit.
-const MAX_TOPIC_NAME: usize = 249;
+const MAX_TOPIC_NAME_LEN: usize = 249;
 
 /// An operator between a source and a sink.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,68 +98,68 @@ impl Subtopology {
 
 struct Builder<'a> {
     application: &'a str,
-    done: Vec<Subtopology>,
-    open: Subtopology,
+    finished: Vec<Subtopology>,
+    current: Subtopology,
     /// Whether records may no longer be in their key's partition.
     key_changed: bool,
 }
 
 impl Builder<'_> {
-    fn step(&mut self, step: Step, word: String) {
-        self.open.steps.push(step);
-        self.open.words.push(word);
+    fn add_step(&mut self, step: Step, label: String) {
+        self.current.steps.push(step);
+        self.current.words.push(label);
     }
 
     fn repartition(&mut self, name: &str) {
         let topic = format!("{}-{name}-repartition", self.application);
-        self.open.sink = Some(topic.as_str().into());
-        self.done.push(std::mem::replace(&mut self.open, Subtopology::new(&topic)));
+        self.current.sink = Some(topic.as_str().into());
+        self.finished.push(std::mem::replace(&mut self.current, Subtopology::new(&topic)));
         self.key_changed = false;
     }
 
     /// Adds a store, repartitioning first if needed, and returns its index.
-    fn store(&mut self, name: &str, window: Option<Window>, table: Option<&str>) -> usize {
+    fn add_store(&mut self, name: &str, window: Option<Window>, table: Option<&str>) -> usize {
         if self.key_changed {
-            self.open.steps.push(Step::DropWithoutKey);
+            self.current.steps.push(Step::DropWithoutKey);
             self.repartition(name);
         }
         let changelog = format!("{}-{name}-changelog", self.application).into();
-        self.open.stores.push(StoreSpec { name: name.into(), changelog, window, table: table.map(Arc::from) });
-        self.open.stores.len() - 1
+        self.current.stores.push(StoreSpec { name: name.into(), changelog, window, table: table.map(Arc::from) });
+        self.current.stores.len() - 1
     }
 
     /// Returns an unused store name: `counts`, then `counts-2`, and so on.
-    fn free_store_name(&self, first: &str) -> String {
-        let stores = || self.done.iter().chain([&self.open]).flat_map(|sub| &sub.stores);
-        let mut names = std::iter::once(first.to_owned()).chain((2..).map(|number| format!("{first}-{number}")));
+    fn free_store_name(&self, base: &str) -> String {
+        let stores = || self.finished.iter().chain([&self.current]).flat_map(|sub| &sub.stores);
+        let mut names = std::iter::once(base.to_owned()).chain((2..).map(|number| format!("{base}-{number}")));
         names.find(|name| stores().all(|store| *store.name != **name)).expect("some suffix is unused")
     }
 
     fn add(&mut self, operator: &Operator) {
         match operator {
-            Operator::Filter(condition) => self.step(Step::Filter(condition.clone()), format!("filter {condition}")),
+            Operator::Filter(condition) => self.add_step(Step::Filter(condition.clone()), format!("filter {condition}")),
             Operator::MapKey(field) => {
-                self.step(Step::MapKey(field.clone()), format!("key = {field}"));
+                self.add_step(Step::MapKey(field.clone()), format!("key = {field}"));
                 self.key_changed = true;
             }
-            Operator::MapValue(field) => self.step(Step::MapValue(field.clone()), format!("value = {field}")),
-            Operator::SplitWords => self.step(Step::SplitWords, "split into words".into()),
+            Operator::MapValue(field) => self.add_step(Step::MapValue(field.clone()), format!("value = {field}")),
+            Operator::SplitWords => self.add_step(Step::SplitWords, "split into words".into()),
             Operator::Repartition(name) => self.repartition(name),
             Operator::Join(table) => {
-                let store = self.store(table, None, Some(table));
-                self.step(Step::Join(store), format!("join with table {table}"));
+                let store = self.add_store(table, None, Some(table));
+                self.add_step(Step::Join(store), format!("join with table {table}"));
             }
             Operator::Aggregate { by, window, sum, store } => {
                 if !by.is_key() {
-                    self.step(Step::MapKey(by.clone()), format!("group by {by}"));
+                    self.add_step(Step::MapKey(by.clone()), format!("group by {by}"));
                     self.key_changed = true;
                 }
                 let name = store.clone();
                 let name = name.unwrap_or_else(|| self.free_store_name(if sum.is_some() { "sums" } else { "counts" }));
-                let store = self.store(&name, *window, None);
-                let what = sum.as_ref().map_or("count".into(), |field| format!("sum {field}"));
+                let store = self.add_store(&name, *window, None);
+                let operation = sum.as_ref().map_or("count".into(), |field| format!("sum {field}"));
                 let per = window.map(|window| format!(" and {} window", window.size)).unwrap_or_default();
-                self.step(Step::Aggregate(store, sum.clone()), format!("{what} per key{per} (store {name})"));
+                self.add_step(Step::Aggregate(store, sum.clone()), format!("{operation} per key{per} (store {name})"));
                 // Windowing changes the key.
                 self.key_changed = window.is_some();
             }
@@ -171,19 +171,19 @@ impl Topology {
     /// Builds a topology that reads `from`, applies `operators`, and optionally writes to `to`. Fails if a topic name
     /// is invalid or used twice.
     pub fn new(application: &str, from: &str, operators: &[Operator], to: Option<&str>) -> Result<Self, String> {
-        let mut builder = Builder { application, done: Vec::new(), open: Subtopology::new(from), key_changed: false };
+        let mut builder = Builder { application, finished: Vec::new(), current: Subtopology::new(from), key_changed: false };
         operators.iter().for_each(|operator| builder.add(operator));
-        builder.open.sink = to.map(Arc::from);
-        builder.done.push(builder.open);
-        let topology = Self { subtopologies: builder.done };
+        builder.current.sink = to.map(Arc::from);
+        builder.finished.push(builder.current);
+        let topology = Self { subtopologies: builder.finished };
         let changelogs = topology.stores().map(|store| &store.changelog);
         let topics: Vec<&str> = topology.inputs().chain(changelogs).map(|topic| &**topic).collect();
-        if let Some((_, twice)) = topics.iter().enumerate().find(|(at, topic)| topics[..*at].contains(topic)) {
-            return Err(format!("Invalid topology: Topic {twice} has already been registered by another source."));
+        if let Some((_, duplicate)) = topics.iter().enumerate().find(|(at, topic)| topics[..*at].contains(topic)) {
+            return Err(format!("Invalid topology: Topic {duplicate} has already been registered by another source."));
         }
         let is_legal = |name: &&str| {
-            let fits = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-            (1..=MAX_TOPIC_NAME).contains(&name.len()) && name.chars().all(fits) && ![".", ".."].contains(name)
+            let is_legal_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+            (1..=MAX_TOPIC_NAME_LEN).contains(&name.len()) && name.chars().all(is_legal_char) && ![".", ".."].contains(name)
         };
         if let Some(name) = topics.iter().copied().chain(to).find(|name| !is_legal(name)) {
             return Err(format!("invalid topic name `{name}`: expected up to 249 letters, digits, `.`, `_`, or `-`"));
@@ -221,9 +221,9 @@ impl Topology {
     /// Returns one line per sub-topology, such as `0: words → group by value → wc-counts-repartition`.
     pub fn describe(&self) -> Vec<String> {
         let line = |(number, sub): (usize, &Subtopology)| {
-            let words = sub.words.iter().map(String::as_str);
-            let all: Vec<&str> = [&*sub.source].into_iter().chain(words).chain(sub.sink.as_deref()).collect();
-            format!("{number}: {}", all.join(" → "))
+            let labels = sub.words.iter().map(String::as_str);
+            let parts: Vec<&str> = [&*sub.source].into_iter().chain(labels).chain(sub.sink.as_deref()).collect();
+            format!("{number}: {}", parts.join(" → "))
         };
         self.subtopologies.iter().enumerate().map(line).collect()
     }

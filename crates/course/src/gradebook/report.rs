@@ -6,7 +6,7 @@ use crate::{Answer, Outline, lesson, retired};
 use terrarium_model::lesson::Confidence;
 
 /// The most lessons in a report. Handmade codes can name thousands.
-const MOST_LESSONS: usize = 150;
+const MAX_LESSONS: usize = 150;
 
 /// What a report needs to know about a lesson.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,12 +48,12 @@ impl LessonKey {
     }
 
     /// Returns the text of a prediction.
-    pub fn option(&self, id: usize) -> String {
-        answer_text(self.options.iter().find(|(own, _)| *own == id).map(|(_, text)| text), id)
+    pub fn option_text(&self, id: usize) -> String {
+        answer_text(self.options.iter().find(|(option_id, _)| *option_id == id).map(|(_, text)| text), id)
     }
 
     /// Returns the text of an answer to the Check question.
-    pub fn check(&self, position: usize) -> String {
+    pub fn check_text(&self, position: usize) -> String {
         answer_text(self.checks.get(position), position)
     }
 
@@ -75,7 +75,7 @@ fn answer_text(text: Option<&String>, position: usize) -> String {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     pub taken: usize,
-    pub right: usize,
+    pub correct: usize,
     pub solved: usize,
     pub certain_but_wrong: usize,
     /// The most common wrong prediction, and how many students made it.
@@ -94,12 +94,12 @@ impl Gradebook {
     /// Returns the lessons that have results but aren't `listed`, and whether that's all of them.
     pub fn other_lessons(&self, is_homework: bool, listed: &[String]) -> (Vec<String>, bool) {
         let mut others = Vec::new();
-        for student in self.students.iter().filter(|it| it.work.homework.is_some() == is_homework) {
-            for Answer { result, .. } in &student.work.answers {
+        for student in self.students.iter().filter(|it| it.submission.homework.is_some() == is_homework) {
+            for Answer { result, .. } in &student.submission.answers {
                 if listed.contains(&result.id) || others.contains(&result.id) {
                     continue;
                 }
-                if listed.len() + others.len() >= MOST_LESSONS {
+                if listed.len() + others.len() >= MAX_LESSONS {
                     return (others, false);
                 }
                 others.push(result.id.clone());
@@ -110,8 +110,8 @@ impl Gradebook {
 
     pub fn report(&self, is_homework: bool, lessons: Vec<LessonKey>) -> Report {
         let mut students = self.students.clone();
-        students.retain(|it| {
-            it.work.homework.is_some() == is_homework && lessons.iter().any(|lesson| it.answer(&lesson.id).is_some())
+        students.retain(|student| {
+            student.submission.homework.is_some() == is_homework && lessons.iter().any(|lesson| student.answer(&lesson.id).is_some())
         });
         Report { is_homework, lessons, students }
     }
@@ -122,13 +122,13 @@ impl Report {
         let (mut tally, mut mistakes) = (Tally::default(), [0; 26]);
         for Answer { result, confidence, .. } in self.students.iter().filter_map(|it| it.answer(&lesson.id)) {
             tally.taken += 1;
-            tally.right += usize::from(result.held);
+            tally.correct += usize::from(result.held);
             tally.solved += usize::from(result.solved);
             tally.certain_but_wrong += usize::from(!result.held && *confidence == Some(Confidence::Certain));
             if let Some(option) = result.answer.filter(|option| !result.held && *option < mistakes.len()) {
                 mistakes[option] += 1;
                 if mistakes[option] > tally.top_mistake.1 {
-                    tally.top_mistake = (lesson.option(option), mistakes[option]);
+                    tally.top_mistake = (lesson.option_text(option), mistakes[option]);
                 }
             }
         }
@@ -137,8 +137,8 @@ impl Report {
 
     /// Returns a student's points for homework, and the most that are possible.
     pub fn points(&self, student: &Student) -> (usize, usize) {
-        let each = self.lessons.iter().map(|lesson| lesson.points(student.answer(&lesson.id)));
-        each.fold((0, 0), |sum, points| (sum.0 + points.0, sum.1 + points.1))
+        let per_lesson = self.lessons.iter().map(|lesson| lesson.points(student.answer(&lesson.id)));
+        per_lesson.fold((0, 0), |sum, points| (sum.0 + points.0, sum.1 + points.1))
     }
 
     /// Writes one row for each student.
@@ -162,17 +162,17 @@ impl Report {
             headings.push(heading.to_owned());
             cells.push(cell.to_owned());
         };
-        let count = |counts: fn(&Answer) -> bool| {
-            self.lessons.iter().filter(|lesson| student.answer(&lesson.id).is_some_and(counts)).count().to_string()
+        let count = |predicate: fn(&Answer) -> bool| {
+            self.lessons.iter().filter(|lesson| student.answer(&lesson.id).is_some_and(predicate)).count().to_string()
         };
         add("Name", &as_text(&student.name()));
         if has_files {
             add("Saved", &student.saved.get(..16).unwrap_or(&student.saved).replace('T', " "));
         }
         if self.is_homework {
-            let (points, most) = self.points(student);
+            let (points, max_points) = self.points(student);
             add("Points", &points.to_string());
-            add("Out of", &most.to_string());
+            add("Out of", &max_points.to_string());
         }
         add("Predictions", &count(|_| true));
         add("Right predictions", &count(|it| it.result.held));
@@ -182,17 +182,17 @@ impl Report {
             let mut add = |part: &str, cell: Option<&str>| {
                 add(&format!("{} ({part})", lesson.title), &as_text(cell.unwrap_or_default()))
             };
-            let yes = |is_true: bool| if is_true { "yes" } else { "no" };
-            add("prediction", answer.and_then(|it| it.result.answer).map(|id| lesson.option(id)).as_deref());
-            add("prediction right", answer.map(|it| yes(it.result.held)));
+            let yes_no = |is_true: bool| if is_true { "yes" } else { "no" };
+            add("prediction", answer.and_then(|it| it.result.answer).map(|id| lesson.option_text(id)).as_deref());
+            add("prediction right", answer.map(|it| yes_no(it.result.held)));
             add("confidence", answer.and_then(|it| it.confidence).map(|it| Confidence::ALL[it as usize].1));
             if self.is_homework {
                 let check = answer.and_then(|it| it.check);
-                add("Check answer", check.map(|(position, _)| lesson.check(position)).as_deref());
-                add("Check right", check.map(|(_, is_right)| yes(is_right)));
+                add("Check answer", check.map(|(position, _)| lesson.check_text(position)).as_deref());
+                add("Check right", check.map(|(_, is_right)| yes_no(is_right)));
             }
             let challenge = answer.filter(|it| lesson.has_challenge || it.result.solved);
-            add("challenge solved", challenge.map(|it| yes(it.result.solved)));
+            add("challenge solved", challenge.map(|it| yes_no(it.result.solved)));
         }
         [headings, cells]
     }

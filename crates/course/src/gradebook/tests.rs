@@ -1,15 +1,15 @@
 use super::*;
-use crate::{LessonResult, own_id, text_of};
+use crate::{LessonResult, custom_lesson_id, lesson_source};
 
-fn answer(id: &str, option: usize, held: bool, check: Option<(usize, bool)>, solved: bool) -> Answer {
-    Answer { result: LessonResult { id: id.into(), answer: Some(option), held, solved }, confidence: None, check }
+fn answer(id: &str, option: usize, is_correct: bool, check: Option<(usize, bool)>, solved: bool) -> Answer {
+    Answer { result: LessonResult { id: id.into(), answer: Some(option), held: is_correct, solved }, confidence: None, check }
 }
 
 fn student(learner: u64, name: &str, homework: Option<u32>, answers: Vec<Answer>) -> Student {
     Submission { learner, name: name.into(), homework, answers }.into()
 }
 
-const OWN: &str = "lesson own-000001 \"Busy?\" --minutes 5\noption \"1-3\"\noption \"=Yes\"";
+const CUSTOM_LESSON: &str = "lesson own-000001 \"Busy?\" --minutes 5\noption \"1-3\"\noption \"=Yes\"";
 
 #[test]
 fn homework_has_a_point_for_each_part_and_the_text_of_each_answer() {
@@ -19,7 +19,7 @@ fn homework_has_a_point_for_each_part_and_the_text_of_each_answer() {
     book.add(student(1, "Ada", Some(7), answers));
     book.add(student(2, "Bo", Some(7), vec![answer("5.1", 1, false, None, false)]));
     book.add(student(1, "Ada", None, vec![answer("5.1", 2, false, None, false)]));
-    let lessons = vec![LessonKey::new("5.1", text_of("5.1")), LessonKey::new("own-000001", Some(OWN))];
+    let lessons = vec![LessonKey::new("5.1", lesson_source("5.1")), LessonKey::new("own-000001", Some(CUSTOM_LESSON))];
     let csv = book.report(true, lessons.clone()).csv(';').replace('"', "");
     let rows: Vec<&str> = csv.lines().collect();
     assert!(rows[0].starts_with("\u{feff}Name;Points;Out of;") && rows[0].ends_with(";Busy? (challenge solved)"));
@@ -43,7 +43,7 @@ fn a_later_code_updates_its_student_and_an_earlier_one_takes_nothing_away() {
 fn codes_that_name_thousands_of_lessons_make_a_limited_report() {
     let mut book = Gradebook::default();
     for learner in 0..100 {
-        let answers = (0..127).map(|n| answer(&own_id(learner * 127 + n), 0, true, None, false)).collect();
+        let answers = (0..127).map(|n| answer(&custom_lesson_id(learner * 127 + n), 0, true, None, false)).collect();
         book.add(student(learner.into(), "", None, answers));
     }
     let (others, is_complete) = book.other_lessons(false, &["5.1".into()]);
@@ -53,10 +53,10 @@ fn codes_that_name_thousands_of_lessons_make_a_limited_report() {
 #[test]
 fn a_released_file_keeps_its_meaning() {
     let text = include_str!("../../../../tests/released/results-1.txt");
-    let book = Gradebook::of(&[("a".into(), text.into()), ("b".into(), text.into())]);
-    let results = Vec::from_iter(book.students.iter().flat_map(|it| &it.work.answers).map(|it| it.result.clone()));
+    let book = Gradebook::from_results(&[("a".into(), text.into()), ("b".into(), text.into())]);
+    let results = Vec::from_iter(book.students.iter().flat_map(|it| &it.submission.answers).map(|it| it.result.clone()));
     assert_eq!(results, Results::read(text.as_bytes()).unwrap().lessons);
-    assert_eq!(LessonKey::new("7.4", None).option(2), "Earlier version: They fail");
+    assert_eq!(LessonKey::new("7.4", None).option_text(2), "Earlier version: They fail");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Finds which lines of a log belong to which message.
 
-use crate::matching::{BUILT_IN, normalized, visible};
+use crate::matching::{BUILT_IN, normalized, without_hidden};
 use crate::{MESSAGES, Message, lines};
 
 /// A line that isn't blank.
@@ -38,8 +38,8 @@ pub(super) struct Scan {
 }
 
 impl Scan {
-    pub(super) fn of(log: &str) -> Self {
-        let (mut lines, text) = read(log);
+    pub(super) fn new(log: &str) -> Self {
+        let (mut lines, text) = read_lines(log);
         let mut first = 0;
         BUILT_IN.find(&text, &mut |message, range| {
             first += lines[first + 1..].iter().take_while(|line| line.offset as usize <= range.start).count();
@@ -54,7 +54,7 @@ impl Scan {
         for index in 0..lines.len() {
             let line = &mut lines[index];
             if line.is_recognized() {
-                let messages = visible(&Vec::from_iter(MESSAGES.iter().filter(|message| line.has(message))));
+                let messages = without_hidden(&Vec::from_iter(MESSAGES.iter().filter(|message| line.has(message))));
                 line.messages = messages.iter().map(|message| 1 << message.index).sum();
                 for message in messages {
                     starts[message.index].push(index);
@@ -72,8 +72,8 @@ impl Scan {
 }
 
 /// Returns the lines, and their normalized text with a line feed before each header and around each stack frame.
-fn read(log: &str) -> (Vec<Line>, Vec<u8>) {
-    let (mut all, mut text): (Vec<Line>, _) = (Vec::new(), Vec::with_capacity(log.len()));
+fn read_lines(log: &str) -> (Vec<Line>, Vec<u8>) {
+    let (mut parsed, mut text): (Vec<Line>, _) = (Vec::new(), Vec::with_capacity(log.len()));
     let (mut entry, mut time) = (0, None);
     // The lengths of the entry's first and latest lines, while it could still be a wrapped line.
     let mut lengths = None;
@@ -94,12 +94,12 @@ fn read(log: &str) -> (Vec<Line>, Vec<u8>) {
             lengths = Some((line.len(), line.len()));
             text.push(b'\n');
         }
-        let head = all.last().filter(|_| is_frame || is_wrapped).map_or(all.len() as u32, |previous| previous.head);
-        all.push(Line { number, offset: text.len() as u32, head, entry, time, messages: 0 });
+        let head = parsed.last().filter(|_| is_frame || is_wrapped).map_or(parsed.len() as u32, |previous| previous.head);
+        parsed.push(Line { number, offset: text.len() as u32, head, entry, time, messages: 0 });
         let separator = is_frame.then_some(b'\n');
         text.extend(separator);
         text.extend(normalized(content));
         text.extend(separator);
     }
-    (all, text)
+    (parsed, text)
 }

@@ -11,7 +11,7 @@ const ASSIGNED: &str =
 const OTHER: &str = "02:03:22 INFO InvoiceService - Sent invoice 4100";
 
 /// Each finding's section, ID, and count, and then the number of unrecognized lines.
-fn outline(log: &str) -> String {
+fn summarize(log: &str) -> String {
     let explanation = explain(log).unwrap();
     let findings = explanation.findings.iter().map(|it| format!("{:?} {} {}, ", it.section, it.id, it.count));
     format!("{}{}", findings.collect::<String>(), explanation.unrecognized)
@@ -35,11 +35,11 @@ fn prefixes_json_and_colors_change_nothing() {
         "> @\n",
     ] {
         let log = SLOW_CONSUMER.map(|line| layout.replace('@', line)).concat();
-        assert_eq!(outline(&log), DIAGNOSIS, "{layout:?}");
-        assert_eq!(outline(&log.replace("timeout", "\u{1b}[01;31m\u{1b}[Ktimeout\u{1b}[m")), DIAGNOSIS, "{layout:?}");
+        assert_eq!(summarize(&log), DIAGNOSIS, "{layout:?}");
+        assert_eq!(summarize(&log.replace("timeout", "\u{1b}[01;31m\u{1b}[Ktimeout\u{1b}[m")), DIAGNOSIS, "{layout:?}");
     }
     let utf_16 = format!("\u{feff}{}", SLOW_CONSUMER.join("\r\n")).encode_utf16().flat_map(u16::to_le_bytes).collect();
-    assert_eq!(outline(&decode(utf_16)), DIAGNOSIS);
+    assert_eq!(summarize(&decode(utf_16)), DIAGNOSIS);
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_line_can_wrap_anywhere() {
     for (width, prefix) in (50..110).flat_map(|width| [(width, ""), (width, "app | ")]) {
         let pieces = SLOW_CONSUMER.iter().flat_map(|line| line.as_bytes().chunks(width));
         let log: String = pieces.map(|piece| format!("{prefix}{}\n", str::from_utf8(piece).unwrap())).collect();
-        assert_eq!(outline(&log), DIAGNOSIS, "{log}");
+        assert_eq!(summarize(&log), DIAGNOSIS, "{log}");
     }
 }
 
@@ -62,7 +62,7 @@ fn an_effect_alone_says_where_to_look() {
 #[test]
 fn a_finding_quotes_the_matching_part_of_its_first_line() {
     let excerpt = |log: String| explain(&log).unwrap().findings.remove(0).excerpt;
-    let (wording, padding) = ("Application maximum poll interval", "é".repeat(QUOTED_BYTES));
+    let (wording, padding) = ("Application maximum poll interval", "é".repeat(MAX_QUOTE_BYTES));
     assert_eq!(excerpt(format!("{OTHER}\nWARN\u{7}{wording}\n{TIMEOUT}")), format!("WARN {wording}"));
     let middle = excerpt(format!("{padding}{wording}{padding}"));
     assert!(middle.starts_with("…é") && middle.contains(wording) && middle.ends_with("é…"), "{middle}");
@@ -88,13 +88,13 @@ fn a_line_that_reports_lasting_damage_is_never_called_normal() {
 
 #[test]
 fn a_later_or_distant_line_explains_nothing() {
-    let filler = format!("{OTHER}\n").repeat(REACH);
+    let filler = format!("{OTHER}\n").repeat(MAX_CAUSE_DISTANCE_LINES);
     for log in [
         format!("{COMMIT}\n{TIMEOUT}"),
         format!("{TIMEOUT}\n{filler}{COMMIT}"),
         format!("{TIMEOUT}\n1{}", &COMMIT[1..]),
     ] {
-        assert!(outline(&log).contains("Other commit-failed 1"), "{}", outline(&log));
+        assert!(summarize(&log).contains("Other commit-failed 1"), "{}", summarize(&log));
     }
 }
 
@@ -103,11 +103,11 @@ fn a_wrapper_gives_way_to_its_own_cause() {
     let wrapper = "02:04:00 ERROR org.springframework.kafka.KafkaException: Send failed\n\
         \tat org.springframework.kafka.core.KafkaTemplate.doSend(KafkaTemplate.java:1)\n\t... 3 more\nCaused by: ";
     let known = format!("{wrapper}org.apache.kafka.common.errors.RecordTooLargeException");
-    assert_eq!(outline(&known), "Cause record-too-large 1, Effect spring-wrapper 1, 0");
+    assert_eq!(summarize(&known), "Cause record-too-large 1, Effect spring-wrapper 1, 0");
     let unknown = format!("{wrapper}java.lang.NullPointerException");
-    assert_eq!(outline(&unknown), "Symptom spring-wrapper 1, 1");
+    assert_eq!(summarize(&unknown), "Symptom spring-wrapper 1, 1");
     assert!(explain(&unknown).unwrap().coverage().ends_with("looks like an error, and could be the real cause."));
-    assert_eq!(outline(&format!("{TIMEOUT}\n{unknown}")), "Cause poll-timeout 1, Other spring-wrapper 1, 1");
+    assert_eq!(summarize(&format!("{TIMEOUT}\n{unknown}")), "Cause poll-timeout 1, Other spring-wrapper 1, 1");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn other_programs_and_config_dumps_match_nothing() {
         "\tsession.timeout.ms = 45000",
         "\tmax.poll.records = 500, maxPollRecords=500",
     ] {
-        assert_eq!(outline(line), "1", "{line}");
+        assert_eq!(summarize(line), "1", "{line}");
     }
     assert!(is_log(TIMEOUT) && !is_log("logs c1 | grep WARN") && !is_log("{\"at\":\"02:03:04\"}"));
 }
@@ -131,7 +131,7 @@ fn a_long_log_is_counted_whole_and_quoted_in_part() {
     let log = format!("{}{TIMEOUT}\n03:00:00 ERROR \u{7}Disk full", format!("{OTHER}\n").repeat(3_000));
     let explanation = explain(&log).unwrap();
     assert_eq!((explanation.lines, explanation.unrecognized, explanation.unrecognized_errors), (3_002, 3_001, 1));
-    let last = Vec::from_iter(explanation.quoted[QUOTED..].iter().map(|line| (line.number, &*line.text)));
+    let last = Vec::from_iter(explanation.quoted[MAX_LEADING_QUOTES..].iter().map(|line| (line.number, &*line.text)));
     assert_eq!(last, [(3_001, TIMEOUT), (3_002, "03:00:00 ERROR  Disk full")]);
 }
 
@@ -182,7 +182,7 @@ fn random_logs_are_explained_consistently() {
 #[test]
 fn an_effect_of_another_problem_is_not_listed_under_the_first_one() {
     let log = format!("01:00:00 ERROR Shutdown broker because all log dirs in /data have failed\n{TIMEOUT}\n{COMMIT}");
-    assert_eq!(outline(&log), "Cause storage-failed 1, Other poll-timeout 1, Other commit-failed 1, 0");
+    assert_eq!(summarize(&log), "Cause storage-failed 1, Other poll-timeout 1, Other commit-failed 1, 0");
 }
 
 #[test]

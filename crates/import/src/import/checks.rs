@@ -2,11 +2,11 @@
 //!
 //! Address checks use the simulation's own routing, so a warning always matches what happens in the simulation.
 
-use super::images::FOR_ONE_BROKER;
-use super::listeners::{ADVERTISED, LISTENERS, MAP, parts, protocol};
-use super::node::{BOOTSTRAP, DescribedCluster, KAFKA_4, Neighbour, Node, VOTERS, has_name};
-use super::startup::{controller_names, entry};
-use super::{Report, count};
+use super::images::SINGLE_BROKER_CONFIGS;
+use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, split_list, security_protocol};
+use super::node::{BOOTSTRAP, DescribedCluster, KAFKA_4, Neighbor, Node, VOTERS, has_name};
+use super::startup::{controller_names, parse_listener};
+use super::{Report, pluralize};
 use crate::base::Endpoint;
 use crate::broker::Listener;
 use crate::cluster::config_defs::file_config;
@@ -14,47 +14,47 @@ use crate::sim::{BrokerSpec, ClusterSpec, NetworkLocation, Unreachable, is_loopb
 
 const SHARE_FACTOR: &str = "share.coordinator.state.topic.replication.factor";
 
-const ADDRESSES: Option<&str> = Some("11.2");
+const ADDRESSES_LESSON: Option<&str> = Some("11.2");
 
 /// Returns a config's effective value on the cluster's first broker.
-pub(super) fn value<'a>(spec: &'a ClusterSpec, name: &str) -> &'a str {
-    let own = spec.brokers.first().map_or(&[][..], |broker| &broker.configs);
-    let given = spec.configs.iter().chain(own).rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
-    let shipped = (spec.brokers.len() < 3 && FOR_ONE_BROKER.contains(&name)).then_some("1");
-    given.or(shipped).or_else(|| file_config(name)?.default).unwrap_or_default()
+pub(super) fn config_value<'a>(spec: &'a ClusterSpec, name: &str) -> &'a str {
+    let broker_configs = spec.brokers.first().map_or(&[][..], |broker| &broker.configs);
+    let configured = spec.configs.iter().chain(broker_configs).rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
+    let shipped = (spec.brokers.len() < 3 && SINGLE_BROKER_CONFIGS.contains(&name)).then_some("1");
+    configured.or(shipped).or_else(|| file_config(name)?.default).unwrap_or_default()
 }
 
-/// Returns [`value`] as a number.
-pub(super) fn number(spec: &ClusterSpec, name: &str) -> i64 {
-    value(spec, name).parse().unwrap_or_default()
+/// Returns [`config_value`] as a number.
+pub(super) fn config_number(spec: &ClusterSpec, name: &str) -> i64 {
+    config_value(spec, name).parse().unwrap_or_default()
 }
 
 /// Checks a cluster. `nodes` has the source of each broker in `spec`, in the same order.
 pub(super) fn check(spec: &ClusterSpec, nodes: &[&Node], described: &DescribedCluster, report: &mut Report) {
-    replicas(spec, nodes[0], report);
-    topics(spec, described, report);
+    check_replication(spec, nodes[0], report);
+    check_topics(spec, described, report);
     for node in &described.nodes {
-        let check = if described.has_zookeeper() { zookeeper } else { quorum };
+        let check = if described.has_zookeeper() { check_zookeeper } else { check_quorum };
         check(node, described, report);
     }
-    let has_containers = described.neighbours.iter().any(|it| place(it, spec, nodes) == NetworkLocation::Docker);
-    for (nth, (broker, node)) in spec.brokers.iter().zip(nodes).enumerate().filter(|(_, it)| it.1.port_offset == 0) {
+    let has_containers = described.neighbors.iter().any(|it| network_location(it, spec, nodes) == NetworkLocation::Docker);
+    for (index, (broker, node)) in spec.brokers.iter().zip(nodes).enumerate().filter(|(_, it)| it.1.port_offset == 0) {
         let line = node.get(ADVERTISED).map_or(node.line_of(LISTENERS), |setting| setting.line);
-        let is_proxied = |it: &&Listener| leads_elsewhere(spec, described, &it.advertised) == Some(true);
+        let is_proxied = |listener: &&Listener| is_other_service_address(spec, described, &listener.advertised) == Some(true);
         if let Some(Listener { advertised, .. }) = broker.own_listeners().find(is_proxied) {
             let message = format!("{} advertises {advertised}, which belongs to another service.", node.name);
             let reason = "That only works if the service is a proxy. Proxies aren't simulated.";
-            report.warn(line, message, reason, ADDRESSES);
+            report.warn(line, message, reason, ADDRESSES_LESSON);
             continue;
         }
-        let addresses = Addresses { spec, described, broker, node, nth, line, has_containers };
-        addresses.for_brokers(report);
-        addresses.for_host(!described.neighbours.is_empty(), report);
-        addresses.for_containers(report);
+        let addresses = AddressChecker { spec, described, broker, node, index, line, has_containers };
+        addresses.check_from_brokers(report);
+        addresses.check_from_host(!described.neighbors.is_empty(), report);
+        addresses.check_from_containers(report);
     }
-    listener_names(spec, nodes, report);
-    for neighbour in &described.neighbours {
-        bootstrap(spec, nodes, described, neighbour, report);
+    check_listener_names(spec, nodes, report);
+    for neighbor in &described.neighbors {
+        check_bootstrap(spec, nodes, described, neighbor, report);
     }
 }
 
@@ -64,27 +64,27 @@ fn working_listeners<'a>(
     from: NetworkLocation,
     broker: &'a BrokerSpec,
 ) -> impl Iterator<Item = &'a Listener> {
-    broker.own_listeners().filter(move |listener| dead_end(spec, from, broker, listener).is_none())
+    broker.own_listeners().filter(move |listener| unreachable_reason(spec, from, broker, listener).is_none())
 }
 
 /// Warns about a working listener that another broker doesn't have. A broker only tells a client about the brokers
 /// that have a listener with the same name as the one that the client used.
-fn listener_names(spec: &ClusterSpec, nodes: &[&Node], report: &mut Report) {
+fn check_listener_names(spec: &ClusterSpec, nodes: &[&Node], report: &mut Report) {
     let brokers = || spec.brokers.iter().zip(nodes);
     for (from, kind) in [(NetworkLocation::Host, "host"), (NetworkLocation::Docker, "container")] {
-        let mut all =
+        let mut working =
             brokers().flat_map(|(broker, node)| working_listeners(spec, from, broker).map(move |it| (node, it)));
         // Other checks report a broker that has no working listener.
-        let mismatch = all.find_map(|(node, listener)| {
-            let mut lacking = brokers().filter(|(other, _)| other.own_listeners().all(|it| it.name != listener.name));
-            lacking.find_map(|(other, its_node)| {
-                Some((node, listener, its_node, working_listeners(spec, from, other).last()?))
+        let mismatch = working.find_map(|(node, listener)| {
+            let mut missing = brokers().filter(|(other, _)| other.own_listeners().all(|it| it.name != listener.name));
+            missing.find_map(|(other, other_node)| {
+                Some((node, listener, other_node, working_listeners(spec, from, other).last()?))
             })
         });
-        let Some((node, Listener { name, advertised, .. }, other, own)) = mismatch else { continue };
+        let Some((node, Listener { name, advertised, .. }, other, other_listener)) = mismatch else { continue };
         let message = format!(
             "The {kind} listeners have different names: {name} on {}, and {} on {}.",
-            node.name, own.name, other.name
+            node.name, other_listener.name, other.name
         );
         let reason = format!(
             "A client that starts at {advertised} only learns about brokers with a listener named {name}, so it can't \
@@ -92,13 +92,13 @@ fn listener_names(spec: &ClusterSpec, nodes: &[&Node], report: &mut Report) {
             other.name
         );
         let line = other.get(ADVERTISED).map_or(other.line_of(LISTENERS), |setting| setting.line);
-        return report.warn(line, message, &reason, ADDRESSES);
+        return report.warn(line, message, &reason, ADDRESSES_LESSON);
     }
 }
 
 /// Returns `Some(true)` if an address belongs to a service outside the cluster, and `Some(false)` if it's unknown.
 /// Returns `None` if it belongs to a broker's container or to the host.
-fn leads_elsewhere(spec: &ClusterSpec, described: &DescribedCluster, address: &Endpoint) -> Option<bool> {
+fn is_other_service_address(spec: &ClusterSpec, described: &DescribedCluster, address: &Endpoint) -> Option<bool> {
     let from = if is_loopback(&address.host) { NetworkLocation::Host } else { NetworkLocation::Docker };
     match spec.route(from, address).err()? {
         Unreachable::UnknownName => Some(has_name(&described.other_names, &address.host)),
@@ -108,10 +108,10 @@ fn leads_elsewhere(spec: &ClusterSpec, described: &DescribedCluster, address: &E
 }
 
 /// Returns where a service's connections originate.
-fn place(neighbour: &Neighbour, spec: &ClusterSpec, nodes: &[&Node]) -> NetworkLocation {
-    match nodes.iter().position(|node| node.stack == neighbour.stack) {
-        _ if neighbour.stack.is_none() => NetworkLocation::Host,
-        Some(index) => spec.brokers[index].place(),
+fn network_location(neighbor: &Neighbor, spec: &ClusterSpec, nodes: &[&Node]) -> NetworkLocation {
+    match nodes.iter().position(|node| node.network_stack == neighbor.network_stack) {
+        _ if neighbor.network_stack.is_none() => NetworkLocation::Host,
+        Some(index) => spec.brokers[index].network_location(),
         None => NetworkLocation::Docker,
     }
 }
@@ -120,7 +120,7 @@ fn share_a_network(a: &[String], b: &[String]) -> bool {
     a.iter().take(super::MAX_ENTRIES).any(|network| b.iter().take(super::MAX_ENTRIES).any(|other| other == network))
 }
 
-fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
+fn check_replication(spec: &ClusterSpec, node: &Node, report: &mut Report) {
     let brokers = spec.brokers.len();
     let factors = [
         ("offsets.topic.replication.factor", "__consumer_offsets, so consumer groups won't receive any records"),
@@ -128,17 +128,17 @@ fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
         (SHARE_FACTOR, "__share_group_state, so share consumers won't receive any records"),
         ("default.replication.factor", "topics that use the default replication factor"),
     ];
-    for (name, what) in factors {
-        let factor = number(spec, name);
+    for (name, consequence) in factors {
+        let factor = config_number(spec, name);
         if factor > brokers as i64 && !(name == SHARE_FACTOR && spec.has_zookeeper()) {
             let by_default = if node.get(name).is_none() { " by default" } else { "" };
             let message =
-                format!("{name} is {factor}{by_default}, but the cluster has only {}.", count(brokers, "broker"));
-            let reason = format!("Kafka can't create {what}. Set it to {brokers}, or add brokers.");
+                format!("{name} is {factor}{by_default}, but the cluster has only {}.", pluralize(brokers, "broker"));
+            let reason = format!("Kafka can't create {consequence}. Set it to {brokers}, or add brokers.");
             // Most clusters never use transactions or share groups, so this is only a note if the file leaves the default.
             let is_optional = name.starts_with("transaction") || name == SHARE_FACTOR;
-            let tell = if is_optional && !by_default.is_empty() { Report::note } else { Report::warn };
-            tell(report, node.line_of(name), message, &reason, Some("11.1"));
+            let add_finding = if is_optional && !by_default.is_empty() { Report::note } else { Report::warn };
+            add_finding(report, node.line_of(name), message, &reason, Some("11.1"));
         }
     }
     let pairs = [
@@ -147,10 +147,10 @@ fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
         ("transaction.state.log.min.isr", "transaction.state.log.replication.factor"),
         ("share.coordinator.state.topic.min.isr", SHARE_FACTOR),
     ];
-    for (least, factor) in pairs.into_iter().filter(|(least, _)| node.get(least).is_some()) {
-        in_sync((least, number(spec, least)), (factor, number(spec, factor)), node.line_of(least), report);
+    for (min_isr, factor) in pairs.into_iter().filter(|(min_isr, _)| node.get(min_isr).is_some()) {
+        check_min_isr((min_isr, config_number(spec, min_isr)), (factor, config_number(spec, factor)), node.line_of(min_isr), report);
     }
-    if value(spec, "unclean.leader.election.enable").eq_ignore_ascii_case("true") && brokers > 1 {
+    if config_value(spec, "unclean.leader.election.enable").eq_ignore_ascii_case("true") && brokers > 1 {
         let reason = "An out-of-sync replica can become the leader, which loses acknowledged records.";
         let line = node.line_of("unclean.leader.election.enable");
         report.warn(line, "unclean.leader.election.enable is true.".into(), reason, Some("7.6"));
@@ -158,22 +158,22 @@ fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
 }
 
 /// Warns if the minimum ISR size leaves no room for a replica to be down.
-fn in_sync((least_name, least): (&str, i64), (factor_name, factor): (&str, i64), line: u32, report: &mut Report) {
-    if least > 1 && least >= factor {
-        let message = format!("{least_name} is {least}, and {factor_name} is {factor}.");
+fn check_min_isr((min_isr_name, min_isr): (&str, i64), (factor_name, factor): (&str, i64), line: u32, report: &mut Report) {
+    if min_isr > 1 && min_isr >= factor {
+        let message = format!("{min_isr_name} is {min_isr}, and {factor_name} is {factor}.");
         let reason = "Every replica must be in sync, so stopping or restarting one broker blocks all writes with \
          acks=all. Keep the minimum below the replication factor, such as 2 out of 3.";
-        let older = if least > factor { " Older Kafka versions always reject these writes." } else { "" };
+        let older = if min_isr > factor { " Older Kafka versions always reject these writes." } else { "" };
         report.warn(line, message, &format!("{reason}{older}"), Some("7.2"));
     }
 }
 
-fn topics(spec: &ClusterSpec, described: &DescribedCluster, report: &mut Report) {
+fn check_topics(spec: &ClusterSpec, described: &DescribedCluster, report: &mut Report) {
     for topic in &described.topics {
         let Some(factor) = topic.replication_factor else { continue };
         let name = format!("the replication factor of {}", topic.name);
         if factor as usize > spec.brokers.len() {
-            let brokers = count(spec.brokers.len(), "broker");
+            let brokers = pluralize(spec.brokers.len(), "broker");
             let message =
                 format!("Topic {} has replication factor {factor}, but the cluster has only {brokers}.", topic.name);
             report.warn(
@@ -184,14 +184,14 @@ fn topics(spec: &ClusterSpec, described: &DescribedCluster, report: &mut Report)
             );
             continue;
         }
-        let own = topic.configs.iter().find_map(|config| config.strip_prefix("min.insync.replicas=")?.parse().ok());
-        let least = own.unwrap_or_else(|| number(spec, "min.insync.replicas"));
-        in_sync(("min.insync.replicas", least), (&name, i64::from(factor)), topic.line, report);
+        let topic_min_isr = topic.configs.iter().find_map(|config| config.strip_prefix("min.insync.replicas=")?.parse().ok());
+        let min_isr = topic_min_isr.unwrap_or_else(|| config_number(spec, "min.insync.replicas"));
+        check_min_isr(("min.insync.replicas", min_isr), (&name, i64::from(factor)), topic.line, report);
     }
 }
 
 /// Checks the ZooKeeper settings of a broker in ZooKeeper mode.
-fn zookeeper(node: &Node, described: &DescribedCluster, report: &mut Report) {
+fn check_zookeeper(node: &Node, described: &DescribedCluster, report: &mut Report) {
     let (servers, line, lesson) = (node.zookeeper_hosts(), node.line_of("zookeeper.connect"), Some("8.3"));
     if node.version >= KAFKA_4 {
         let reason =
@@ -202,34 +202,34 @@ fn zookeeper(node: &Node, described: &DescribedCluster, report: &mut Report) {
         report.note(line, "The cluster runs in ZooKeeper mode, as Kafka 3.9.".into(), reason, lesson);
     }
     let (Some(first), Some(_)) = (servers.first(), &node.container) else { return };
-    let is_own = |host: &&str| is_loopback(host) || *host == "0.0.0.0";
-    let is_unknown = |host: &&str| !host.contains('.') && !described.is_open && !has_name(&described.other_names, host);
-    let why = if described.zookeepers.is_empty() || described.zookeepers.iter().any(|it| it.stack == node.stack) {
+    let is_local = |host: &&str| is_loopback(host) || *host == "0.0.0.0";
+    let is_unknown = |host: &&str| !host.contains('.') && !described.has_unknown_containers && !has_name(&described.other_names, host);
+    let cause = if described.zookeepers.is_empty() || described.zookeepers.iter().any(|it| it.network_stack == node.network_stack) {
         return;
-    } else if servers.iter().all(is_own) {
+    } else if servers.iter().all(is_local) {
         "Inside a container, this address points to the container itself."
     } else if servers.iter().all(is_unknown) {
         "No container has that name."
     } else {
         return;
     };
-    let help = format!("{why} Use the name of the ZooKeeper service.");
-    node.wont_start(line, format!("ZooKeeper isn't listening at {first}."), &help, ADDRESSES, report);
+    let help = format!("{cause} Use the name of the ZooKeeper service.");
+    node.report_startup_failure(line, format!("ZooKeeper isn't listening at {first}."), &help, ADDRESSES_LESSON, report);
 }
 
 /// Checks that a node in KRaft mode agrees with the others, and can reach the controllers.
-fn quorum(node: &Node, described: &DescribedCluster, report: &mut Report) {
+fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) {
     let mut earlier = described.nodes.iter().take_while(|other| !std::ptr::eq(*other, node));
-    if let Some((own, first)) = node.cluster_id.as_ref().zip(earlier.clone().find_map(|it| it.cluster_id.as_ref()))
-        && (own.value != first.value || own.value.is_empty())
+    if let Some((cluster_id, first)) = node.cluster_id.as_ref().zip(earlier.clone().find_map(|it| it.cluster_id.as_ref()))
+        && (cluster_id.value != first.value || cluster_id.value.is_empty())
     {
-        let help = format!("Set {} to the same value on every node.", own.name);
-        node.wont_start(own.line, "The nodes have different cluster IDs.".into(), &help, Some("8.1"), report);
+        let help = format!("Set {} to the same value on every node.", cluster_id.name);
+        node.report_startup_failure(cluster_id.line, "The nodes have different cluster IDs.".into(), &help, Some("8.1"), report);
     }
     // `cluster` reports two brokers with the same ID.
-    let is_twin =
+    let has_same_id =
         |other: &&Node| node.id().is_some() && other.id() == node.id() && !(other.is_broker() && node.is_broker());
-    if let Some(other) = earlier.find(is_twin) {
+    if let Some(other) = earlier.find(has_same_id) {
         let message = format!("{} and {} have the same ID.", other.name, node.name);
         report.warn(node.line_of("node.id"), message, "Brokers and controllers all need different IDs.", Some("8.1"));
     }
@@ -237,36 +237,36 @@ fn quorum(node: &Node, described: &DescribedCluster, report: &mut Report) {
     for (id, address) in node.quorum().into_iter().filter(|_| node.container.is_some()) {
         let host = &*address.host;
         let is_local = is_loopback(host) || host == "0.0.0.0";
-        let own = Some(node).filter(|_| is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id)));
-        let Some(target) = own.or_else(|| described.nodes.iter().find(|other| has_name(other.names(), host))) else {
-            if is_local || !(host.contains('.') || described.is_open || has_name(&described.other_names, host)) {
+        let local_node = Some(node).filter(|_| is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id)));
+        let Some(target) = local_node.or_else(|| described.nodes.iter().find(|other| has_name(other.names(), host))) else {
+            if is_local || !(host.contains('.') || described.has_unknown_containers || has_name(&described.other_names, host)) {
                 let message = format!("{config} lists {host}, which isn't a controller's container.");
                 let reason = "The nodes can't reach that controller. Use its service name.";
-                report.warn(node.line_of(config), message, reason, ADDRESSES);
+                report.warn(node.line_of(config), message, reason, ADDRESSES_LESSON);
             }
             continue;
         };
         let names = controller_names(target);
-        let socket = parts(target.value(LISTENERS)).filter_map(entry).find(|it| names.first() == Some(&&*it.name));
+        let socket = split_list(target.value(LISTENERS)).filter_map(parse_listener).find(|it| names.first() == Some(&&*it.name));
         let is_remote = !std::ptr::eq(target, node);
-        let why = match socket {
+        let cause = match socket {
             _ if target.is_partial || target.is_self_contained => continue,
             _ if is_remote && !target.is_controller() => "isn't a controller".into(),
             _ if is_remote && id.zip(target.id()).is_some_and(|(a, b)| a != b) => "has a different ID".into(),
             _ if !share_a_network(&node.networks, &target.networks) => "is on a different network".into(),
-            Some(it) if it.port != i32::from(address.port) => {
-                format!("has its controller listener on port {}", it.port)
+            Some(socket) if socket.port != i32::from(address.port) => {
+                format!("has its controller listener on port {}", socket.port)
             }
-            Some(it) if is_remote && is_loopback(&it.host) => "binds its controller listener to localhost".into(),
+            Some(socket) if is_remote && is_loopback(&socket.host) => "binds its controller listener to localhost".into(),
             _ => continue,
         };
-        let message = format!("{config} lists {address}, but {} {why}.", target.name);
-        report.warn(node.line_of(config), message, "The nodes can't reach that controller.", ADDRESSES);
+        let message = format!("{config} lists {address}, but {} {cause}.", target.name);
+        report.warn(node.line_of(config), message, "The nodes can't reach that controller.", ADDRESSES_LESSON);
     }
 }
 
 /// Explains why a client in `from` can't reach `broker` at the listener's advertised address. Returns `None` if it can.
-pub(super) fn dead_end(
+pub(super) fn unreachable_reason(
     spec: &ClusterSpec,
     from: NetworkLocation,
     broker: &BrokerSpec,
@@ -275,73 +275,73 @@ pub(super) fn dead_end(
     match spec.route(from, &listener.advertised) {
         Ok((found, _)) if found.id == broker.id => None,
         Ok((found, _)) => Some(format!("that address points to broker {}", found.id)),
-        Err(why) => Some(why.reason(&listener.advertised)),
+        Err(cause) => Some(cause.reason(&listener.advertised)),
     }
 }
 
 /// Describes, in a sentence, what goes wrong when a client in `from` bootstraps from `address`. Returns `None` if it
 /// works.
-pub(super) fn trouble_at(spec: &ClusterSpec, from: NetworkLocation, address: &Endpoint) -> Option<String> {
-    let entered = match spec.route(from, address) {
+pub(super) fn bootstrap_problem(spec: &ClusterSpec, from: NetworkLocation, address: &Endpoint) -> Option<String> {
+    let bootstrap_listener = match spec.route(from, address) {
         Ok((_, listener)) => listener,
-        Err(why) => return Some(format!("It can't connect: {}.", why.reason(address))),
+        Err(cause) => return Some(format!("It can't connect: {}.", cause.reason(address))),
     };
     spec.brokers.iter().find_map(|broker| {
-        let Some(listener) = broker.own_listeners().find(|listener| listener.name == entered.name) else {
+        let Some(listener) = broker.own_listeners().find(|listener| listener.name == bootstrap_listener.name) else {
             return Some(format!(
                 "It connects through listener {}, which broker {} doesn't have.",
-                entered.name, broker.id
+                bootstrap_listener.name, broker.id
             ));
         };
-        let why = dead_end(spec, from, broker, listener)?;
-        Some(format!("It connects, but then fails to reach the advertised address {}: {why}.", listener.advertised))
+        let cause = unreachable_reason(spec, from, broker, listener)?;
+        Some(format!("It connects, but then fails to reach the advertised address {}: {cause}.", listener.advertised))
     })
 }
 
 /// Checks that one broker's advertised addresses are reachable.
-struct Addresses<'a> {
+struct AddressChecker<'a> {
     spec: &'a ClusterSpec,
     described: &'a DescribedCluster,
     broker: &'a BrokerSpec,
     node: &'a Node,
     /// The broker's position in the cluster.
-    nth: usize,
+    index: usize,
     line: u32,
     /// Whether other services may connect from their own containers.
     has_containers: bool,
 }
 
-impl Addresses<'_> {
-    fn for_brokers(&self, report: &mut Report) {
+impl AddressChecker<'_> {
+    fn check_from_brokers(&self, report: &mut Report) {
         let listener = &self.broker.listeners[0];
-        let is_alone = self.spec.brokers.len() == 1;
-        let others = self.spec.brokers.iter().filter(|other| is_alone || other.id != self.broker.id);
-        if let Some(why) =
-            others.into_iter().find_map(|other| dead_end(self.spec, other.place(), self.broker, listener))
+        let is_only_broker = self.spec.brokers.len() == 1;
+        let others = self.spec.brokers.iter().filter(|other| is_only_broker || other.id != self.broker.id);
+        if let Some(cause) =
+            others.into_iter().find_map(|other| unreachable_reason(self.spec, other.network_location(), self.broker, listener))
         {
-            let (who, harm) = if is_alone {
+            let (subject, consequence) = if is_only_broker {
                 ("The broker itself", "Transactions won't complete")
             } else {
                 ("Other brokers", "Replicas will fall out of sync")
             };
-            let harm = if self.spec.has_zookeeper() {
+            let consequence = if self.spec.has_zookeeper() {
                 "The controller can't tell the broker which partitions it leads"
             } else {
-                harm
+                consequence
             };
             let message = format!(
-                "{who} can't reach {} at {}, its address in advertised.listeners.",
+                "{subject} can't reach {} at {}, its address in advertised.listeners.",
                 self.node.name, listener.advertised
             );
-            let reason = format!("Brokers connect through listener {}, but {why}. {harm}.", listener.name);
-            report.warn(self.line, message, &reason, ADDRESSES);
+            let reason = format!("Brokers connect through listener {}, but {cause}. {consequence}.", listener.name);
+            report.warn(self.line, message, &reason, ADDRESSES_LESSON);
         }
     }
 
     /// Explains how to add a listener for the host, which leaves the existing ones as they are.
-    fn new_listener(&self) -> String {
-        let Self { spec, described, broker, node, nth, .. } = *self;
-        let sockets = parts(node.value(LISTENERS)).filter_map(entry);
+    fn new_listener_advice(&self) -> String {
+        let Self { spec, described, broker, node, index: nth, .. } = *self;
+        let sockets = split_list(node.value(LISTENERS)).filter_map(parse_listener);
         let is_free = |port: &u16| {
             !described.other_ports.contains(port)
                 && sockets.clone().all(|it| it.port != i32::from(*port))
@@ -355,111 +355,111 @@ impl Addresses<'_> {
         };
         // Clients only find every broker if the host listeners all have the same name.
         let existing = spec.brokers.iter().flat_map(|other| working_listeners(spec, NetworkLocation::Host, other));
-        let unused = ["HOST", "OUTSIDE", "DESKTOP"].into_iter().filter(|name| !node.value(MAP).contains(name));
+        let unused = ["HOST", "OUTSIDE", "DESKTOP"].into_iter().filter(|name| !node.value(PROTOCOL_MAP).contains(name));
         let name = existing.map(|it| &*it.name).chain(unused).find(|name| !is_bound(name)).unwrap_or("HOST_2");
-        let is_mapped = node.get(MAP).is_some() && protocol(node, name).is_some();
+        let is_mapped = node.get(PROTOCOL_MAP).is_some() && security_protocol(node, name).is_some();
         let mapping = if is_mapped { String::new() } else { format!(",{name}:PLAINTEXT") };
-        let given = |config: &str, default: String| match node.value(config) {
+        let value_or = |config: &str, default: String| match node.value(config) {
             "" => default,
             value => value.trim_end_matches(',').to_owned(),
         };
         let names = broker.own_listeners().map(|it| &*it.name).chain(controller_names(node));
         let map: Vec<String> =
-            names.map(|it| format!("{it}:{}", protocol(node, it).as_deref().unwrap_or("PLAINTEXT"))).collect();
+            names.map(|it| format!("{it}:{}", security_protocol(node, it).as_deref().unwrap_or("PLAINTEXT"))).collect();
         format!(
             "Add a separate listener for the host: publish `{port}:{port}`, and set listeners to \
-             `{},{name}://:{port}`, {ADVERTISED} to `{},{name}://localhost:{port}`, and {MAP} to \
+             `{},{name}://:{port}`, {ADVERTISED} to `{},{name}://localhost:{port}`, and {PROTOCOL_MAP} to \
              `{}{mapping}`.",
-            given(LISTENERS, Listener::list(&broker.listeners, |it| &it.socket)),
-            given(ADVERTISED, Listener::list(&broker.listeners, |it| &it.advertised)),
-            given(MAP, map.join(","))
+            value_or(LISTENERS, Listener::list(&broker.listeners, |it| &it.socket)),
+            value_or(ADVERTISED, Listener::list(&broker.listeners, |it| &it.advertised)),
+            value_or(PROTOCOL_MAP, map.join(","))
         )
     }
 
     /// Returns `true` if advertising `listener` as `localhost:port` would cut off a broker or a container.
     fn is_needed(&self, listener: &Listener, port: u16) -> bool {
         let Self { spec, broker, .. } = *self;
-        let is_between = listener.name == broker.listeners[0].name;
-        let is_used = self.has_containers && dead_end(spec, NetworkLocation::Docker, broker, listener).is_none();
-        let is_shared = self.described.neighbours.iter().any(|it| it.stack == self.node.stack);
-        is_used || (is_between && spec.brokers.len() > 1) || ((is_between || is_shared) && port != listener.socket.port)
+        let is_inter_broker = listener.name == broker.listeners[0].name;
+        let is_used = self.has_containers && unreachable_reason(spec, NetworkLocation::Docker, broker, listener).is_none();
+        let is_shared = self.described.neighbors.iter().any(|it| it.network_stack == self.node.network_stack);
+        is_used || (is_inter_broker && spec.brokers.len() > 1) || ((is_inter_broker || is_shared) && port != listener.socket.port)
     }
 
-    fn for_host(&self, has_neighbours: bool, report: &mut Report) {
+    fn check_from_host(&self, has_neighbors: bool, report: &mut Report) {
         let Self { spec, broker, node: Node { name, .. }, line, .. } = *self;
-        let entrance = |(port, _): (u16, u16)| {
+        let entry_point = |(port, _): (u16, u16)| {
             let (found, listener) =
                 spec.route(NetworkLocation::Host, &Endpoint { host: "localhost".into(), port }).ok()?;
-            (found.id == broker.id).then(|| (port, listener, dead_end(spec, NetworkLocation::Host, broker, listener)))
+            (found.id == broker.id).then(|| (port, listener, unreachable_reason(spec, NetworkLocation::Host, broker, listener)))
         };
-        let entrances: Vec<_> = broker.host_ports().into_iter().filter_map(entrance).collect();
-        if entrances.is_empty() && broker.container.is_some() {
-            let is_meant = broker.own_listeners().any(|it| is_loopback(&it.advertised.host));
-            let tell = if has_neighbours && !is_meant { Report::note } else { Report::warn };
+        let entry_points: Vec<_> = broker.host_ports().into_iter().filter_map(entry_point).collect();
+        if entry_points.is_empty() && broker.container.is_some() {
+            let advertises_loopback = broker.own_listeners().any(|it| is_loopback(&it.advertised.host));
+            let add_finding = if has_neighbors && !advertises_loopback { Report::note } else { Report::warn };
             let help = match broker.own_listeners().find(|it| is_loopback(&it.advertised.host)) {
                 Some(Listener { name, socket, advertised }) => {
                     format!("Publish `{}:{}`, and bind {name} to 0.0.0.0 in listeners.", advertised.port, socket.port)
                 }
-                None => self.new_listener(),
+                None => self.new_listener_advice(),
             };
             let reason = &format!("No published port maps to a listener that accepts outside connections. {help}");
-            tell(report, line, format!("Clients on the host can't reach {name}."), reason, ADDRESSES);
+            add_finding(report, line, format!("Clients on the host can't reach {name}."), reason, ADDRESSES_LESSON);
         }
-        let works = entrances.iter().find(|(_, _, why)| why.is_none()).map(|(port, ..)| port);
-        for (port, listener @ Listener { advertised, .. }, why) in &entrances {
+        let working_port = entry_points.iter().find(|(_, _, cause)| cause.is_none()).map(|(port, ..)| port);
+        for (port, listener @ Listener { advertised, .. }, cause) in &entry_points {
             let message =
                 format!("Clients on the host connect to localhost:{port}, but the broker advertises {advertised}.");
-            match (why, works) {
-                (Some(why), Some(works)) => {
+            match (cause, working_port) {
+                (Some(cause), Some(working_port)) => {
                     report.note(
                         line,
                         message,
-                        &format!("That address doesn't work: {why}. Connect to localhost:{works} instead."),
-                        ADDRESSES,
+                        &format!("That address doesn't work: {cause}. Connect to localhost:{working_port} instead."),
+                        ADDRESSES_LESSON,
                     );
                 }
-                (Some(why), None) => {
+                (Some(cause), None) => {
                     let help = match self.is_needed(listener, *port) {
-                        true => self.new_listener(),
+                        true => self.new_listener_advice(),
                         false => format!("Set this listener to localhost:{port} in advertised.listeners."),
                     };
-                    report.warn(line, message, &format!("That address doesn't work: {why}. {help}"), ADDRESSES);
+                    report.warn(line, message, &format!("That address doesn't work: {cause}. {help}"), ADDRESSES_LESSON);
                 }
                 (None, _) if is_loopback(&advertised.host) || broker.container.is_none() => {}
                 (None, _) => {
-                    let has_other = entrances.iter().any(|it| it.2.is_none() && is_loopback(&it.1.advertised.host));
+                    let has_other = entry_points.iter().any(|it| it.2.is_none() && is_loopback(&it.1.advertised.host));
                     let reason = "This only works if the name in advertised.listeners resolves to the host, as it \
                          does in the simulation.";
-                    (if has_other { Report::note } else { Report::warn })(report, line, message, reason, ADDRESSES);
+                    (if has_other { Report::note } else { Report::warn })(report, line, message, reason, ADDRESSES_LESSON);
                 }
             }
         }
     }
 
-    fn for_containers(&self, report: &mut Report) {
+    fn check_from_containers(&self, report: &mut Report) {
         let Self { spec, broker, node: Node { name, .. }, line, has_containers, .. } = *self;
-        let whys: Option<Vec<String>> =
-            broker.own_listeners().map(|it| dead_end(spec, NetworkLocation::Docker, broker, it)).collect();
-        if let (Some(whys), Some(container)) = (whys, &broker.container) {
+        let causes: Option<Vec<String>> =
+            broker.own_listeners().map(|it| unreachable_reason(spec, NetworkLocation::Docker, broker, it)).collect();
+        if let (Some(causes), Some(container)) = (causes, &broker.container) {
             let advertised = &broker.listeners[0].advertised;
             let message =
                 format!("Other containers can't use {name}, because advertised.listeners sends them to {advertised}.");
             let reason = format!(
                 "That address doesn't work: {}. Add a listener that's advertised as {}.",
-                whys[0], container.names[0]
+                causes[0], container.names[0]
             );
             // A file's other containers, such as a database, don't necessarily use Kafka.
-            let is_meant = |(_, at): &(u32, Endpoint)| is_loopback(&at.host) || has_name(&container.names, &at.host);
+            let targets_broker = |(_, address): &(u32, Endpoint)| is_loopback(&address.host) || has_name(&container.names, &address.host);
             let is_client =
-                |it: &Neighbour| it.stack.is_some() && it.stack != self.node.stack && it.bootstrap.iter().any(is_meant);
-            let is_used = has_containers && self.described.neighbours.iter().any(is_client);
-            (if is_used { Report::warn } else { Report::note })(report, line, message, &reason, ADDRESSES);
+                |neighbor: &Neighbor| neighbor.network_stack.is_some() && neighbor.network_stack != self.node.network_stack && neighbor.bootstrap.iter().any(targets_broker);
+            let is_used = has_containers && self.described.neighbors.iter().any(is_client);
+            (if is_used { Report::warn } else { Report::note })(report, line, message, &reason, ADDRESSES_LESSON);
         }
     }
 }
 
 /// Parses the addresses in a list such as `PLAINTEXT://kafka:9092,kafka-2:9092`.
-pub(super) fn endpoints(list: &str) -> impl Iterator<Item = Endpoint> {
+pub(super) fn parse_endpoints(list: &str) -> impl Iterator<Item = Endpoint> {
     list.split(',').filter_map(|entry| {
         let (host, port) = entry.trim().rsplit("://").next()?.rsplit_once(':')?;
         Some(Endpoint { host: host.into(), port: port.parse().ok()? })
@@ -467,60 +467,60 @@ pub(super) fn endpoints(list: &str) -> impl Iterator<Item = Endpoint> {
 }
 
 /// Suggests a working address, as a sentence with a leading space. Returns an empty string if there isn't one.
-pub(super) fn better_address(spec: &ClusterSpec, from: NetworkLocation) -> String {
-    let works = spec.entrances(from).into_iter().find(|entrance| trouble_at(spec, from, entrance).is_none());
-    works.map(|entrance| format!(" Use {entrance}.")).unwrap_or_default()
+pub(super) fn address_suggestion(spec: &ClusterSpec, from: NetworkLocation) -> String {
+    let working = spec.bootstrap_addresses(from).into_iter().find(|address| bootstrap_problem(spec, from, address).is_none());
+    working.map(|address| format!(" Use {address}.")).unwrap_or_default()
 }
 
 /// Checks that a non-Kafka service can reach the brokers listed in its environment and its command.
-fn bootstrap(
+fn check_bootstrap(
     spec: &ClusterSpec,
     nodes: &[&Node],
     described: &DescribedCluster,
-    neighbour: &Neighbour,
+    neighbor: &Neighbor,
     report: &mut Report,
 ) {
-    let (from, mut spec) = (place(neighbour, spec, nodes), spec.clone());
-    for (alias, service) in &neighbour.links {
+    let (from, mut spec) = (network_location(neighbor, spec, nodes), spec.clone());
+    for (alias, service) in &neighbor.links {
         let linked = spec.brokers.iter_mut().zip(nodes).filter(|(_, node)| node.name == *service);
         linked.filter_map(|(broker, _)| broker.container.as_mut()).for_each(|it| it.names.push(alias.as_str().into()));
     }
-    let mut better: Option<String> = None;
-    let has_working_address = neighbour.bootstrap.iter().any(|(_, address)| trouble_at(&spec, from, address).is_none());
+    let mut suggestion: Option<String> = None;
+    let has_working_address = neighbor.bootstrap.iter().any(|(_, address)| bootstrap_problem(&spec, from, address).is_none());
     let is_broker_port = |port: u16| {
         spec.brokers.iter().any(|broker| {
             broker.own_listeners().any(|it| it.socket.port == port || it.advertised.port == port)
                 || broker.host_ports().iter().any(|(on_host, _)| *on_host == port)
         })
     };
-    for (line, address) in &neighbour.bootstrap {
+    for (line, address) in &neighbor.bootstrap {
         // A variable with BROKER in its name can also point to something else, such as a metrics agent.
-        if has_working_address && *line != neighbour.command_line && !is_broker_port(address.port) {
+        if has_working_address && *line != neighbor.command_line && !is_broker_port(address.port) {
             continue;
         }
         let is_local = is_loopback(&address.host);
-        let is_checked = match leads_elsewhere(&spec, described, address) {
+        let is_checked = match is_other_service_address(&spec, described, address) {
             // In another service's network stack, localhost may be a different cluster or a proxy.
-            _ if is_local && from == NetworkLocation::Docker => neighbour.stack.as_ref() == Some(&neighbour.name),
+            _ if is_local && from == NetworkLocation::Docker => neighbor.network_stack.as_ref() == Some(&neighbor.name),
             Some(true) => false,
             // A name with dots may belong to an external cluster.
-            Some(false) => !described.is_open && !address.host.contains('.'),
+            Some(false) => !described.has_unknown_containers && !address.host.contains('.'),
             None => is_local || !address.host.contains('.'),
         };
         let target = nodes.iter().find(|node| has_name(node.names(), &address.host));
         let mut reason = match target {
             _ if !is_checked || report.is_full() => continue,
-            Some(node) if from == NetworkLocation::Docker && !share_a_network(&node.networks, &neighbour.networks) => {
+            Some(node) if from == NetworkLocation::Docker && !share_a_network(&node.networks, &neighbor.networks) => {
                 format!("It doesn't share a network with {}.", node.name)
             }
-            _ => match trouble_at(&spec, from, address) {
-                Some(why) => why + better.get_or_insert_with(|| better_address(&spec, from)).as_str(),
+            _ => match bootstrap_problem(&spec, from, address) {
+                Some(cause) => cause + suggestion.get_or_insert_with(|| address_suggestion(&spec, from)).as_str(),
                 None => continue,
             },
         };
-        if described.topics.iter().any(|topic| topic.line == neighbour.command_line && topic.host == *address.host) {
+        if described.topics.iter().any(|topic| topic.line == neighbor.command_line && topic.host == *address.host) {
             reason += " In Docker, its command fails to create the topics. The simulation creates them anyway.";
         }
-        report.warn(*line, format!("{} can't use Kafka at {address}.", neighbour.name), &reason, ADDRESSES);
+        report.warn(*line, format!("{} can't use Kafka at {address}.", neighbor.name), &reason, ADDRESSES_LESSON);
     }
 }

@@ -1,35 +1,35 @@
 //! Checks a client's properties, both on their own and against a cluster.
 
-use super::checks::{better_address, endpoints, number, trouble_at, value};
-use super::node::{Node, Setting, settings_of};
-use super::{Report, count, listed};
+use super::checks::{address_suggestion, parse_endpoints, config_number, bootstrap_problem, config_value};
+use super::node::{Node, Setting, parse_settings};
+use super::{Report, pluralize, comma_separated};
 use crate::client::{ConsumerConfig, ProducerConfig, ShareConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
 
 /// The prefix of the error that a client returns for an unknown config.
-const UNKNOWN: &str = "Kafka 4.1 has no config ";
+const UNKNOWN_CONFIG_PREFIX: &str = "Kafka 4.1 has no config ";
 
 /// Reports the problems that a client with these properties would have with the cluster in `spec`.
 pub fn check_client(text: &str, spec: &ClusterSpec) -> Report {
     let mut report = Report::default();
-    let client = Node { line: 1, settings: settings_of(&super::plain(text), &mut report), ..Node::default() };
-    by_themselves(&client, &mut report);
-    servers(&client, spec, &mut report);
-    limits(&client, spec, &mut report);
-    habits(&client, spec, &mut report);
-    report.in_order()
+    let client = Node { line: 1, settings: parse_settings(&super::without_code_fences(text), &mut report), ..Node::default() };
+    check_configs(&client, &mut report);
+    check_servers(&client, spec, &mut report);
+    check_broker_limits(&client, spec, &mut report);
+    check_pitfalls(&client, spec, &mut report);
+    report.sorted_by_line()
 }
 
-fn by_themselves(client: &Node, report: &mut Report) {
+fn check_configs(client: &Node, report: &mut Report) {
     let (mut producer, mut consumer) = (ProducerConfig::default(), ConsumerConfig::default());
     for Setting { name, value, line } in &client.settings {
         let results = [producer.set(name, value), consumer.set(name, value)];
         let errors: Vec<String> = results.into_iter().filter_map(|result| Some(result.err()?.0)).collect();
-        let refusal = errors.iter().find(|error| !error.starts_with(UNKNOWN));
-        let is_of_a_class = name.ends_with("serializer") || name.ends_with(".class") || name.contains("schema");
-        match refusal {
+        let rejection = errors.iter().find(|error| !error.starts_with(UNKNOWN_CONFIG_PREFIX));
+        let is_class_config = name.ends_with("serializer") || name.ends_with(".class") || name.contains("schema");
+        match rejection {
             _ if errors.len() < 2 => {}
-            _ if is_of_a_class || refusal.is_some_and(|error| error.contains("isn't simulated")) => {
+            _ if is_class_config || rejection.is_some_and(|error| error.contains("isn't simulated")) => {
                 report.note(
                     *line,
                     format!("{name} wasn't checked."),
@@ -37,17 +37,17 @@ fn by_themselves(client: &Node, report: &mut Report) {
                     None,
                 );
             }
-            Some(why) => {
-                let reason = format!("{}. The client won't start.", why.trim_end_matches('.'));
+            Some(error) => {
+                let reason = format!("{}. The client won't start.", error.trim_end_matches('.'));
                 report.warn(*line, format!("Kafka rejects this value for {name}."), &reason, None);
             }
             None if name.starts_with("zookeeper.") => {
                 report.warn(*line, format!("{name} no longer exists."), "Use bootstrap.servers instead.", Some("8.3"));
             }
             None => {
-                let near = errors.iter().find_map(|error| error.split_once("; did you mean "));
+                let suggestion = errors.iter().find_map(|error| error.split_once("; did you mean "));
                 let reason =
-                    near.map_or("They ignore it.".into(), |(_, near)| format!("They ignore it. Did you mean {near}"));
+                    suggestion.map_or("They ignore it.".into(), |(_, suggestion)| format!("They ignore it. Did you mean {suggestion}"));
                 report.warn(*line, format!("{name} isn't a config of Kafka's Java clients."), &reason, None);
             }
         }
@@ -55,15 +55,15 @@ fn by_themselves(client: &Node, report: &mut Report) {
     let is_consumer = client.get("group.id").is_some();
     consumer.share.enabled = is_share_consumer(client);
     let names: Vec<_> = client.settings.iter().map(|setting| (setting.name.clone(), String::new())).collect();
-    let of_share = ShareConfig::check_properties(&names).err().filter(|_| consumer.share.enabled);
-    for why in [producer.validate().err(), of_share.or(consumer.validate().err()).filter(|_| is_consumer)]
+    let share_error = ShareConfig::check_properties(&names).err().filter(|_| consumer.share.enabled);
+    for error in [producer.validate().err(), share_error.or(consumer.validate().err()).filter(|_| is_consumer)]
         .into_iter()
         .flatten()
     {
         let line =
-            client.settings.iter().find(|setting| why.0.contains(&setting.name)).map_or(1, |setting| setting.line);
-        if !why.0.contains("isn't simulated") {
-            report.warn(line, "These configs conflict.".into(), &why.0, None);
+            client.settings.iter().find(|setting| error.0.contains(&setting.name)).map_or(1, |setting| setting.line);
+        if !error.0.contains("isn't simulated") {
+            report.warn(line, "These configs conflict.".into(), &error.0, None);
         }
     }
 }
@@ -72,49 +72,49 @@ fn is_share_consumer(client: &Node) -> bool {
     client.get("share.acknowledgement.mode").is_some() || client.get("share.acquire.mode").is_some()
 }
 
-fn servers(client: &Node, spec: &ClusterSpec, report: &mut Report) {
+fn check_servers(client: &Node, spec: &ClusterSpec, report: &mut Report) {
     let line = client.line_of("bootstrap.servers");
     if client.get("bootstrap.servers").is_none() {
         report.note(line, "bootstrap.servers is missing.".into(), "The application must set it some other way.", None);
     }
-    for address in endpoints(client.value("bootstrap.servers")) {
+    for address in parse_endpoints(client.value("bootstrap.servers")) {
         let is_local = is_loopback(&address.host);
-        let (place, trouble) = if spec.has_listeners() {
+        let (location, problem) = if spec.has_listeners() {
             let from = if is_local || spec.route(NetworkLocation::Host, &address).is_ok() {
                 NetworkLocation::Host
             } else {
                 NetworkLocation::Docker
             };
-            let place = if from == NetworkLocation::Host { " on the host" } else { " in a container" };
-            (place, trouble_at(spec, from, &address).map(|why| why + &better_address(spec, from)))
+            let location = if from == NetworkLocation::Host { " on the host" } else { " in a container" };
+            (location, bootstrap_problem(spec, from, &address).map(|problem| problem + &address_suggestion(spec, from)))
         } else {
-            let mut all = spec.brokers.iter().map(|broker| &broker.listener);
-            let listeners = listed(all.clone().take(5));
-            let is_there =
-                all.any(|it| *it == address || (it.port == address.port && is_local && is_loopback(&it.host)));
-            ("", (!is_there).then(|| format!("No broker is listening there. This cluster is at {listeners}.")))
+            let mut endpoints = spec.brokers.iter().map(|broker| &broker.listener);
+            let listeners = comma_separated(endpoints.clone().take(5));
+            let is_listening =
+                endpoints.any(|it| *it == address || (it.port == address.port && is_local && is_loopback(&it.host)));
+            ("", (!is_listening).then(|| format!("No broker is listening there. This cluster is at {listeners}.")))
         };
-        if let Some(reason) = trouble {
+        if let Some(reason) = problem {
             report.warn(
                 line,
-                format!("A client{place} can't use {address} in bootstrap.servers."),
+                format!("A client{location} can't use {address} in bootstrap.servers."),
                 &reason,
                 Some("11.2"),
             );
         }
     }
-    let logs_in = client.value("security.protocol").to_uppercase().starts_with("SASL");
+    let uses_sasl = client.value("security.protocol").to_uppercase().starts_with("SASL");
     let mechanisms = spec.configs.iter().rfind(|(name, _)| name == "sasl.enabled.mechanisms").map(|(_, value)| value);
     let line = client.line_of("security.protocol");
     match mechanisms {
-        None if logs_in => report.warn(
+        None if uses_sasl => report.warn(
             line,
             "The client uses SASL, but this cluster doesn't.".into(),
             "The broker will reject the handshake.",
             None,
         ),
-        Some(all) if !logs_in || !all.split(',').any(|it| it.trim() == client.value("sasl.mechanism")) => {
-            let reason = format!("Set security.protocol to SASL_PLAINTEXT and sasl.mechanism to one of {all}.");
+        Some(enabled) if !uses_sasl || !enabled.split(',').any(|it| it.trim() == client.value("sasl.mechanism")) => {
+            let reason = format!("Set security.protocol to SASL_PLAINTEXT and sasl.mechanism to one of {enabled}.");
             report.warn(line, "The client's authentication settings don't match the cluster's.".into(), &reason, None);
         }
         _ => {}
@@ -122,7 +122,7 @@ fn servers(client: &Node, spec: &ClusterSpec, report: &mut Report) {
 }
 
 /// Warns about client settings that the brokers would reject.
-fn limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
+fn check_broker_limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
     let bounds = [
         (
             "session.timeout.ms",
@@ -148,22 +148,22 @@ fn limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
         ),
     ];
     for (name, side, bound_name, reason, lesson) in bounds {
-        let (Ok(given), bound) = (client.value(name).parse::<i64>(), number(spec, bound_name)) else { continue };
-        if (side == "below" && given < bound) || (side == "above" && given > bound) {
-            let message = format!("{name} is {given}, {side} the brokers' {bound_name} of {bound}.");
+        let (Ok(configured), bound) = (client.value(name).parse::<i64>(), config_number(spec, bound_name)) else { continue };
+        if (side == "below" && configured < bound) || (side == "above" && configured > bound) {
+            let message = format!("{name} is {configured}, {side} the brokers' {bound_name} of {bound}.");
             report.warn(client.line_of(name), message, reason, Some(lesson));
         }
     }
-    let needs = [
+    let requirements = [
         ("group.id", "offsets.topic.replication.factor", "The consumer group will never start."),
         ("transactional.id", "transaction.state.log.replication.factor", "Transactions won't work."),
     ];
-    for (name, factor, reason) in needs.into_iter().filter(|(name, ..)| client.get(name).is_some()) {
-        if number(spec, factor) > spec.brokers.len() as i64 {
+    for (name, factor, reason) in requirements.into_iter().filter(|(name, ..)| client.get(name).is_some()) {
+        if config_number(spec, factor) > spec.brokers.len() as i64 {
             let message = format!(
                 "{factor} is {}, but the cluster has only {}.",
-                value(spec, factor),
-                count(spec.brokers.len(), "broker")
+                config_value(spec, factor),
+                pluralize(spec.brokers.len(), "broker")
             );
             report.warn(client.line_of(name), message, reason, Some("11.1"));
         }
@@ -171,7 +171,7 @@ fn limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
 }
 
 /// Points out settings that are valid but often surprise people.
-fn habits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
+fn check_pitfalls(client: &Node, spec: &ClusterSpec, report: &mut Report) {
     let acks = client.value("acks");
     if acks == "0" || (acks == "1" && spec.brokers.len() > 1) {
         let reason = "Records can be lost without the producer seeing an error, regardless of min.insync.replicas. \

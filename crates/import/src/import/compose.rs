@@ -1,13 +1,13 @@
 //! Reads a Compose file: checks it as Compose would, and sorts its services into Kafka nodes and others.
 
-use super::checks::endpoints;
+use super::checks::parse_endpoints;
 use super::images::{self, Image};
-use super::listeners::is_name;
-use super::node::{DescribedCluster, Neighbour, Node, Setting, ZooKeeper};
-use super::service::{CHOSEN_PORTS, Port, Service, words};
+use super::listeners::is_valid_name;
+use super::node::{DescribedCluster, Neighbor, Node, Setting, ZooKeeper};
+use super::service::{EPHEMERAL_PORTS, Port, Service, words};
 use super::variables::Variables;
 use super::yaml::{self, Entry, Yaml};
-use super::{MAX_EXPANDED, Report, error, has_word, listed, too_large, topics};
+use super::{MAX_EXPANDED_BYTES, Report, error, has_word, comma_separated, too_large, topics};
 use crate::base::Endpoint;
 use crate::script::Error;
 use crate::sim::Container;
@@ -17,13 +17,13 @@ use crate::wire::http::Url;
 const MAX_SERVICES: usize = 100;
 
 /// The limit for the broker addresses in one service's environment.
-const MAX_BOOTSTRAP: usize = 32;
+const MAX_BOOTSTRAP_ADDRESSES: usize = 32;
 
 /// Substrings that identify a command that starts a broker.
-const STARTS: [&str; 5] = ["docker/run", "kafka-server-start", "run.sh", "start-kafka", "docker/launch"];
+const BROKER_START_COMMANDS: [&str; 5] = ["docker/run", "kafka-server-start", "run.sh", "start-kafka", "docker/launch"];
 
 /// A service, and what it runs.
-struct Part<'a> {
+struct ParsedService<'a> {
     service: Service<'a>,
     image: String,
     environment: Vec<Setting>,
@@ -37,34 +37,34 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
     let documents = yaml::read(text, variables, report)?;
     let documents: Vec<&Yaml> = documents.iter().map(|document| &**document).collect();
     let mut parts = Vec::new();
-    let services = services(&documents, report)?;
+    let services = read_services(&documents, report)?;
     check_references(&services, &documents, report);
     for service in services {
         let command = [service.text("entrypoint"), service.text("command")].join(" ");
         let command = Some(command.trim()).filter(|it| *it != "start").unwrap_or_default().to_owned();
         let (image, environment) = (service.text("image"), service.environment(variables, report));
-        let kafka = Image::of(&image, &environment);
-        parts.push(Part { service, image, environment, command, kafka });
+        let kafka = Image::detect(&image, &environment);
+        parts.push(ParsedService { service, image, environment, command, kafka });
     }
     for index in 0..parts.len() {
         if parts[index].is_zookeeper() || parts[index].is_tool(&parts) {
             parts[index].kafka = None;
         }
     }
-    keep_active(&mut parts, variables, report);
-    let is_external = |it: &Entry| it.value.get("external").is_some_and(|it| it.text() != Some("false"));
-    let is_open = defined(&documents, "networks").any(is_external) || has_include(&documents);
-    let mut described = DescribedCluster { is_open, ..DescribedCluster::default() };
+    retain_active_profiles(&mut parts, variables, report);
+    let is_external = |entry: &Entry| entry.value.get("external").is_some_and(|entry| entry.text() != Some("false"));
+    let is_open = section_entries(&documents, "networks").any(is_external) || has_include(&documents);
+    let mut described = DescribedCluster { has_unknown_containers: is_open, ..DescribedCluster::default() };
     parts.iter().for_each(|part| part.describe(&parts, &mut described, report));
     check_ports(&parts, report);
     if !described.nodes.iter().any(Node::is_broker) {
         let found = match parts.is_empty() {
             true => "missing `services` section".into(),
             false => {
-                format!("cannot find a broker among the services ({})", listed(parts.iter().map(|it| it.service.name)))
+                format!("cannot find a broker among the services ({})", comma_separated(parts.iter().map(|it| it.service.name)))
             }
         };
-        let wanted = match parts.iter().find_map(|part| part.mounted_config()) {
+        let hint = match parts.iter().find_map(|part| part.mounted_config_line()) {
             Some(_) => "if a service mounts a server.properties file, import that file instead",
             None if has_include(&documents) => {
                 "the import doesn't follow `include`, so import the file with the brokers"
@@ -74,12 +74,12 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
                  Debezium, or wurstmeister"
             }
         };
-        return Err(error(parts.first().map_or(1, |part| part.service.line), format!("{found}: {wanted}")));
+        return Err(error(parts.first().map_or(1, |part| part.service.line), format!("{found}: {hint}")));
     }
     let registry = described.registry.as_ref().map(|(name, _)| name);
-    let others = || described.neighbours.iter().filter(|it| Some(&it.name) != registry);
+    let others = || described.neighbors.iter().filter(|it| Some(&it.name) != registry);
     if let Some(first) = others().next() {
-        let message = format!("These services aren't simulated: {}.", listed(others().map(|it| &it.name)));
+        let message = format!("These services aren't simulated: {}.", comma_separated(others().map(|it| &it.name)));
         report.note(
             first.line,
             message,
@@ -91,7 +91,7 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
 }
 
 /// Returns the entries of a top-level section, from all documents.
-fn defined<'a>(documents: &[&'a Yaml], section: &str) -> impl Iterator<Item = &'a Entry> {
+fn section_entries<'a>(documents: &[&'a Yaml], section: &str) -> impl Iterator<Item = &'a Entry> {
     documents.iter().filter_map(move |document| document.get(section)).flat_map(Yaml::entries)
 }
 
@@ -99,22 +99,22 @@ fn has_include(documents: &[&Yaml]) -> bool {
     documents.iter().any(|document| document.get("include").is_some())
 }
 
-fn services<'a>(documents: &[&'a Yaml], report: &mut Report) -> Result<Vec<Service<'a>>, Error> {
+fn read_services<'a>(documents: &[&'a Yaml], report: &mut Report) -> Result<Vec<Service<'a>>, Error> {
     let mut sections: Vec<&Yaml> = documents.iter().filter_map(|document| document.get("services")).collect();
     let is_version_1 = sections.is_empty();
     if is_version_1 {
         sections.push(documents[0]);
         let help = " Only the first version of the format had services at the top level.";
-        report.compose_rejects(documents[0].line, "`services` is missing.".into(), help);
+        report.warn_compose_rejects(documents[0].line, "`services` is missing.".into(), help);
     }
     for Entry { key, line, .. } in documents.iter().flat_map(|document| document.entries()) {
         if key == "include" {
-            report.not_understood(*line, "`include`", "The import doesn't read other files.");
+            report.warn_ignored(*line, "`include`", "The import doesn't read other files.");
         } else if !has_word("services version name networks volumes secrets configs models", key)
             && !key.starts_with("x-")
             && !is_version_1
         {
-            report.compose_rejects(
+            report.warn_compose_rejects(
                 *line,
                 format!("Unknown top-level key `{key}`."),
                 " Your own keys need the prefix `x-`.",
@@ -129,7 +129,7 @@ fn services<'a>(documents: &[&'a Yaml], report: &mut Report) -> Result<Vec<Servi
         }
         let service = Service::new(entry, &sections, report);
         size += service.layers.iter().map(|layer| layer.size).sum::<usize>();
-        if size > MAX_EXPANDED {
+        if size > MAX_EXPANDED_BYTES {
             return Err(too_large(entry.line));
         } else if services.len() == MAX_SERVICES {
             return Err(error(entry.line, format!("cannot import more than {MAX_SERVICES} services")));
@@ -145,16 +145,16 @@ fn check_references(services: &[Service<'_>], documents: &[&Yaml], report: &mut 
     for service in services {
         let has = |key: &str| !service.peek(key).is_empty();
         if !has("image") && !has("build") && !has("provider") && !service.is_partial {
-            report.compose_rejects(service.line, format!("{} has neither `image` nor `build`.", service.name), "");
+            report.warn_compose_rejects(service.line, format!("{} has neither `image` nor `build`.", service.name), "");
         }
         if has("networks") && has("network_mode") {
             let message = "A service can't have both `network_mode` and `networks`.".into();
-            report.compose_rejects(service.line_of("network_mode"), message, "");
+            report.warn_compose_rejects(service.line_of("network_mode"), message, "");
         }
         for key in ["depends_on", "links", "networks", "volumes"].into_iter().filter(|_| !has_include(documents)) {
             for item in service.peek(key).into_iter().flat_map(words) {
                 let name = item.split(':').next().unwrap_or(item);
-                let is_in_section = || defined(documents, key).any(|entry| entry.key == name);
+                let is_in_section = || section_entries(documents, key).any(|entry| entry.key == name);
                 let is_defined = match key {
                     "networks" => name == "default" || is_in_section(),
                     // A single letter is a Windows drive.
@@ -169,7 +169,7 @@ fn check_references(services: &[Service<'_>], documents: &[&Yaml], report: &mut 
                 };
                 if !is_defined {
                     let message = format!("`{key}` refers to {name}, which the file doesn't define.");
-                    report.compose_rejects(service.line_of(key), message, "");
+                    report.warn_compose_rejects(service.line_of(key), message, "");
                 }
             }
         }
@@ -177,14 +177,14 @@ fn check_references(services: &[Service<'_>], documents: &[&Yaml], report: &mut 
 }
 
 /// Removes the services whose profiles aren't active. If that would remove every broker, activates one's profile.
-fn keep_active(parts: &mut Vec<Part<'_>>, variables: Variables<'_>, report: &mut Report) {
+fn retain_active_profiles(parts: &mut Vec<ParsedService<'_>>, variables: Variables<'_>, report: &mut Report) {
     let mut active = variables("COMPOSE_PROFILES").unwrap_or_default();
-    let is_active = |part: &Part<'_>, active: &str| {
-        let own = part.service.list("profiles");
-        own.is_empty() || active.split(',').any(|profile| profile == "*" || own.contains(&profile.trim()))
+    let is_active = |part: &ParsedService<'_>, active: &str| {
+        let profiles = part.service.list("profiles");
+        profiles.is_empty() || active.split(',').any(|profile| profile == "*" || profiles.contains(&profile.trim()))
     };
     let nodes = || parts.iter().filter(|part| part.kafka.is_some());
-    let Some(Part { service, .. }) = nodes().next() else { return };
+    let Some(ParsedService { service, .. }) = nodes().next() else { return };
     if !nodes().any(|part| is_active(part, &active)) {
         let profile = service.list("profiles")[0];
         let reason = "Without it, Docker Compose doesn't start any broker.";
@@ -193,20 +193,20 @@ fn keep_active(parts: &mut Vec<Part<'_>>, variables: Variables<'_>, report: &mut
     }
     let inactive = || parts.iter().filter(|part| !is_active(part, &active)).map(|part| &part.service);
     if let Some(first) = inactive().next() {
-        let message = format!("These services are in inactive profiles: {}.", listed(inactive().map(|it| it.name)));
+        let message = format!("These services are in inactive profiles: {}.", comma_separated(inactive().map(|it| it.name)));
         report.note(first.line_of("profiles"), message, "To include them, set COMPOSE_PROFILES.", None);
     }
     parts.retain(|part| is_active(part, &active));
 }
 
 /// Reports host ports that are published twice.
-fn check_ports(parts: &[Part<'_>], report: &mut Report) {
+fn check_ports(parts: &[ParsedService<'_>], report: &mut Report) {
     let mut taken: Vec<(Port, bool)> = Vec::new();
-    for Part { service, kafka, .. } in parts {
+    for ParsedService { service, kafka, .. } in parts {
         let ports = service.ports(&mut Report::default());
-        for port in ports.into_iter().filter(|port| !CHOSEN_PORTS.contains(&port.on_host)) {
-            let (line, message) = (service.line_of("ports"), format!("Host port {} is published twice.", port.on_host));
-            match taken.iter().find(|(other, _)| other.on_host == port.on_host) {
+        for port in ports.into_iter().filter(|port| !EPHEMERAL_PORTS.contains(&port.host_port)) {
+            let (line, message) = (service.line_of("ports"), format!("Host port {} is published twice.", port.host_port));
+            match taken.iter().find(|(other, _)| other.host_port == port.host_port) {
                 Some((other, _))
                     if other.address.is_empty() || port.address.is_empty() || other.address == port.address =>
                 {
@@ -228,28 +228,28 @@ fn addresses_in(command: &str) -> impl Iterator<Item = Endpoint> {
     let pairs = words.clone().zip(words.skip(1));
     let lists = pairs.filter(|(flag, _)| has_word("--bootstrap-server --broker-list bootstrap.servers", flag));
     // The import doesn't know the shell's variables.
-    lists.flat_map(|(_, list)| endpoints(list)).filter(|address| is_name(&address.host))
+    lists.flat_map(|(_, list)| parse_endpoints(list)).filter(|address| is_valid_name(&address.host))
 }
 
-impl<'a> Part<'a> {
+impl<'a> ParsedService<'a> {
     fn is_zookeeper(&self) -> bool {
         self.image.contains("zookeeper") || self.command.contains("zookeeper-server-start")
     }
 
     fn starts_kafka(&self) -> bool {
-        self.command.is_empty() || STARTS.iter().any(|start| self.command.contains(start))
+        self.command.is_empty() || BROKER_START_COMMANDS.iter().any(|start| self.command.contains(start))
     }
 
     /// Returns `true` if the service only borrows a Kafka image, and perhaps a broker's environment, to run a command.
-    fn is_tool(&self, all: &[Part<'_>]) -> bool {
-        let own = images::listener_variables(&self.environment);
+    fn is_tool(&self, parts: &[ParsedService<'_>]) -> bool {
+        let listener_variables = images::listener_variables(&self.environment);
         !self.starts_kafka()
-            && (own.is_empty()
-                || all.iter().any(|it| it.starts_kafka() && images::listener_variables(&it.environment) == own))
+            && (listener_variables.is_empty()
+                || parts.iter().any(|it| it.starts_kafka() && images::listener_variables(&it.environment) == listener_variables))
     }
 
     /// Returns the line of a mount that may replace the broker's configs.
-    fn mounted_config(&self) -> Option<u32> {
+    fn mounted_config_line(&self) -> Option<u32> {
         let mounts = ["volumes", "configs"].into_iter().flat_map(|key| self.service.peek(key)).flat_map(Yaml::items);
         let is_config = |mount: &&Yaml| {
             let text = mount.get("target").unwrap_or(mount).text().unwrap_or_default();
@@ -263,28 +263,28 @@ impl<'a> Part<'a> {
     }
 
     /// Returns the service whose network this one uses: itself, unless `network_mode` names another.
-    fn owner<'b>(&'b self, all: &'b [Self]) -> &'b Self {
+    fn network_owner<'b>(&'b self, parts: &'b [Self]) -> &'b Self {
         let mode = self.service.text("network_mode");
-        let is_named = |it: &&Self| match mode.split_once(':') {
-            Some(("service", name)) => it.service.name == name,
-            Some((_, name)) => it.service.text("container_name") == name,
+        let is_named = |part: &&Self| match mode.split_once(':') {
+            Some(("service", name)) => part.service.name == name,
+            Some((_, name)) => part.service.text("container_name") == name,
             None => false,
         };
-        all.iter().find(is_named).unwrap_or(self)
+        parts.iter().find(is_named).unwrap_or(self)
     }
 
-    fn describe(&self, all: &[Self], described: &mut DescribedCluster, report: &mut Report) {
+    fn describe(&self, parts: &[Self], described: &mut DescribedCluster, report: &mut Report) {
         let Self { service, image, environment, command, .. } = self;
-        let (name, line, owner) = (service.name.to_owned(), service.line, &self.owner(all).service);
+        let (name, line, owner) = (service.name.to_owned(), service.line, &self.network_owner(parts).service);
         let stack = (owner.text("network_mode") != "host").then(|| owner.name.to_owned());
         let command_line = service.line_of(if service.peek("command").is_empty() { "entrypoint" } else { "command" });
-        topics::of_command(command, command_line, &mut described.topics, report);
+        topics::collect_from_command(command, command_line, &mut described.topics, report);
         if let Some(kafka) = self.kafka {
-            let mut node = Node { name, line, stack, networks: owner.networks(), ..Node::default() };
-            self.place(&mut node, owner, described, report);
+            let mut node = Node { name, line, network_stack: stack, networks: owner.networks(), ..Node::default() };
+            self.assign_container(&mut node, owner, described, report);
             if !command.is_empty() {
                 let reason = "The simulation starts the broker with its image's default command.";
-                report.not_understood(command_line, &format!("The command for {}", node.name), reason);
+                report.warn_ignored(command_line, &format!("The command for {}", node.name), reason);
                 node.is_partial = true;
             }
             let has_docker = service.peek("volumes").into_iter().flat_map(words).any(|it| it.contains("docker.sock"));
@@ -294,22 +294,22 @@ impl<'a> Part<'a> {
             return described.nodes.push(node);
         }
         // Only problems that keep the whole file from starting matter for other services.
-        let mut own = Report::default();
-        let (names, ports) = (owner.names(&mut Report::default()), service.ports(&mut own));
-        own.warnings.into_iter().filter(|it| it.reason.starts_with(super::REJECTED)).for_each(|it| report.add(it));
+        let mut service_report = Report::default();
+        let (names, ports) = (owner.names(&mut Report::default()), service.ports(&mut service_report));
+        service_report.warnings.into_iter().filter(|it| it.reason.starts_with(super::COMPOSE_REJECTION_PREFIX)).for_each(|it| report.add(it));
         described.other_names.extend(names.iter().cloned());
-        described.other_ports.extend(ports.iter().map(|port| port.on_host));
+        described.other_ports.extend(ports.iter().map(|port| port.host_port));
         if self.is_zookeeper() {
             let servers = environment.iter().filter(|it| it.name.contains("SERVER")).map(|it| &*it.value);
             let servers = servers.collect::<Vec<_>>().join(" ");
-            return described.zookeepers.push(ZooKeeper { name, line, names, stack, servers });
+            return described.zookeepers.push(ZooKeeper { name, line, names, network_stack: stack, servers });
         }
         if image.contains("cp-schema-registry") && described.registry.is_none() {
             let listeners = environment.iter().rfind(|it| it.name == "SCHEMA_REGISTRY_LISTENERS");
             let url = listeners.and_then(|it| Url::parse(it.value.trim()).ok());
             let port = url.map_or(8081, |url| url.endpoint.port.max(1));
-            let published = ports.iter().find(|it| it.inner == port);
-            described.registry = Some((name.clone(), published.map_or(port, |it| it.on_host)));
+            let published = ports.iter().find(|it| it.container_port == port);
+            described.registry = Some((name.clone(), published.map_or(port, |it| it.host_port)));
             let reason = "Only its port setting is used. Its broker addresses are checked, too.";
             report.note(line, format!("Service {name} is simulated as a schema registry for Avro."), reason, None);
         }
@@ -323,26 +323,26 @@ impl<'a> Part<'a> {
             // Other message brokers have their own URL schemes.
             let is_foreign = value.split_once("://").is_some_and(|it| has_word("amqp redis mqtt tcp http https", it.0));
             if (name.contains("BOOTSTRAP") || name.contains("BROKER")) && !is_foreign {
-                bootstrap.extend(endpoints(value).filter(|it| is_checked(&it.host)).map(|it| (*line, it)));
+                bootstrap.extend(parse_endpoints(value).filter(|it| is_checked(&it.host)).map(|it| (*line, it)));
             }
         }
         for address in addresses_in(command).filter(|it| is_checked(&it.host)) {
             let entry = (command_line, address);
-            if bootstrap.len() <= MAX_BOOTSTRAP && !bootstrap.contains(&entry) {
+            if bootstrap.len() <= MAX_BOOTSTRAP_ADDRESSES && !bootstrap.contains(&entry) {
                 bootstrap.push(entry);
             }
         }
         let command_line = if command.is_empty() { 0 } else { command_line };
-        if bootstrap.len() > MAX_BOOTSTRAP {
-            report.over_limit(line, "broker addresses", MAX_BOOTSTRAP);
-            bootstrap.truncate(MAX_BOOTSTRAP);
+        if bootstrap.len() > MAX_BOOTSTRAP_ADDRESSES {
+            report.warn_over_limit(line, "broker addresses", MAX_BOOTSTRAP_ADDRESSES);
+            bootstrap.truncate(MAX_BOOTSTRAP_ADDRESSES);
         }
         let (networks, links) = (owner.networks(), owner.links());
-        described.neighbours.push(Neighbour { name, line, stack, networks, links, command_line, bootstrap });
+        described.neighbors.push(Neighbor { name, line, network_stack: stack, networks, links, command_line, bootstrap });
     }
 
     /// Gives a node its container, and reports the parts of its service that could change the broker but aren't read.
-    fn place<'b>(
+    fn assign_container<'b>(
         &'b self,
         node: &mut Node,
         mut owner: &'b Service<'a>,
@@ -350,34 +350,34 @@ impl<'a> Part<'a> {
         report: &mut Report,
     ) {
         let service = &self.service;
-        if node.stack.is_some() && described.nodes.iter().any(|other| other.stack == node.stack) {
-            report.not_understood(
+        if node.network_stack.is_some() && described.nodes.iter().any(|other| other.network_stack == node.network_stack) {
+            report.warn_ignored(
                 service.line_of("network_mode"),
                 "`network_mode`",
                 "Simulated nodes can't share a container.",
             );
-            (owner, node.stack) = (service, Some(node.name.clone()));
+            (owner, node.network_stack) = (service, Some(node.name.clone()));
         }
-        if node.stack.is_some() {
-            let published = owner.ports(report).into_iter().map(|port| (port.on_host, port.inner)).collect();
+        if node.network_stack.is_some() {
+            let published = owner.ports(report).into_iter().map(|port| (port.host_port, port.container_port)).collect();
             node.container = Some(Container { names: owner.names(report), published });
         }
         let replicas = service.peek("deploy").into_iter().filter_map(|deploy| deploy.get("replicas"));
         for replicas in replicas.chain(service.peek("scale")).filter(|it| it.text() != Some("1")) {
-            report.not_understood(replicas.line, "The number of replicas", "The simulation runs one node per service.");
+            report.warn_ignored(replicas.line, "The number of replicas", "The simulation runs one node per service.");
         }
         let has_file = !service.values("env_file").is_empty();
         if has_file {
             let reason = "The import doesn't read other files, so move the variables to `environment`.";
-            report.not_understood(service.line_of("env_file"), "`env_file`", reason);
+            report.warn_ignored(service.line_of("env_file"), "`env_file`", reason);
         }
-        let mounted = self.mounted_config();
+        let mounted = self.mounted_config_line();
         if let Some(line) = mounted {
             let reason = "The import doesn't read other files, so open that one separately.";
-            report.not_understood(line, "A mounted config file", reason);
+            report.warn_ignored(line, "A mounted config file", reason);
         }
-        let is_invalid = |it: &Yaml| {
-            it.items().iter().any(|item| item.is_invalid) || it.entries().iter().any(|entry| entry.value.is_invalid)
+        let is_invalid = |value: &Yaml| {
+            value.items().iter().any(|item| item.is_invalid) || value.entries().iter().any(|entry| entry.value.is_invalid)
         };
         node.is_partial = service.is_partial
             || has_file

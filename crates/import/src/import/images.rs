@@ -5,10 +5,10 @@
 //! Debezium, and wurstmeister images edit a single-broker properties file that ships with Kafka. Confluent's image
 //! starts from an empty file, and so does Apache's if any config is set.
 
-use super::listeners::{ADVERTISED, LISTENERS, MAP, parts};
+use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, split_list};
 use super::node::{BOOTSTRAP, KAFKA_3, KAFKA_4, Node, ROLES, Setting, VOTERS};
 use super::topics::{self, Topic};
-use super::{Report, has_word, listed};
+use super::{Report, has_word, comma_separated};
 use crate::tools::numbered_properties;
 
 /// The publisher of an image.
@@ -24,12 +24,12 @@ pub(super) enum Image {
 }
 
 /// Prefixes, after `KAFKA_`, of variables that configure the JVM or the image's scripts rather than the broker.
-const NO_CONFIGS: &str = "HEAP_ OPTS JMX_ JVM_ GC_ LOG4J_ TOOLS_LOG4J VERSION HOME DEBUG KRAFT_ ENABLE_KRAFT \
+const NON_CONFIG_PREFIXES: &str = "HEAP_ OPTS JMX_ JVM_ GC_ LOG4J_ TOOLS_LOG4J VERSION HOME DEBUG KRAFT_ ENABLE_KRAFT \
     CLUSTER_ID CREATE_TOPICS REST_ SSL_KEYSTORE_FILENAME SSL_TRUSTSTORE_FILENAME SSL_KEY_CREDENTIALS \
     SSL_KEYSTORE_CREDENTIALS SSL_TRUSTSTORE_CREDENTIALS";
 
 /// The only variables, after `KAFKA_`, that Apache's image doesn't write to its properties file.
-const APACHE_SKIPS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS \
+const APACHE_SKIPPED_VARIABLES: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS \
     LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL JMX_HOSTNAME";
 
 /// Variables that Bitnami's image also accepts without `CFG_`.
@@ -52,7 +52,7 @@ const BITNAMI_RENAMED: [(&str, &str); 4] = [
 ];
 
 /// Configs that Kafka's bundled `server.properties` sets to 1.
-pub(super) const FOR_ONE_BROKER: [&str; 5] = [
+pub(super) const SINGLE_BROKER_CONFIGS: [&str; 5] = [
     "offsets.topic.replication.factor",
     "transaction.state.log.replication.factor",
     "transaction.state.log.min.isr",
@@ -60,37 +60,37 @@ pub(super) const FOR_ONE_BROKER: [&str; 5] = [
     "share.coordinator.state.topic.min.isr",
 ];
 
-/// Returns the configs in [`FOR_ONE_BROKER`] that apply to a node. ZooKeeper mode has no share groups.
-pub(super) fn for_one_broker(node: &Node) -> impl Iterator<Item = &'static str> + use<> {
+/// Returns the configs in [`SINGLE_BROKER_CONFIGS`] that apply to a node. ZooKeeper mode has no share groups.
+pub(super) fn single_broker_configs(node: &Node) -> impl Iterator<Item = &'static str> + use<> {
     let has_shares = !node.is_in_zookeeper_mode();
-    FOR_ONE_BROKER.into_iter().filter(move |name| has_shares || !name.starts_with("share."))
+    SINGLE_BROKER_CONFIGS.into_iter().filter(move |name| has_shares || !name.starts_with("share."))
 }
 
 /// The defaults of a combined node, as `NAME=VALUE`.
-const COMBINED: &str = "process.roles=broker,controller controller.listener.names=CONTROLLER node.id=1";
+const COMBINED_DEFAULTS: &str = "process.roles=broker,controller controller.listener.names=CONTROLLER node.id=1";
 
 /// The other defaults of Apache's image, if no config is set.
-const OF_APACHE: &str = "controller.quorum.voters=1@localhost:9093 listeners=PLAINTEXT://:9092,CONTROLLER://:9093 \
+const APACHE_DEFAULTS: &str = "controller.quorum.voters=1@localhost:9093 listeners=PLAINTEXT://:9092,CONTROLLER://:9093 \
     advertised.listeners=PLAINTEXT://localhost:9092";
 
 /// The other defaults of `confluent-local`.
-const OF_CONFLUENT_LOCAL: &str = "controller.quorum.voters=1@localhost:29093 inter.broker.listener.name=PLAINTEXT \
+const CONFLUENT_LOCAL_DEFAULTS: &str = "controller.quorum.voters=1@localhost:29093 inter.broker.listener.name=PLAINTEXT \
     listeners=PLAINTEXT://localhost:29092,CONTROLLER://localhost:29093,PLAINTEXT_HOST://0.0.0.0:9092 \
     advertised.listeners=PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092 \
     group.initial.rebalance.delay.ms=0 \
     listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT";
 
 /// The other defaults of Debezium's image in KRaft mode.
-const OF_DEBEZIUM: &str = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,\
+const DEBEZIUM_DEFAULTS: &str = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,\
     SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL";
 
 /// Returns the variables that set a Kafka node's listeners, roles, or ID, or none if only its ID is set.
 pub(super) fn listener_variables(environment: &[Setting]) -> Vec<(&str, &str)> {
     let named = |names: &'static str| {
-        let is_it = move |it: &&Setting| {
-            it.name.strip_prefix("KAFKA_").is_some_and(|name| has_word(names, name.trim_start_matches("CFG_")))
+        let is_named = move |variable: &&Setting| {
+            variable.name.strip_prefix("KAFKA_").is_some_and(|name| has_word(names, name.trim_start_matches("CFG_")))
         };
-        environment.iter().filter(is_it).map(|it| (&*it.name, &*it.value))
+        environment.iter().filter(is_named).map(|it| (&*it.name, &*it.value))
     };
     let mut found: Vec<_> = named("LISTENERS ADVERTISED_LISTENERS ADVERTISED_HOST_NAME PROCESS_ROLES").collect();
     if !found.is_empty() {
@@ -107,7 +107,7 @@ fn name_and_tag(image: &str) -> (&str, &str) {
 }
 
 impl Image {
-    fn named(image: &str) -> Option<Self> {
+    fn from_name(image: &str) -> Option<Self> {
         Some(match name_and_tag(image).0 {
             "kafka" if image.contains("bitnami") => Self::Bitnami,
             "kafka" if image.contains("wurstmeister") => Self::Wurstmeister,
@@ -120,17 +120,17 @@ impl Image {
     }
 
     /// Identifies a Kafka image by its name or, failing that, by its environment. Returns `None` for other services.
-    pub(super) fn of(image: &str, environment: &[Setting]) -> Option<Self> {
-        let has = |start: &str| environment.iter().any(|variable| variable.name.starts_with(start));
-        Self::named(image).or(match listener_variables(environment).is_empty() {
+    pub(super) fn detect(image: &str, environment: &[Setting]) -> Option<Self> {
+        let has_prefix = |start: &str| environment.iter().any(|variable| variable.name.starts_with(start));
+        Self::from_name(image).or(match listener_variables(environment).is_empty() {
             true => None,
-            false if has("KAFKA_CFG_") => Some(Self::Bitnami),
-            false if has("KAFKA_ADVERTISED_HOST_NAME") || has("KAFKA_CREATE_TOPICS") => Some(Self::Wurstmeister),
+            false if has_prefix("KAFKA_CFG_") => Some(Self::Bitnami),
+            false if has_prefix("KAFKA_ADVERTISED_HOST_NAME") || has_prefix("KAFKA_CREATE_TOPICS") => Some(Self::Wurstmeister),
             false => Some(Self::Apache),
         })
     }
 
-    fn owner(self) -> &'static str {
+    fn publisher(self) -> &'static str {
         match self {
             Self::Apache => "Apache",
             Self::Confluent | Self::ConfluentLocal => "Confluent",
@@ -147,8 +147,8 @@ impl Image {
         let [major, minor, patch] = [(); 3].map(|()| numbers.next().flatten());
         let (minor, patch) = (minor.unwrap_or(99), patch.unwrap_or(99));
         let (major, minor, patch) = match (self, major) {
-            (Self::Wurstmeister, _) if Self::named(image).is_some() => (2, 8, 1),
-            _ if Self::named(image).is_none() => return 0,
+            (Self::Wurstmeister, _) if Self::from_name(image).is_some() => (2, 8, 1),
+            _ if Self::from_name(image).is_none() => return 0,
             (_, None) if tag.starts_with("latest") => (4, 1, 1),
             (_, None) => return 0,
             (Self::Confluent | Self::ConfluentLocal, Some(major)) => (major.max(6) - 4, minor, 99),
@@ -173,21 +173,21 @@ impl Image {
         topics: &mut Vec<Topic>,
         report: &mut Report,
     ) {
-        let is_known = Self::named(image).is_some();
+        let is_known = Self::from_name(image).is_some();
         if !is_known {
-            let reason = format!("The import follows the rules of {}'s image for its environment.", self.owner());
+            let reason = format!("The import follows the rules of {}'s image for its environment.", self.publisher());
             report.note(node.line, "This service uses an unknown image.".into(), &reason, None);
         }
         node.version = self.version(image);
-        let mut script = Script { image: self, is_known, environment, unread: environment.to_vec(), node, report };
-        if let Some(given) = script.take(if self == Self::Debezium { "CREATE_TOPICS" } else { "KAFKA_CREATE_TOPICS" }) {
+        let mut script = StartScript { image: self, is_known, environment, unread: environment.to_vec(), node, report };
+        if let Some(variable) = script.take(if self == Self::Debezium { "CREATE_TOPICS" } else { "KAFKA_CREATE_TOPICS" }) {
             if matches!(self, Self::Wurstmeister | Self::Debezium) {
                 let separator = script.take("KAFKA_CREATE_TOPICS_SEPARATOR").map_or(",".into(), |it| it.value);
-                topics::of_variable(&given, &separator, &script.node.name, topics, script.report);
+                topics::collect_from_variable(&variable, &separator, &script.node.name, topics, script.report);
             } else {
-                let message = format!("{}'s image ignores {}.", self.owner(), given.name);
+                let message = format!("{}'s image ignores {}.", self.publisher(), variable.name);
                 script.report.warn(
-                    given.line,
+                    variable.line,
                     message,
                     "Create the topics with kafka-topics in another service.",
                     None,
@@ -195,24 +195,24 @@ impl Image {
             }
         }
         match self {
-            Self::Apache | Self::Confluent | Self::ConfluentLocal => script.apache_or_confluent(),
-            Self::Bitnami => script.bitnami(),
-            Self::Wurstmeister => script.wurstmeister(has_docker),
-            Self::Debezium => script.debezium(),
+            Self::Apache | Self::Confluent | Self::ConfluentLocal => script.run_apache_or_confluent(),
+            Self::Bitnami => script.run_bitnami(),
+            Self::Wurstmeister => script.run_wurstmeister(has_docker),
+            Self::Debezium => script.run_debezium(),
         }
-        let Script { node, unread, report, .. } = script;
+        let StartScript { node, unread, report, .. } = script;
         // If an unknown image is given neither a quorum nor ZooKeeper, assume that it's self-contained.
         if !is_known && node.get(ROLES).or(node.get("zookeeper.connect")).is_none() {
             node.is_self_contained = true;
         }
         if node.is_self_contained {
-            node.set_defaults(COMBINED);
+            node.set_defaults(COMBINED_DEFAULTS);
         }
         if node.is_self_contained || !matches!(self, Self::Apache | Self::Confluent) {
-            for_one_broker(node).for_each(|name| node.set_default(name, "1"));
+            single_broker_configs(node).for_each(|name| node.set_default(name, "1"));
         }
         if let Some(first) = unread.first() {
-            let names = listed(unread.iter().map(|it| &it.name));
+            let names = comma_separated(unread.iter().map(|it| &it.name));
             let message = format!("These variables have no effect in the simulation: {names}.");
             report.note(first.line, message, "They aren't broker configs.", None);
         }
@@ -220,7 +220,7 @@ impl Image {
 }
 
 /// One run of an image's start script.
-struct Script<'a> {
+struct StartScript<'a> {
     image: Image,
     /// Whether this is the image itself, rather than one with similar variables.
     is_known: bool,
@@ -231,7 +231,7 @@ struct Script<'a> {
     report: &'a mut Report,
 }
 
-impl Script<'_> {
+impl StartScript<'_> {
     /// Returns a variable that isn't empty.
     fn get(&self, name: &str) -> Option<&Setting> {
         self.environment.iter().find(|it| it.name == name && !it.value.is_empty())
@@ -244,26 +244,26 @@ impl Script<'_> {
     }
 
     /// Reports that the script exits with an error.
-    fn exit(&mut self, line: u32, rule: &str) {
+    fn report_exit(&mut self, line: u32, rule: &str) {
         if self.is_known {
-            let message = format!("{}'s image {rule}.", self.image.owner());
-            self.node.wont_start(line, message, "The image's start script exits with an error.", None, self.report);
+            let message = format!("{}'s image {rule}.", self.image.publisher());
+            self.node.report_startup_failure(line, message, "The image's start script exits with an error.", None, self.report);
         }
     }
 
     /// Exits unless all the variables in `names` are set.
-    fn require(&mut self, names: &str, when: &str) {
-        let missing = listed(names.split(' ').filter(|name| self.get(name).is_none()));
+    fn require(&mut self, names: &str, condition: &str) {
+        let missing = comma_separated(names.split(' ').filter(|name| self.get(name).is_none()));
         if !missing.is_empty() {
-            self.exit(self.node.line, &format!("requires {missing}{when}"));
+            self.report_exit(self.node.line, &format!("requires {missing}{condition}"));
         }
     }
 
     /// Exits if any variable in `names` is set.
-    fn forbid(&mut self, names: &str, when: &str) {
+    fn forbid(&mut self, names: &str, condition: &str) {
         for name in names.split(' ') {
             if let Some(line) = self.get(name).map(|it| it.line) {
-                self.exit(line, &format!("rejects {name}{when}"));
+                self.report_exit(line, &format!("rejects {name}{condition}"));
             }
         }
     }
@@ -278,36 +278,36 @@ impl Script<'_> {
         // Bitnami's aliases override the variables that they stand for.
         let (first, last): (Vec<_>, Vec<_>) = self.unread.drain(..).partition(|it| it.name.starts_with("KAFKA_CFG_"));
         for variable in first.into_iter().chain(last) {
-            let Some(name) = self.config_of(&variable) else { continue };
+            let Some(name) = self.config_name(&variable) else { continue };
             let mut properties = numbered_properties(&format!("_={}", variable.value)).into_iter();
             let value = properties.next().map(|(_, _, value)| value).unwrap_or_default();
             if properties.next().is_some() {
                 let reason = "Kafka only reads the first. End each line with a backslash, or use `>` instead of `|`.";
                 self.report.warn(variable.line, format!("{} has several lines.", variable.name), reason, None);
             }
-            self.node.settings.push(Setting::given(name, &value, variable.line, self.report));
+            self.node.settings.push(Setting::from_file(name, &value, variable.line, self.report));
         }
     }
 
     /// Returns the name of the config that a variable sets. Otherwise, reports it or leaves it unread.
-    fn config_of(&mut self, variable: &Setting) -> Option<String> {
+    fn config_name(&mut self, variable: &Setting) -> Option<String> {
         let config = |name: &str| name.to_lowercase().replace("___", "-").replace('_', ".").replace("..", "_");
         let rest = variable.name.strip_prefix("KAFKA_").unwrap_or_default();
-        let right = match (self.image, rest.strip_prefix("CFG_")) {
+        let correct_name = match (self.image, rest.strip_prefix("CFG_")) {
             (Image::Bitnami, Some(name)) => return Some(config(name)),
             (Image::Bitnami, None) if has_word(BITNAMI_ALIASES, rest) => return Some(config(rest)),
             (Image::Bitnami, None) => match BITNAMI_RENAMED.iter().find(|(old, _)| *old == rest) {
                 Some((_, name)) => return Some((*name).to_owned()),
-                None => super::settings::is_of_kafka(&config(rest)).then(|| format!("KAFKA_CFG_{rest}")),
+                None => super::settings::is_broker_config(&config(rest)).then(|| format!("KAFKA_CFG_{rest}")),
             },
             (_, Some(name)) => Some(format!("KAFKA_{name}")),
-            _ if rest.is_empty() || NO_CONFIGS.split(' ').any(|start| rest.starts_with(start)) => None,
+            _ if rest.is_empty() || NON_CONFIG_PREFIXES.split(' ').any(|start| rest.starts_with(start)) => None,
             _ => return Some(config(rest)),
         };
-        match right {
-            Some(right) => {
-                let message = format!("{}'s image ignores {}.", self.image.owner(), variable.name);
-                self.report.warn(variable.line, message, &format!("Use {right} instead."), None);
+        match correct_name {
+            Some(correct_name) => {
+                let message = format!("{}'s image ignores {}.", self.image.publisher(), variable.name);
+                self.report.warn(variable.line, message, &format!("Use {correct_name} instead."), None);
             }
             None => self.unread.push(variable.clone()),
         }
@@ -315,24 +315,24 @@ impl Script<'_> {
     }
 
     /// Apache's script was derived from Confluent's, so they have most rules in common.
-    fn apache_or_confluent(&mut self) {
+    fn run_apache_or_confluent(&mut self) {
         self.write_configs();
-        let is_config = |it: &Setting| it.name.strip_prefix("KAFKA_").is_some_and(|it| !has_word(APACHE_SKIPS, it));
+        let is_config = |it: &Setting| it.name.strip_prefix("KAFKA_").is_some_and(|it| !has_word(APACHE_SKIPPED_VARIABLES, it));
         let defaults = match self.image {
-            Image::ConfluentLocal => OF_CONFLUENT_LOCAL,
-            Image::Apache if !self.environment.iter().any(is_config) => OF_APACHE,
+            Image::ConfluentLocal => CONFLUENT_LOCAL_DEFAULTS,
+            Image::Apache if !self.environment.iter().any(is_config) => APACHE_DEFAULTS,
             _ => "",
         };
         if !defaults.is_empty() {
-            [COMBINED, defaults].into_iter().for_each(|defaults| self.node.set_defaults(defaults));
-            return for_one_broker(self.node).for_each(|name| self.node.set_default(name, "1"));
+            [COMBINED_DEFAULTS, defaults].into_iter().for_each(|defaults| self.node.set_defaults(defaults));
+            return single_broker_configs(self.node).for_each(|name| self.node.set_default(name, "1"));
         }
         let (roles, version) = (self.node.value(ROLES).to_owned(), self.node.version);
         if self.image == Image::Confluent {
             self.set_cluster_id("CLUSTER_ID", None);
             self.forbid("KAFKA_ADVERTISED_PORT KAFKA_ADVERTISED_HOST KAFKA_HOST KAFKA_PORT", "");
             if (1..30_400).contains(&version) && !roles.is_empty() {
-                self.exit(self.node.line_of(ROLES), "doesn't support KRaft before version 7.4");
+                self.report_exit(self.node.line_of(ROLES), "doesn't support KRaft before version 7.4");
             } else if !roles.is_empty() {
                 self.require("CLUSTER_ID", " in KRaft mode");
             }
@@ -342,13 +342,13 @@ impl Script<'_> {
         } else {
             self.set_cluster_id("CLUSTER_ID", Some("5L6g3nShT-eMCtK--X86sw"));
             if self.node.is_in_zookeeper_mode() && version < KAFKA_4 {
-                self.exit(self.node.line_of("zookeeper.connect"), "only supports KRaft, not ZooKeeper");
+                self.report_exit(self.node.line_of("zookeeper.connect"), "only supports KRaft, not ZooKeeper");
             } else if roles.is_empty() && !self.node.is_in_zookeeper_mode() {
-                self.exit(self.node.line, "drops its default configs as soon as you set a KAFKA_ variable");
+                self.report_exit(self.node.line, "drops its default configs as soon as you set a KAFKA_ variable");
             }
         }
         if self.node.is_controller() && self.node.value(VOTERS).is_empty() && !self.node.value(BOOTSTRAP).is_empty() {
-            self.exit(self.node.line_of(BOOTSTRAP), "can't format a controller without controller.quorum.voters");
+            self.report_exit(self.node.line_of(BOOTSTRAP), "can't format a controller without controller.quorum.voters");
         }
         let advertised = self.node.value(ADVERTISED).to_owned();
         if advertised.contains("SSL://") {
@@ -365,17 +365,17 @@ impl Script<'_> {
             self.forbid("KAFKA_ADVERTISED_LISTENERS", " on a dedicated controller");
         } else if !advertised.is_empty() {
             let socket = |text: &str| Some(format!("{}://:{}", text.split_once("://")?.0, text.rsplit_once(':')?.1));
-            self.node.set_default(LISTENERS, &parts(&advertised).filter_map(socket).collect::<Vec<_>>().join(","));
+            self.node.set_default(LISTENERS, &split_list(&advertised).filter_map(socket).collect::<Vec<_>>().join(","));
         }
     }
 
-    fn bitnami(&mut self) {
+    fn run_bitnami(&mut self) {
         self.write_configs();
         // Without this variable, every node generates its own ID.
         self.set_cluster_id("KAFKA_KRAFT_CLUSTER_ID", Some(""));
         let has = |config: &str| !self.node.value(config).is_empty();
         let (has_roles, has_zookeeper) = (has(ROLES), has("zookeeper.connect"));
-        let protocols = [LISTENERS, MAP].map(|config| self.node.value(config)).concat();
+        let protocols = [LISTENERS, PROTOCOL_MAP].map(|config| self.node.value(config)).concat();
         if protocols.contains("SASL") {
             self.node.set_default("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
         }
@@ -389,7 +389,7 @@ impl Script<'_> {
                 self.node.is_partial |= has_roles && self.node.value(VOTERS).is_empty();
             }
             30_600..KAFKA_4 if has_roles && has_zookeeper && !self.node.is_migrating() => {
-                self.exit(self.node.line_of("zookeeper.connect"), "rejects zookeeper.connect in KRaft mode");
+                self.report_exit(self.node.line_of("zookeeper.connect"), "rejects zookeeper.connect in KRaft mode");
             }
             30_600.. if has_roles && self.node.get("node.id").is_none() => {
                 self.require("KAFKA_CFG_NODE_ID", " in KRaft mode");
@@ -398,7 +398,7 @@ impl Script<'_> {
         }
     }
 
-    fn wurstmeister(&mut self, has_docker: bool) {
+    fn run_wurstmeister(&mut self, has_docker: bool) {
         let has_command = self.get("HOSTNAME_COMMAND").is_some();
         if self.get("KAFKA_ADVERTISED_HOST_NAME").is_none() {
             match self.get("KAFKA_ADVERTISED_LISTENERS") {
@@ -408,11 +408,11 @@ impl Script<'_> {
             }
         }
         self.require("KAFKA_ZOOKEEPER_CONNECT", "");
-        let inner: u16 = self.get("KAFKA_PORT").and_then(|it| it.value.parse().ok()).unwrap_or(9092);
+        let container_port: u16 = self.get("KAFKA_PORT").and_then(|it| it.value.parse().ok()).unwrap_or(9092);
         let published = self.node.container.iter().flat_map(|it| &it.published);
-        let on_host = published.clone().find(|it| it.1 == inner).or(published.clone().next()).map_or(inner, |it| it.0);
+        let host_port = published.clone().find(|it| it.1 == container_port).or(published.clone().next()).map_or(container_port, |it| it.0);
         for (command, output) in
-            [("HOSTNAME_COMMAND", "host.docker.internal".into()), ("PORT_COMMAND", on_host.to_string())]
+            [("HOSTNAME_COMMAND", "host.docker.internal".into()), ("PORT_COMMAND", host_port.to_string())]
         {
             let Some(Setting { line, .. }) = self.take(command) else { continue };
             let reason = format!("It uses {output} as the command's output.");
@@ -426,7 +426,7 @@ impl Script<'_> {
                 node.set_default("advertised.host.name", "host.docker.internal");
             }
             if has_docker {
-                node.set_default("advertised.port", &on_host.to_string());
+                node.set_default("advertised.port", &host_port.to_string());
             }
         }
         // Before 3.0, Kafka built its listeners from these older configs.
@@ -438,22 +438,22 @@ impl Script<'_> {
         }
     }
 
-    fn debezium(&mut self) {
+    fn run_debezium(&mut self) {
         let id = self.take("NODE_ID").or_else(|| self.take("BROKER_ID"));
-        let zookeeper = self.get("ZOOKEEPER_CONNECT").is_some();
+        let has_zookeeper = self.get("ZOOKEEPER_CONNECT").is_some();
         let is_kraft = match self.node.version {
-            0 => self.get("CLUSTER_ID").is_some() || !zookeeper,
+            0 => self.get("CLUSTER_ID").is_some() || !has_zookeeper,
             version => self.get("CLUSTER_ID").is_some() || version >= KAFKA_4,
         };
         // The script overwrites these variables.
-        let is_overwritten = |it: &Setting| has_word("KAFKA_NODE_ID KAFKA_BROKER_ID KAFKA_ZOOKEEPER_CONNECT", &it.name);
+        let is_overwritten = |variable: &Setting| has_word("KAFKA_NODE_ID KAFKA_BROKER_ID KAFKA_ZOOKEEPER_CONNECT", &variable.name);
         for Setting { name, line, .. } in self.environment.iter().filter(|it| is_overwritten(it)) {
             self.report.warn(*line, format!("Debezium's image ignores {name}."), "Remove the prefix KAFKA_.", None);
         }
         self.unread.retain(|it| !is_overwritten(it));
         let mut value = |name: &str, default: &str| {
-            let given = self.take(&format!("KAFKA_{name}")).or_else(|| self.take(name));
-            given.map_or(default.to_owned(), |it| it.value)
+            let variable = self.take(&format!("KAFKA_{name}")).or_else(|| self.take(name));
+            variable.map_or(default.to_owned(), |it| it.value)
         };
         // The script uses the container's IP address. An empty host represents that.
         let (host, port) = (value("HOST_NAME", ""), value("PORT", "9092"));
@@ -486,7 +486,7 @@ impl Script<'_> {
             node.set_default(ROLES, &role);
         }
         if is_kraft {
-            [COMBINED, OF_DEBEZIUM].into_iter().for_each(|defaults| node.set_defaults(defaults));
+            [COMBINED_DEFAULTS, DEBEZIUM_DEFAULTS].into_iter().for_each(|defaults| node.set_defaults(defaults));
             if node.quorum().is_empty() {
                 node.set_defaults(match node.version() {
                     KAFKA_4.. => "controller.quorum.bootstrap.servers=localhost:9093",

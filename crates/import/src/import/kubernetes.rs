@@ -5,7 +5,7 @@ use super::{Report, error};
 use crate::script::Error;
 
 /// Keys that are common in Helm values, and that Compose doesn't have.
-const OF_HELM: [&str; 6] =
+const HELM_KEYS: [&str; 6] =
     ["replicaCount:", "fullnameOverride:", "nameOverride:", "repository:", "extraConfig:", "configurationOverrides:"];
 
 /// Returns the error for a Strimzi resource, another Kubernetes resource, or a Helm file.
@@ -15,19 +15,19 @@ pub(super) fn rejection(text: &str) -> Option<Error> {
     }
     let find = |test: &dyn Fn(&str) -> bool| text.lines().position(test);
     let is_version = |line: &str| line.starts_with("apiVersion:");
-    let of_helm = |line: &str| OF_HELM.iter().any(|key| line.trim_start().starts_with(key));
-    let (index, what) = [
+    let is_helm_key = |line: &str| HELM_KEYS.iter().any(|key| line.trim_start().starts_with(key));
+    let (index, kind) = [
         (find(&|line| is_version(line) && line.contains("strimzi.io")), "a Strimzi resource"),
         (find(&|line| line.contains("{{") && line.contains(".Values.")), "a Helm template"),
         (find(&is_version), "a Kubernetes resource"),
-        (find(&of_helm), "Helm values"),
+        (find(&is_helm_key), "Helm values"),
     ]
     .into_iter()
-    .find_map(|(index, what)| Some((index?, what)))?;
+    .find_map(|(index, kind)| Some((index?, kind)))?;
     let documents = yaml::read(text, &|_| None, &mut Report::default()).unwrap_or_default();
-    let brokers = documents.iter().filter_map(|it| brokers(it)).map(u32::from).sum::<u32>();
+    let brokers = documents.iter().filter_map(|it| broker_count(it)).map(u32::from).sum::<u32>();
     let message = format!(
-        "cannot import {what}: Kubernetes isn't supported, only Compose files and server.properties. For a similar \
+        "cannot import {kind}: Kubernetes isn't supported, only Compose files and server.properties. For a similar \
          cluster, start a script with `cluster --brokers {}`, and add `--set NAME=VALUE` for each config",
         if brokers == 0 { 3 } else { brokers }
     );
@@ -35,10 +35,10 @@ pub(super) fn rejection(text: &str) -> Option<Error> {
 }
 
 /// Returns the number of brokers that a document asks for.
-fn brokers(document: &Yaml) -> Option<u16> {
-    let at = |path: &str| path.split('.').try_fold(document, |node, key| node.get(key));
-    let is_pool = at("spec.roles").is_some_and(|roles| roles.items().iter().any(|role| role.text() == Some("broker")));
+fn broker_count(document: &Yaml) -> Option<u16> {
+    let lookup = |path: &str| path.split('.').try_fold(document, |node, key| node.get(key));
+    let is_pool = lookup("spec.roles").is_some_and(|roles| roles.items().iter().any(|role| role.text() == Some("broker")));
     let paths = ["spec.kafka.replicas", "broker.replicaCount", "controller.replicaCount", "replicaCount"];
     let mut paths = is_pool.then_some("spec.replicas").into_iter().chain(paths);
-    paths.find_map(|path| at(path)?.text()?.parse().ok().filter(|count| *count > 0))
+    paths.find_map(|path| lookup(path)?.text()?.parse().ok().filter(|count| *count > 0))
 }

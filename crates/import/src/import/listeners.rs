@@ -3,7 +3,7 @@
 //! `startup` reports what Kafka would reject. Here it's repaired, so the user can still try the rest of the file.
 
 use super::node::Node;
-use super::startup::{controller_names, entry, inter_broker_listener};
+use super::startup::{controller_names, parse_listener, inter_broker_listener};
 use super::{MAX_ENTRIES, Report};
 use crate::base::Endpoint;
 use crate::broker::Listener;
@@ -11,23 +11,23 @@ use crate::sim::GATEWAY_LISTENER;
 
 pub(super) const LISTENERS: &str = "listeners";
 pub(super) const ADVERTISED: &str = "advertised.listeners";
-pub(super) const MAP: &str = "listener.security.protocol.map";
+pub(super) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 pub(super) const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
 /// Returns `true` if `text` is a valid host, listener, or topic name.
-pub(super) fn is_name(text: &str) -> bool {
+pub(super) fn is_valid_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_'))
 }
 
 /// Splits a list of listeners or protocols. Kafka skips empty entries in these.
-pub(super) fn parts(text: &str) -> impl Iterator<Item = &str> + Clone {
+pub(super) fn split_list(text: &str) -> impl Iterator<Item = &str> + Clone {
     text.split(',').take(MAX_ENTRIES).map(str::trim).filter(|text| !text.is_empty())
 }
 
 /// Returns a listener's security protocol, if the node defines one.
-pub(super) fn protocol(node: &Node, listener: &str) -> Option<String> {
-    if let Some(map) = node.get(MAP) {
-        let pairs = parts(&map.value).filter_map(|pair| pair.rsplit_once(':'));
+pub(super) fn security_protocol(node: &Node, listener: &str) -> Option<String> {
+    if let Some(map) = node.get(PROTOCOL_MAP) {
+        let pairs = split_list(&map.value).filter_map(|pair| pair.rsplit_once(':'));
         let found = pairs.filter(|(name, _)| name.trim().eq_ignore_ascii_case(listener)).last();
         return found.map(|(_, protocol)| protocol.trim().to_uppercase());
     } else if PROTOCOLS.contains(&listener) {
@@ -37,23 +37,23 @@ pub(super) fn protocol(node: &Node, listener: &str) -> Option<String> {
     let names = controller_names(node);
     let is_secured = |name: &str| PROTOCOLS[1..].contains(&name);
     let has_security = names.iter().any(|name| is_secured(name))
-        || parts(node.value(LISTENERS)).any(|it| is_secured(&it.split(':').next().unwrap_or(it).to_uppercase()));
+        || split_list(node.value(LISTENERS)).any(|it| is_secured(&it.split(':').next().unwrap_or(it).to_uppercase()));
     (names.contains(&listener) && !has_security && !node.is_in_zookeeper_mode()).then(|| "PLAINTEXT".into())
 }
 
 /// Parses the listeners in `config` that aren't for controllers.
-fn entries(node: &Node, config: &str, report: &mut Report) -> Vec<(String, Endpoint)> {
-    let (of_controller, mut entries) = (controller_names(node), Vec::new());
-    for (text, it) in parts(node.value(config)).filter_map(|text| Some((text, entry(text)?))) {
+fn broker_entries(node: &Node, config: &str, report: &mut Report) -> Vec<(String, Endpoint)> {
+    let (controller_listeners, mut entries) = (controller_names(node), Vec::new());
+    for (text, parsed) in split_list(node.value(config)).filter_map(|text| Some((text, parse_listener(text)?))) {
         let port =
-            u16::try_from(it.port).ok().filter(|port| *port > 0).and_then(|port| port.checked_add(node.port_offset));
-        let host = if it.host.contains(':') { format!("[{}]", it.host) } else { it.host };
-        match port.filter(|_| is_name(&it.name)) {
-            _ if of_controller.iter().any(|name| name.trim().eq_ignore_ascii_case(&it.name)) => {}
-            Some(port) => entries.push((it.name, Endpoint { host: host.into(), port })),
+            u16::try_from(parsed.port).ok().filter(|port| *port > 0).and_then(|port| port.checked_add(node.port_offset));
+        let host = if parsed.host.contains(':') { format!("[{}]", parsed.host) } else { parsed.host };
+        match port.filter(|_| is_valid_name(&parsed.name)) {
+            _ if controller_listeners.iter().any(|name| name.trim().eq_ignore_ascii_case(&parsed.name)) => {}
+            Some(port) => entries.push((parsed.name, Endpoint { host: host.into(), port })),
             None => {
                 let reason = "A simulated listener needs a simple name and a port from 1 to 65535.";
-                report.not_understood(node.line_of(config), &format!("`{text}` in {config}"), reason);
+                report.warn_ignored(node.line_of(config), &format!("`{text}` in {config}"), reason);
             }
         }
     }
@@ -61,9 +61,9 @@ fn entries(node: &Node, config: &str, report: &mut Report) -> Vec<(String, Endpo
 }
 
 /// Returns a broker's listeners, starting with the inter-broker listener. There is always at least one.
-pub(super) fn of(node: &Node, report: &mut Report) -> Vec<Listener> {
-    let (sockets, mut advertised) = (entries(node, LISTENERS, report), entries(node, ADVERTISED, report));
-    let is_intact = !advertised.is_empty() && parts(node.value(ADVERTISED)).all(|text| entry(text).is_some());
+pub(super) fn build(node: &Node, report: &mut Report) -> Vec<Listener> {
+    let (sockets, mut advertised) = (broker_entries(node, LISTENERS, report), broker_entries(node, ADVERTISED, report));
+    let is_intact = !advertised.is_empty() && split_list(node.value(ADVERTISED)).all(|text| parse_listener(text).is_some());
     if advertised.is_empty() {
         advertised.clone_from(&sockets);
     }
@@ -87,8 +87,8 @@ pub(super) fn of(node: &Node, report: &mut Report) -> Vec<Listener> {
             listeners.push(Listener { name: name.into(), socket, advertised: address.clone() });
         }
     }
-    let between = inter_broker_listener(node);
-    if let Some(index) = listeners.iter().position(|listener| *listener.name == between) {
+    let inter_broker = inter_broker_listener(node);
+    if let Some(index) = listeners.iter().position(|listener| *listener.name == inter_broker) {
         listeners[..=index].rotate_right(1);
     }
     for (name, _) in sockets.iter().filter(|(name, _)| is_intact && advertised.iter().all(|(other, _)| other != name)) {

@@ -16,7 +16,7 @@
 //! | `topics` | Finds the topics that a file creates |
 //! | `node` | Represents a node and its settings, from either kind of file |
 //! | `startup` | Validates a node as Kafka does when it starts |
-//! | `groups` | Splits the nodes into clusters |
+//! | `cluster_split` | Splits the nodes into clusters |
 //! | `listeners` | Builds a node's listeners |
 //! | `settings` | Classifies the other settings as supported, removed from Kafka, or unknown |
 //! | `cluster` | Turns nodes into a script |
@@ -29,7 +29,7 @@ mod client;
 mod cluster;
 mod compose;
 pub mod describe;
-mod groups;
+mod cluster_split;
 mod images;
 mod kubernetes;
 mod listeners;
@@ -55,7 +55,7 @@ use std::fmt;
 const MAX_BYTES: usize = 256 * 1024;
 
 /// The limit for a Compose file's size after its aliases, `extends`, and variables are expanded.
-const MAX_EXPANDED: usize = 2 * 1024 * 1024;
+const MAX_EXPANDED_BYTES: usize = 2 * 1024 * 1024;
 
 /// The limit for the items in a YAML list or map, the settings in a properties file, and the topics.
 const MAX_ITEMS: usize = 1_000;
@@ -67,7 +67,7 @@ const MAX_ENTRIES: usize = 32;
 const MAX_FINDINGS: usize = 100;
 
 /// The start of the reason for everything that Compose rejects.
-const REJECTED: &str = "Docker Compose rejects the whole file.";
+const COMPOSE_REJECTION_PREFIX: &str = "Docker Compose rejects the whole file.";
 
 /// A warning or note about a line of a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -92,7 +92,7 @@ impl fmt::Display for Warning {
                 f,
                 " This also applies to line{} {}.",
                 if self.also.len() > 1 { "s" } else { "" },
-                listed(self.also.iter())
+                comma_separated(self.also.iter())
             )?;
         }
         self.lesson.map_or(Ok(()), |lesson| write!(f, " See lesson {lesson}."))
@@ -110,36 +110,36 @@ pub struct Report {
 
 impl Report {
     fn warn(&mut self, line: u32, message: String, reason: &str, lesson: Option<&'static str>) {
-        add(&mut self.warnings, Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson });
+        add_or_merge(&mut self.warnings, Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson });
     }
 
     fn note(&mut self, line: u32, message: String, reason: &str, lesson: Option<&'static str>) {
-        add(&mut self.notes, Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson });
+        add_or_merge(&mut self.notes, Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson });
     }
 
     /// Warns that `what` couldn't be imported.
-    fn not_understood(&mut self, line: u32, what: &str, reason: &str) {
+    fn warn_ignored(&mut self, line: u32, what: &str, reason: &str) {
         self.warn(line, format!("{what} was ignored."), reason, None);
     }
 
     /// Warns about something that Compose rejects. `help` is empty or starts with a space.
-    fn compose_rejects(&mut self, line: u32, message: String, help: &str) {
-        self.warn(line, message, &format!("{REJECTED}{help}"), None);
+    fn warn_compose_rejects(&mut self, line: u32, message: String, help: &str) {
+        self.warn(line, message, &format!("{COMPOSE_REJECTION_PREFIX}{help}"), None);
     }
 
-    fn over_limit(&mut self, line: u32, what: &str, limit: usize) {
-        self.warn(line, format!("There are too many {what}."), &format!("Only the first {limit} are imported."), None);
+    fn warn_over_limit(&mut self, line: u32, noun: &str, limit: usize) {
+        self.warn(line, format!("There are too many {noun}."), &format!("Only the first {limit} are imported."), None);
     }
 
     fn add(&mut self, warning: Warning) {
-        add(&mut self.warnings, warning);
+        add_or_merge(&mut self.warnings, warning);
     }
 
     fn is_full(&self) -> bool {
         self.warnings.len() > MAX_FINDINGS
     }
 
-    fn in_order(mut self) -> Self {
+    fn sorted_by_line(mut self) -> Self {
         for list in [&mut self.warnings, &mut self.notes] {
             list.order_by_key(|warning| warning.line);
         }
@@ -148,7 +148,7 @@ impl Report {
 }
 
 /// Merges warnings with the same message, because brokers often share their settings.
-fn add(list: &mut Vec<Warning>, new: Warning) {
+fn add_or_merge(list: &mut Vec<Warning>, new: Warning) {
     let length = list.len();
     match list.iter_mut().find(|known| known.message == new.message) {
         Some(known) => {
@@ -175,9 +175,9 @@ pub struct Imported {
     pub summary: String,
     pub report: Report,
     /// The script's title and setup lines.
-    set_up: String,
+    setup: String,
     /// Setup lines that put the gateway's brokers on the file's host ports.
-    on_host: String,
+    host_port_setup: String,
     /// The script lines that follow the setup.
     commands: String,
 }
@@ -194,7 +194,7 @@ impl Imported {
         if text.len() > MAX_BYTES {
             return Err(error(1, format!("cannot import a file of {} bytes: the limit is {MAX_BYTES}", text.len())));
         }
-        let text = plain(text);
+        let text = without_code_fences(text);
         if FileKind::of_text(&text).is_none()
             && let Some((line, _)) = (1..).zip(text.lines()).find(|(_, line)| is_tool_error(&bare_line(line)))
         {
@@ -207,7 +207,7 @@ impl Imported {
         let mut report = Report::default();
         let described = match FileKind::of(name, &text) {
             FileKind::Compose => compose::read(&text, variables, &mut report)?,
-            FileKind::Server => node::of_properties(&text, &mut report)?,
+            FileKind::Server => node::cluster_from_properties(&text, &mut report)?,
             FileKind::Client => {
                 return Err(error(
                     1,
@@ -216,7 +216,7 @@ impl Imported {
             }
         };
         described.nodes.iter().filter(|node| node.port_offset == 0).for_each(|node| startup::check(node, &mut report));
-        let clusters = groups::split(&described, &mut report);
+        let clusters = cluster_split::split(&described, &mut report);
         for other in &clusters[1..] {
             cluster::import(name, other, Report::default())?.report.warnings.into_iter().for_each(|it| report.add(it));
         }
@@ -225,17 +225,17 @@ impl Imported {
 
     /// Returns the script that sets up the cluster.
     pub fn script(&self) -> String {
-        format!("{}{}", self.set_up, self.commands)
+        format!("{}{}", self.setup, self.commands)
     }
 
     /// Returns the script for a gateway that listens on the same host ports as the brokers in the file.
     pub fn script_on_host(&self) -> String {
-        format!("{}{}{}", self.set_up, self.on_host, self.commands)
+        format!("{}{}{}", self.setup, self.host_port_setup, self.commands)
     }
 }
 
 /// Returns the [`plain_text`], with empty lines in place of Markdown code fences.
-fn plain(text: &str) -> String {
+fn without_code_fences(text: &str) -> String {
     let text = plain_text(text);
     text.split('\n').map(|line| if line.starts_with("```") { "" } else { line }).collect::<Vec<_>>().join("\n")
 }
@@ -254,11 +254,11 @@ fn has_word(list: &str, word: &str) -> bool {
 }
 
 /// Joins items with commas: `a, b, c`.
-fn listed(items: impl Iterator<Item = impl ToString>) -> String {
+fn comma_separated(items: impl Iterator<Item = impl ToString>) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats a count with its noun: `1 broker`, `3 brokers`.
-fn count(n: usize, what: &str) -> String {
-    format!("{n} {what}{}", if n == 1 { "" } else { "s" })
+fn pluralize(n: usize, noun: &str) -> String {
+    format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
 }

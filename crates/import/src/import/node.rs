@@ -1,7 +1,7 @@
 //! The contents of an imported file, independent of its format: Kafka nodes, their settings, and any other services.
 
-use super::listeners::{ADVERTISED, LISTENERS, parts};
-use super::startup::{controller_address, voter};
+use super::listeners::{ADVERTISED, LISTENERS, split_list};
+use super::startup::{parse_controller_address, parse_voter};
 use super::topics::Topic;
 use super::{MAX_ITEMS, Report, error};
 use crate::base::Endpoint;
@@ -29,7 +29,7 @@ pub(super) struct Setting {
 
 impl Setting {
     /// Creates a setting from the file. Quotes around the value are a mistake, so they're reported and removed.
-    pub(super) fn given(name: String, value: &str, line: u32, report: &mut Report) -> Self {
+    pub(super) fn from_file(name: String, value: &str, line: u32, report: &mut Report) -> Self {
         let value = value.trim();
         let inner = ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote));
         if inner.is_some() {
@@ -53,7 +53,7 @@ pub(super) struct Node {
     /// Docker network names.
     pub(super) networks: Vec<String>,
     /// The service whose network stack the container uses, which is usually its own. `None` on the host.
-    pub(super) stack: Option<String>,
+    pub(super) network_stack: Option<String>,
     /// The version of Kafka, such as 30901 for 3.9.1, or 0 if it's unknown.
     pub(super) version: u32,
     /// The ID that the image formats the node with, if that's known. An empty value stands for a random ID.
@@ -68,11 +68,11 @@ pub(super) struct Node {
 
 /// A service other than Kafka.
 #[derive(Clone, Debug)]
-pub(super) struct Neighbour {
+pub(super) struct Neighbor {
     pub(super) name: String,
     pub(super) line: u32,
-    /// See [`Node::stack`].
-    pub(super) stack: Option<String>,
+    /// See [`Node::network_stack`].
+    pub(super) network_stack: Option<String>,
     pub(super) networks: Vec<String>,
     /// Names that only this service knows, each with the service that it stands for.
     pub(super) links: Vec<(String, String)>,
@@ -88,8 +88,8 @@ pub(super) struct ZooKeeper {
     pub(super) name: String,
     pub(super) line: u32,
     pub(super) names: Vec<Arc<str>>,
-    /// See [`Node::stack`].
-    pub(super) stack: Option<String>,
+    /// See [`Node::network_stack`].
+    pub(super) network_stack: Option<String>,
     /// The values of the variables that list its ensemble.
     pub(super) servers: String,
 }
@@ -103,13 +103,13 @@ pub(super) fn has_name(names: &[Arc<str>], host: &str) -> bool {
 pub(super) struct DescribedCluster {
     pub(super) nodes: Vec<Node>,
     pub(super) zookeepers: Vec<ZooKeeper>,
-    pub(super) neighbours: Vec<Neighbour>,
+    pub(super) neighbors: Vec<Neighbor>,
     pub(super) topics: Vec<Topic>,
     /// The names and host ports of the services that aren't among the nodes.
     pub(super) other_names: Vec<Arc<str>>,
     pub(super) other_ports: Vec<u16>,
     /// Whether containers that the file doesn't describe may be on its networks.
-    pub(super) is_open: bool,
+    pub(super) has_unknown_containers: bool,
     /// The service name and port of the schema registry, if there is one.
     pub(super) registry: Option<(String, u16)>,
 }
@@ -156,7 +156,7 @@ impl Node {
     }
 
     /// Returns a listener's own value for `config`.
-    pub(super) fn of_listener(&self, listener: &str, config: &str) -> Option<&Setting> {
+    pub(super) fn listener_setting(&self, listener: &str, config: &str) -> Option<&Setting> {
         // Converting a variable to a config name turns any underscore in the listener name into a dot.
         let wanted = format!("listener.name.{}.{config}", listener.to_lowercase()).replace('_', ".");
         self.settings.iter().rfind(|setting| setting.name.replace('_', ".") == wanted)
@@ -167,21 +167,21 @@ impl Node {
         let take = |name: &str| Some(self.settings.remove(self.settings.iter().position(|it| it.name == name)?));
         let [host, port, advertised_host, advertised_port] =
             ["host.name", "port", "advertised.host.name", "advertised.port"].map(take);
-        for (config, given) in [(LISTENERS, [&host, &port]), (ADVERTISED, [&advertised_host, &advertised_port])] {
-            let Some(line) = given.into_iter().flatten().next().map(|it| it.line) else { continue };
+        for (config, old_settings) in [(LISTENERS, [&host, &port]), (ADVERTISED, [&advertised_host, &advertised_port])] {
+            let Some(line) = old_settings.into_iter().flatten().next().map(|it| it.line) else { continue };
             if self.get(config).is_none() {
-                let host = given[0].as_ref().or(host.as_ref()).map_or("", |it| &it.value);
-                let port = given[1].as_ref().or(port.as_ref()).map_or("9092", |it| &it.value);
+                let host = old_settings[0].as_ref().or(host.as_ref()).map_or("", |it| &it.value);
+                let port = old_settings[1].as_ref().or(port.as_ref()).map_or("9092", |it| &it.value);
                 self.settings.push(Setting { name: config.into(), value: format!("PLAINTEXT://{host}:{port}"), line });
             } else {
                 // Keep them, so that they're reported as having no effect.
-                self.settings.extend(given.into_iter().flatten().cloned());
+                self.settings.extend(old_settings.into_iter().flatten().cloned());
             }
         }
     }
 
     /// Reports a reason why the node won't start. It's only a note if the import hasn't seen all the settings.
-    pub(super) fn wont_start(
+    pub(super) fn report_startup_failure(
         &self,
         line: u32,
         message: String,
@@ -190,8 +190,8 @@ impl Node {
         report: &mut Report,
     ) {
         let unless = if self.is_partial { ", unless something that wasn't imported fixes this" } else { "" };
-        let tell = if self.is_partial { Report::note } else { Report::warn };
-        tell(report, line, message, &format!("The node won't start{unless}. {help}"), lesson);
+        let add_finding = if self.is_partial { Report::note } else { Report::warn };
+        add_finding(report, line, message, &format!("The node won't start{unless}. {help}"), lesson);
     }
 
     /// Returns the names of the node's container.
@@ -218,7 +218,7 @@ impl Node {
     }
 
     fn has_role(&self, role: &str) -> bool {
-        self.value("process.roles").split(',').any(|given| given.trim() == role)
+        self.value("process.roles").split(',').any(|configured| configured.trim() == role)
     }
 
     pub(super) fn is_controller(&self) -> bool {
@@ -241,7 +241,7 @@ impl Node {
 
     /// Returns the hosts in `zookeeper.connect`.
     pub(super) fn zookeeper_hosts(&self) -> Vec<&str> {
-        let servers = parts(self.value("zookeeper.connect").split('/').next().unwrap_or_default());
+        let servers = split_list(self.value("zookeeper.connect").split('/').next().unwrap_or_default());
         servers.map(|server| server.rsplit_once(':').map_or(server, |(host, _)| host)).collect()
     }
 
@@ -250,9 +250,9 @@ impl Node {
         let version = self.version();
         match self.value(VOTERS) {
             "" => {
-                parts(self.value(BOOTSTRAP)).filter_map(|it| Some((None, controller_address(it, version)?))).collect()
+                split_list(self.value(BOOTSTRAP)).filter_map(|it| Some((None, parse_controller_address(it, version)?))).collect()
             }
-            voters => parts(voters).filter_map(|it| voter(it, version)).map(|(id, at)| (Some(id), at)).collect(),
+            voters => split_list(voters).filter_map(|it| parse_voter(it, version)).map(|(id, address)| (Some(id), address)).collect(),
         }
     }
 
@@ -263,30 +263,30 @@ impl Node {
 }
 
 /// Parses a properties file. If a name repeats, the last value wins, as in Java.
-pub(super) fn settings_of(text: &str, report: &mut Report) -> Vec<Setting> {
+pub(super) fn parse_settings(text: &str, report: &mut Report) -> Vec<Setting> {
     let mut settings: Vec<Setting> = Vec::new();
     for (line, name, value) in numbered_properties(text) {
         if settings.len() == MAX_ITEMS {
-            report.over_limit(line, "settings", MAX_ITEMS);
+            report.warn_over_limit(line, "settings", MAX_ITEMS);
             break;
         }
         if let Some(index) = settings.iter().position(|known| known.name == name) {
             let message = format!("{name} is already set on line {}.", settings.remove(index).line);
             report.note(line, message, "The last value wins.", None);
         }
-        settings.push(Setting::given(name, &value, line, report));
+        settings.push(Setting::from_file(name, &value, line, report));
     }
     settings
 }
 
 /// The port offset between successive clones of a node.
-const COPY_PORTS: u16 = 100;
+const CLONE_PORT_OFFSET: u16 = 100;
 
 /// Builds a cluster from `server.properties`. The file describes only one node, so that node is cloned for the other
 /// voters.
-pub(super) fn of_properties(text: &str, report: &mut Report) -> Result<DescribedCluster, Error> {
-    let node = Node { name: "the broker".into(), line: 1, settings: settings_of(text, report), ..Node::default() };
-    if !node.settings.iter().any(|setting| super::settings::is_of_kafka(&setting.name)) {
+pub(super) fn cluster_from_properties(text: &str, report: &mut Report) -> Result<DescribedCluster, Error> {
+    let node = Node { name: "the broker".into(), line: 1, settings: parse_settings(text, report), ..Node::default() };
+    if !node.settings.iter().any(|setting| super::settings::is_broker_config(&setting.name)) {
         return Err(error(
             1,
             "cannot find any Kafka broker configs: expected NAME=VALUE lines, as in server.properties",
@@ -302,10 +302,10 @@ pub(super) fn of_properties(text: &str, report: &mut Report) -> Result<Described
     let mut nodes = vec![node.clone()];
     if node.is_controller() && node.id().is_some_and(|id| node.voters().contains(&id)) && !others.is_empty() {
         let message = format!("This file configures one node but lists {} more.", others.len());
-        let reason = format!("The simulation gives every node the same settings, with ports {COPY_PORTS} apart.");
+        let reason = format!("The simulation gives every node the same settings, with ports {CLONE_PORT_OFFSET} apart.");
         report.note(node.line_of("controller.quorum.voters"), message, &reason, None);
         for (nth, id) in (1..).zip(others) {
-            let mut copy = Node { port_offset: nth * COPY_PORTS, ..node.clone() };
+            let mut copy = Node { port_offset: nth * CLONE_PORT_OFFSET, ..node.clone() };
             copy.settings.push(Setting { name: "node.id".into(), value: id.to_string(), line: 1 });
             nodes.push(copy);
         }

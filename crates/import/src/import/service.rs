@@ -2,17 +2,17 @@
 //!
 //! A service remembers which keys were read, so that the rest can be reported.
 
-use super::listeners::is_name;
+use super::listeners::is_valid_name;
 use super::node::Setting;
 use super::yaml::{Entry, Merge, Value, Yaml};
-use super::{Report, has_word, listed};
+use super::{Report, has_word, comma_separated};
 use crate::base::nearest;
 use std::cell::RefCell;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// Stand-ins for the ephemeral host ports that Docker would assign.
-pub(super) const CHOSEN_PORTS: std::ops::Range<u16> = 32_768..34_768;
+pub(super) const EPHEMERAL_PORTS: std::ops::Range<u16> = 32_768..34_768;
 
 /// The limit for a service's names, and for its published ports.
 const MAX_ADDRESSES: usize = 64;
@@ -33,8 +33,8 @@ const KEYS: &str = "annotations attach blkio_config build cap_add cap_drop cgrou
 pub(super) struct Port {
     /// The host address, or an empty string for all addresses.
     pub(super) address: String,
-    pub(super) on_host: u16,
-    pub(super) inner: u16,
+    pub(super) host_port: u16,
+    pub(super) container_port: u16,
 }
 
 pub(super) struct Service<'a> {
@@ -44,7 +44,7 @@ pub(super) struct Service<'a> {
     pub(super) layers: Vec<&'a Yaml>,
     /// Whether the service extends one that couldn't be found.
     pub(super) is_partial: bool,
-    read: RefCell<Vec<&'static str>>,
+    read_keys: RefCell<Vec<&'static str>>,
 }
 
 impl<'a> Service<'a> {
@@ -52,8 +52,8 @@ impl<'a> Service<'a> {
     pub(super) fn new(entry: &'a Entry, sections: &[&'a Yaml], report: &mut Report) -> Self {
         let (mut layers, mut is_partial) = (Vec::<&Yaml>::new(), false);
         for section in sections.iter().rev() {
-            let Some(own) = section.get(&entry.key) else { continue };
-            let mut next = Some(own).filter(|own| own.merge != Merge::Reset);
+            let Some(definition) = section.get(&entry.key) else { continue };
+            let mut next = Some(definition).filter(|definition| definition.merge != Merge::Reset);
             while let Some(layer) = next.take() {
                 layers.push(layer);
                 let Some(extends) = layer.get("extends") else { break };
@@ -62,15 +62,15 @@ impl<'a> Service<'a> {
                 next = base.filter(|base| !layers.iter().any(|layer| std::ptr::eq(*layer, *base)));
                 if next.is_none() {
                     let reason = "The import only follows it to another service in the same file.";
-                    report.not_understood(extends.line, "`extends`", reason);
+                    report.warn_ignored(extends.line, "`extends`", reason);
                     is_partial = true;
                 }
             }
-            if own.merge != Merge::Combine {
+            if definition.merge != Merge::Combine {
                 break;
             }
         }
-        Self { name: &entry.key, line: entry.line, layers, is_partial, read: RefCell::new(vec!["extends"]) }
+        Self { name: &entry.key, line: entry.line, layers, is_partial, read_keys: RefCell::new(vec!["extends"]) }
     }
 
     /// Returns a key's values, starting with the inherited ones. This doesn't count as reading the key.
@@ -87,7 +87,7 @@ impl<'a> Service<'a> {
 
     /// Reads a key's values, starting with the inherited ones.
     pub(super) fn values(&self, key: &'static str) -> Vec<&'a Yaml> {
-        let mut read = self.read.borrow_mut();
+        let mut read = self.read_keys.borrow_mut();
         if !read.contains(&key) {
             read.push(key);
         }
@@ -122,11 +122,11 @@ impl<'a> Service<'a> {
                 _ => "",
             };
             if !shape.is_empty() {
-                report.compose_rejects(*line, format!("`{key}` must be {shape}."), "");
+                report.warn_compose_rejects(*line, format!("`{key}` must be {shape}."), "");
             } else if !has_word(KEYS, key) && !key.starts_with("x-") && !report.is_full() {
-                let near = nearest(key, &KEYS.split(' ').collect::<Vec<_>>());
-                let help = near.map(|near| format!(" Did you mean `{near}`?")).unwrap_or_default();
-                report.compose_rejects(*line, format!("A service can't have the key `{key}`."), &help);
+                let suggestion = nearest(key, &KEYS.split(' ').collect::<Vec<_>>());
+                let help = suggestion.map(|suggestion| format!(" Did you mean `{suggestion}`?")).unwrap_or_default();
+                report.warn_compose_rejects(*line, format!("A service can't have the key `{key}`."), &help);
             }
         }
     }
@@ -135,16 +135,16 @@ impl<'a> Service<'a> {
     pub(super) fn report_unread(&self, report: &mut Report) {
         let mut unread: Vec<&Entry> = Vec::new();
         for entry in self.entries().filter(|entry| has_word(KEYS, &entry.key)) {
-            if !self.read.borrow().iter().any(|key| *key == entry.key) && unread.iter().all(|it| it.key != entry.key) {
+            if !self.read_keys.borrow().iter().any(|key| *key == entry.key) && unread.iter().all(|it| it.key != entry.key) {
                 unread.push(entry);
             }
         }
         if let Some(first) = unread.first() {
-            let keys = listed(unread.iter().map(|entry| &entry.key));
+            let keys = comma_separated(unread.iter().map(|entry| &entry.key));
             let reason = "The import uses a service's image, names, networks, ports, and environment.";
             report.note(first.line, format!("These keys have no effect in the simulation: {keys}."), reason, None);
         }
-        let read = self.read.borrow().clone();
+        let read = self.read_keys.borrow().clone();
         read.into_iter().flat_map(|key| self.peek(key)).for_each(|value| report_unset(value, report));
     }
 
@@ -164,15 +164,15 @@ impl<'a> Service<'a> {
         let (host, container) = (self.text("hostname"), self.text("container_name"));
         let networks = self.values("networks").into_iter().flat_map(Yaml::entries);
         let aliases = networks.flat_map(|it| [it.value.get("aliases"), it.value.get("ipv4_address")]).flatten();
-        let mut all = vec![&*host, self.name];
-        aliases.for_each(|aliases| all.extend(words(aliases)));
-        all.push(&container);
+        let mut candidates = vec![&*host, self.name];
+        aliases.for_each(|aliases| candidates.extend(words(aliases)));
+        candidates.push(&container);
         let mut names = Vec::new();
-        for name in all.into_iter().filter(|name| !name.is_empty()) {
-            if name.len() > 64 || !name.starts_with(|c: char| c.is_ascii_alphanumeric()) || !is_name(name) {
-                report.not_understood(self.line, &format!("The name `{name}`"), "It isn't a valid host name.");
+        for name in candidates.into_iter().filter(|name| !name.is_empty()) {
+            if name.len() > 64 || !name.starts_with(|c: char| c.is_ascii_alphanumeric()) || !is_valid_name(name) {
+                report.warn_ignored(self.line, &format!("The name `{name}`"), "It isn't a valid host name.");
             } else if names.len() == MAX_ADDRESSES {
-                report.over_limit(self.line, "names", MAX_ADDRESSES);
+                report.warn_over_limit(self.line, "names", MAX_ADDRESSES);
             } else if !names.contains(&name.into()) {
                 names.push(name.into());
             }
@@ -185,35 +185,35 @@ impl<'a> Service<'a> {
         let mut published: Vec<Port> = Vec::new();
         for item in self.values("ports").into_iter().flat_map(Yaml::items).filter(|item| !item.is_invalid) {
             let field = |key: &str| item.get(key).and_then(Yaml::text).unwrap_or_default();
-            let long =
+            let long_syntax =
                 || format!("{}:{}:{}/{}", field("host_ip"), field("published"), field("target"), field("protocol"));
-            let text = item.text().map_or_else(long, str::to_ascii_lowercase);
+            let text = item.text().map_or_else(long_syntax, str::to_ascii_lowercase);
             let (text, protocol) = text.split_once('/').unwrap_or((&text, ""));
             let mut parts = text.rsplitn(3, ':');
-            let (inner, on_host) = (parts.next().and_then(range), parts.next().filter(|it| !matches!(*it, "" | "0")));
+            let (container_port, host_port) = (parts.next().and_then(parse_port_range), parts.next().filter(|it| !matches!(*it, "" | "0")));
             let address = parts.next().filter(|address| *address != "0.0.0.0").unwrap_or_default();
             let is_address = address.chars().all(|c| c.is_ascii_hexdigit() || ".:[]".contains(c));
-            let ranges = match (inner.filter(|_| is_address), on_host.map(range)) {
+            let ranges = match (container_port.filter(|_| is_address), host_port.map(parse_port_range)) {
                 _ if !matches!(protocol, "" | "tcp") => continue,
-                (Some(inner), Some(Some(on_host))) if inner.len() == 1 || inner.len() == on_host.len() => {
-                    on_host.zip(inner)
+                (Some(container_port), Some(Some(host_port))) if container_port.len() == 1 || container_port.len() == host_port.len() => {
+                    host_port.zip(container_port)
                 }
-                (Some(inner), None) => {
+                (Some(container_port), None) => {
                     let message = format!("Docker assigns the host port for {}.", text.trim_matches(':'));
                     report.note(item.line, message, "The port changes on every start, and is 32768 or higher.", None);
-                    let first = CHOSEN_PORTS.start + ((self.line as usize * 8 + published.len()) % 1_900) as u16;
-                    (first..=u16::MAX).zip(inner)
+                    let first = EPHEMERAL_PORTS.start + ((self.line as usize * 8 + published.len()) % 1_900) as u16;
+                    (first..=u16::MAX).zip(container_port)
                 }
                 _ => {
                     let message = format!("Invalid port `{}`.", text.trim_start_matches(':'));
-                    report.compose_rejects(item.line, message, " Use the format \"9092:9092\".");
+                    report.warn_compose_rejects(item.line, message, " Use the format \"9092:9092\".");
                     continue;
                 }
             };
-            for (on_host, inner) in ranges {
-                let port = Port { address: address.to_owned(), on_host, inner };
+            for (host_port, container_port) in ranges {
+                let port = Port { address: address.to_owned(), host_port, container_port };
                 if published.len() == MAX_ADDRESSES {
-                    report.over_limit(item.line, "ports", MAX_ADDRESSES);
+                    report.warn_over_limit(item.line, "ports", MAX_ADDRESSES);
                     break;
                 } else if !published.contains(&port) {
                     published.push(port);
@@ -226,31 +226,31 @@ impl<'a> Service<'a> {
     /// Reads the environment from maps or lists of `NAME=value`. If a name repeats, the last value wins. A name without
     /// a value is taken from `variables`, or left out.
     pub(super) fn environment(&self, variables: super::Variables<'_>, report: &mut Report) -> Vec<Setting> {
-        let mut all: Vec<Setting> = Vec::new();
+        let mut settings: Vec<Setting> = Vec::new();
         for environment in self.values("environment") {
-            let of_map = environment.entries().iter().map(|it| (it.line, Some(&*it.key), &*it.value));
+            let map_entries = environment.entries().iter().map(|it| (it.line, Some(&*it.key), &*it.value));
             let items = if matches!(environment.value, Value::List(_)) { environment.items() } else { Vec::new() };
-            for (line, key, value) in of_map.chain(items.into_iter().map(|item| (item.line, None, item))) {
+            for (line, key, value) in map_entries.chain(items.into_iter().map(|item| (item.line, None, item))) {
                 let (name, text) = match (key, &value.value) {
                     (Some(key), Value::Text(_) | Value::Null) => (key, value.text()),
                     (None, Value::Text(text)) => text.split_once('=').map_or((&**text, None), |it| (it.0, Some(it.1))),
                     (None, _) if value.is_invalid => continue,
                     _ => {
                         let help = " Write `NAME: value` in a map, or `- NAME=value` in a list.";
-                        report.compose_rejects(line, "Invalid environment variable.".into(), help);
+                        report.warn_compose_rejects(line, "Invalid environment variable.".into(), help);
                         continue;
                     }
                 };
                 if key.is_none() && name.ends_with(' ') {
-                    report.compose_rejects(line, format!("There's a space after {}.", name.trim()), "");
+                    report.warn_compose_rejects(line, format!("There's a space after {}.", name.trim()), "");
                 }
                 let name = name.trim();
-                all.retain(|known| known.name != name);
+                settings.retain(|known| known.name != name);
                 let text = text.map(str::to_owned).or_else(|| variables(name)).filter(|_| value.merge != Merge::Reset);
-                all.extend(text.map(|value| Setting { name: name.to_owned(), value, line }));
+                settings.extend(text.map(|value| Setting { name: name.to_owned(), value, line }));
             }
         }
-        all
+        settings
     }
 }
 
@@ -272,7 +272,7 @@ fn report_unset(yaml: &Yaml, report: &mut Report) {
 }
 
 /// Parses `9092` or `9092-9094`.
-fn range(text: &str) -> Option<RangeInclusive<u16>> {
+fn parse_port_range(text: &str) -> Option<RangeInclusive<u16>> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     let (first, last): (u16, u16) = (first.parse().ok()?, last.parse().ok()?);
     (0 < first && first <= last).then_some(first..=last)

@@ -1,14 +1,14 @@
 //! Decides which settings, other than listeners, apply to the simulated node, and reports the rest.
 
-use super::listeners::{MAP, protocol};
+use super::listeners::{PROTOCOL_MAP, security_protocol};
 use super::node::{KAFKA_3, KAFKA_4, Node, Setting};
-use super::{Report, has_word, listed};
+use super::{Report, has_word, comma_separated};
 use crate::base::nearest;
 use crate::broker::{Listener, check_broker_config};
-use crate::cluster::config_defs::{broker_configs, file_config, is_built_for_brokers, topic_config, zookeeper_config};
+use crate::cluster::config_defs::{broker_configs, file_config, is_simulated_broker_config, topic_config, zookeeper_config};
 
 /// Configs for a node's identity and addresses. The script sets these with dedicated flags.
-const OF_THE_SET_UP: &str = "node.id broker.id broker.rack process.roles listeners advertised.listeners \
+const SETUP_CONFIGS: &str = "node.id broker.id broker.rack process.roles listeners advertised.listeners \
     inter.broker.listener.name security.inter.broker.protocol listener.security.protocol.map controller.listener.names \
     controller.quorum.voters controller.quorum.bootstrap.servers zookeeper.connect";
 
@@ -39,47 +39,47 @@ const REMOVED: [(&str, &str, &str); 7] = [
     ("3.0", "Use listeners and advertised.listeners instead.", "advertised.host.name advertised.port host.name port"),
 ];
 
-const PLAIN_USERS: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
+const PLAIN_JAAS_CONFIG: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
 
-fn removed(name: &str) -> Option<(&'static str, &'static str)> {
-    let fits = |known: &str| known == name || (known.ends_with('.') && name.starts_with(known));
-    REMOVED.iter().find(|(_, _, names)| names.split(' ').any(fits)).map(|(version, help, _)| (*version, *help))
+fn find_removal(name: &str) -> Option<(&'static str, &'static str)> {
+    let matches = |known: &str| known == name || (known.ends_with('.') && name.starts_with(known));
+    REMOVED.iter().find(|(_, _, names)| names.split(' ').any(matches)).map(|(version, help, _)| (*version, *help))
 }
 
 /// Returns `true` if `name` is a current or former broker config.
-pub(super) fn is_of_kafka(name: &str) -> bool {
-    file_config(name).is_some() || removed(name).is_some()
+pub(super) fn is_broker_config(name: &str) -> bool {
+    file_config(name).is_some() || find_removal(name).is_some()
 }
 
 /// Returns the configs to apply to the simulated node.
-pub(super) fn kept(
+pub(super) fn applied_configs(
     node: &Node,
     listeners: &[Listener],
     has_zookeeper: bool,
     report: &mut Report,
 ) -> Vec<(String, String)> {
-    let mut kept = logins(node, listeners, report);
-    let users = kept.last().map(|(_, users)| users.clone());
-    let mut idle: Vec<&Setting> = Vec::new();
+    let mut applied = sasl_configs(node, listeners, report);
+    let users = applied.last().map(|(_, users)| users.clone());
+    let mut ignored: Vec<&Setting> = Vec::new();
     for setting @ Setting { name, value, line } in &node.settings {
         let is_security = ["sasl.", "ssl.", "listener.name."].iter().any(|start| name.starts_with(start));
-        let exists = |version: &str| (1..if version == "4.0" { KAFKA_4 } else { KAFKA_3 }).contains(&node.version);
+        let predates = |version: &str| (1..if version == "4.0" { KAFKA_4 } else { KAFKA_3 }).contains(&node.version);
         if let Some(winner) = node.get(name).filter(|winner| *winner != setting) {
             report.note(*line, format!("{name} is also set on line {}.", winner.line), "That value wins.", None);
-        } else if name == "zookeeper.connect" && !has_zookeeper && exists("4.0") {
-            idle.push(setting);
+        } else if name == "zookeeper.connect" && !has_zookeeper && predates("4.0") {
+            ignored.push(setting);
         } else if name == "zookeeper.connect" && !has_zookeeper {
             let reason = "process.roles makes this a KRaft cluster, and KRaft doesn't use ZooKeeper.";
             report.warn(*line, "zookeeper.connect no longer exists.".into(), reason, Some("8.3"));
-        } else if has_word(OF_THE_SET_UP, name) {
+        } else if has_word(SETUP_CONFIGS, name) {
             continue;
         } else if let Some(key) = zookeeper_config(name).filter(|_| has_zookeeper) {
             match key.check(value) {
-                Ok(()) => kept.push((name.clone(), value.clone())),
-                Err(why) => refuse(setting, "3.9", &why, report),
+                Ok(()) => applied.push((name.clone(), value.clone())),
+                Err(error) => report_invalid_value(setting, "3.9", &error, report),
             }
-        } else if removed(name).is_some_and(|(version, _)| exists(version) || (has_zookeeper && version == "4.0")) {
-            idle.push(setting);
+        } else if find_removal(name).is_some_and(|(version, _)| predates(version) || (has_zookeeper && version == "4.0")) {
+            ignored.push(setting);
         } else if has_zookeeper && name == "authorizer.class.name" {
             report.note(
                 *line,
@@ -87,7 +87,7 @@ pub(super) fn kept(
                 "They're only simulated in KRaft mode.",
                 None,
             );
-        } else if let Some((version, help)) = removed(name) {
+        } else if let Some((version, help)) = find_removal(name) {
             let lesson = help.contains("ZooKeeper").then_some("8.3");
             report.warn(
                 *line,
@@ -102,57 +102,57 @@ pub(super) fn kept(
         } else if is_security || name.starts_with("confluent.") {
             let is_used =
                 users.as_ref().is_some_and(|it| it == value || (name == "sasl.enabled.mechanisms" && value == "PLAIN"));
-            idle.extend((!is_used).then_some(setting));
+            ignored.extend((!is_used).then_some(setting));
         } else if file_config(name).is_none() {
             // Finding a similar name is slow, so only do it for a warning that will be shown.
             let message = format!("{name} isn't a broker config.");
             let is_shown = !report.is_full() && report.warnings.iter().all(|known| known.message != message);
-            report.warn(*line, message, &if is_shown { instead_of(name) } else { String::new() }, None);
-        } else if let Err(why) = check_broker_config(name, value) {
-            refuse(setting, "4.1", &why, report);
+            report.warn(*line, message, &if is_shown { unknown_config_advice(name) } else { String::new() }, None);
+        } else if let Err(error) = check_broker_config(name, value) {
+            report_invalid_value(setting, "4.1", &error, report);
         } else if name == "authorizer.class.name" && !node.value("super.users").contains("User:ANONYMOUS") {
             let reason = "Simulated nodes connect to each other as User:ANONYMOUS. Add that principal to super.users to \
              try ACLs.";
             report.note(*line, "ACLs are disabled in the simulation.".into(), reason, None);
-        } else if is_built_for_brokers(name) {
-            kept.push((name.clone(), value.clone()));
+        } else if is_simulated_broker_config(name) {
+            applied.push((name.clone(), value.clone()));
         } else {
-            idle.push(setting);
+            ignored.push(setting);
         }
     }
-    if let Some(first) = idle.first() {
-        let names = listed(idle.iter().map(|setting| &setting.name));
+    if let Some(first) = ignored.first() {
+        let names = comma_separated(ignored.iter().map(|setting| &setting.name));
         let reason = "They configure threads, security, tools, or features that aren't simulated.";
         report.note(first.line, format!("These configs have no effect in the simulation: {names}."), reason, None);
     }
-    kept
+    applied
 }
 
-fn refuse(Setting { name, line, .. }: &Setting, version: &str, why: &str, report: &mut Report) {
-    let reason = format!("{}. The node won't start. The simulation ignores this setting.", why.trim_end_matches('.'));
+fn report_invalid_value(Setting { name, line, .. }: &Setting, version: &str, error: &str, report: &mut Report) {
+    let reason = format!("{}. The node won't start. The simulation ignores this setting.", error.trim_end_matches('.'));
     report.warn(*line, format!("Kafka {version} rejects this value for {name}."), &reason, None);
 }
 
 /// Explains that an unknown broker config is ignored, and suggests what the user may have meant.
-fn instead_of(name: &str) -> String {
+fn unknown_config_advice(name: &str) -> String {
     let names: Vec<&str> = broker_configs().iter().map(|key| key.name).collect();
     let with_log = format!("log.{name}");
     let help = match nearest(name, &names) {
         _ if file_config(&with_log).is_some() => format!(" Did you mean {with_log}?"),
         _ if topic_config(name).is_some() => " It's a topic config.".to_owned(),
-        Some(near) => format!(" Did you mean {near}?"),
+        Some(suggestion) => format!(" Did you mean {suggestion}?"),
         None => String::new(),
     };
     format!("Brokers ignore it.{help}")
 }
 
 /// Returns the configs that make gateway clients authenticate, if the file defines SASL/PLAIN users.
-fn logins(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec<(String, String)> {
-    let secured = listeners.iter().filter_map(|it| Some((&it.name, protocol(node, &it.name)?)));
+fn sasl_configs(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec<(String, String)> {
+    let secured = listeners.iter().filter_map(|it| Some((&it.name, security_protocol(node, &it.name)?)));
     let secured: Vec<_> = secured.filter(|(_, protocol)| protocol != "PLAINTEXT").collect();
     let users = secured.iter().filter(|(_, protocol)| protocol == "SASL_PLAINTEXT").find_map(|(name, _)| {
-        let found = node.of_listener(name, "plain.sasl.jaas.config")?;
-        check_broker_config(PLAIN_USERS, &found.value).is_ok().then_some(&found.value)
+        let found = node.listener_setting(name, "plain.sasl.jaas.config")?;
+        check_broker_config(PLAIN_JAAS_CONFIG, &found.value).is_ok().then_some(&found.value)
     });
     let users =
         users.filter(|_| secured.len() == listeners.len() || secured.iter().any(|it| *it.0 != listeners[0].name));
@@ -164,9 +164,9 @@ fn logins(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec<(Stri
                  listener's plain.sasl.jaas.config."
             }
         };
-        report.note(node.line_of(MAP), format!("Listener {name} uses {protocol}."), reason, None);
+        report.note(node.line_of(PROTOCOL_MAP), format!("Listener {name} uses {protocol}."), reason, None);
     }
     let configs =
-        |users: &String| vec![("sasl.enabled.mechanisms".into(), "PLAIN".into()), (PLAIN_USERS.into(), users.clone())];
+        |users: &String| vec![("sasl.enabled.mechanisms".into(), "PLAIN".into()), (PLAIN_JAAS_CONFIG.into(), users.clone())];
     users.map(configs).unwrap_or_default()
 }

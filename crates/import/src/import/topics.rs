@@ -1,7 +1,7 @@
 //! Finds the topics that a Compose file creates, either with a variable such as `KAFKA_CREATE_TOPICS` or by
 //! running `kafka-topics --create`.
 
-use super::listeners::is_name;
+use super::listeners::is_valid_name;
 use super::node::Setting;
 use super::{MAX_ITEMS, Report, has_word};
 
@@ -28,9 +28,9 @@ impl Topic {
             Some(text) => text.trim().parse().ok().filter(|n| (1..=MAX_PARTITIONS).contains(n)).map(Some),
         };
         let (partitions, replication_factor) = (number(numbers[0])?, number(numbers[1])?);
-        let is_plain = |config: &String| config.contains('=') && is_name(&config.replace(['=', ','], ""));
-        let is_right = is_name(name) && !name.starts_with('-') && configs.iter().all(is_plain);
-        is_right.then(|| Self {
+        let is_plain = |config: &String| config.contains('=') && is_valid_name(&config.replace(['=', ','], ""));
+        let is_valid = is_valid_name(name) && !name.starts_with('-') && configs.iter().all(is_plain);
+        is_valid.then(|| Self {
             line,
             host: host.to_owned(),
             name: name.to_owned(),
@@ -51,11 +51,11 @@ impl Topic {
 }
 
 fn add(topic: Topic, topics: &mut Vec<Topic>, report: &mut Report) {
-    if topics.len() < MAX_ITEMS { topics.push(topic) } else { report.over_limit(topic.line, "topics", MAX_ITEMS) }
+    if topics.len() < MAX_ITEMS { topics.push(topic) } else { report.warn_over_limit(topic.line, "topics", MAX_ITEMS) }
 }
 
 /// Collects the topics from a variable such as `KAFKA_CREATE_TOPICS: "orders:3:1,prices:1:1:compact"`.
-pub(super) fn of_variable(
+pub(super) fn collect_from_variable(
     variable: &Setting,
     separator: &str,
     host: &str,
@@ -70,14 +70,14 @@ pub(super) fn of_variable(
         match Topic::new(*line, host, name, numbers, parts.map(|policy| format!("cleanup.policy={policy}")).collect()) {
             Some(topic) => add(topic, topics, report),
             None => {
-                report.not_understood(*line, &format!("Topic `{text}`"), "Use the format NAME:PARTITIONS:REPLICAS.")
+                report.warn_ignored(*line, &format!("Topic `{text}`"), "Use the format NAME:PARTITIONS:REPLICAS.")
             }
         }
     }
 }
 
 /// Collects the topics from each `kafka-topics --create` in a shell command.
-pub(super) fn of_command(command: &str, line: u32, topics: &mut Vec<Topic>, report: &mut Report) {
+pub(super) fn collect_from_command(command: &str, line: u32, topics: &mut Vec<Topic>, report: &mut Report) {
     let command = command.replace("\\\n", " ");
     for call in command.split("kafka-topics").skip(1) {
         let call = call.split(['\n', ';', '&', '|']).next().unwrap_or(call);
@@ -95,7 +95,7 @@ pub(super) fn of_command(command: &str, line: u32, topics: &mut Vec<Topic>, repo
         let known = "--create --topic --partitions --replication-factor --config --if-not-exists --bootstrap-server \
             --zookeeper --command-config";
         for flag in words.iter().filter(|word| word.starts_with("--") && !has_word(known, word)) {
-            report.not_understood(
+            report.warn_ignored(
                 line,
                 &format!("`{flag}`"),
                 "The import only uses a topic's name, counts, and configs.",
@@ -104,7 +104,7 @@ pub(super) fn of_command(command: &str, line: u32, topics: &mut Vec<Topic>, repo
         let host = values("--bootstrap-server").next().and_then(|it| it.split(':').next()).unwrap_or_default();
         match Topic::new(line, host, values("--topic").next().unwrap_or_default(), numbers, configs) {
             Some(topic) => add(topic, topics, report),
-            None => report.not_understood(
+            None => report.warn_ignored(
                 line,
                 "A kafka-topics command",
                 "The import doesn't run a shell, so use literal values.",

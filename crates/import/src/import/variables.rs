@@ -27,9 +27,9 @@ pub fn variables_error(text: &str) -> Option<Error> {
 }
 
 fn read(text: &str, environment: Variables<'_>, error: &mut Option<Error>) -> Vec<(String, String)> {
-    let text = super::plain(text);
-    let (mut all, mut rest, mut size) = (Vec::<(String, String)>::new(), text.trim_start(), 0);
-    while !rest.is_empty() && all.len() < 10 * super::MAX_ITEMS && size < super::MAX_EXPANDED {
+    let text = super::without_code_fences(text);
+    let (mut variables, mut rest, mut size) = (Vec::<(String, String)>::new(), text.trim_start(), 0);
+    while !rest.is_empty() && variables.len() < 10 * super::MAX_ITEMS && size < super::MAX_EXPANDED_BYTES {
         let (line, mut after) = rest.split_once('\n').unwrap_or((rest, ""));
         let mut reject = |message: String| {
             let line = || text[..text.len() - rest.len()].matches('\n').count() as u32 + 1;
@@ -44,25 +44,25 @@ fn read(text: &str, environment: Variables<'_>, error: &mut Option<Error>) -> Ve
         }
         if let Some((_, value)) = line.split_once(['=', ':']).filter(|_| !line.starts_with('#')) {
             let value = value.trim_start();
-            let (template, end) = quoted(&rest[line.len() - value.len()..]).unwrap_or_else(|| {
+            let (template, end) = parse_quoted(&rest[line.len() - value.len()..]).unwrap_or_else(|| {
                 if value.starts_with(['"', '\'']) {
                     reject(format!("missing closing quote in the value of {name}"));
                 }
                 (value.split(" #").next().unwrap_or(value).trim_end().to_owned(), after)
             });
             after = end;
-            let known = |name: &str| environment(name).or_else(|| Some(all.iter().rfind(|it| it.0 == name)?.1.clone()));
-            let value = expand(&template, &known, &mut Vec::new(), 0).unwrap_or_default();
+            let lookup = |name: &str| environment(name).or_else(|| Some(variables.iter().rfind(|it| it.0 == name)?.1.clone()));
+            let value = expand(&template, &lookup, &mut Vec::new(), 0).unwrap_or_default();
             size += value.len();
-            all.push((name.to_owned(), value));
+            variables.push((name.to_owned(), value));
         }
         rest = after.trim_start();
     }
-    all
+    variables
 }
 
 /// Parses a quoted value, which can span lines. Returns it as input for [`expand`], along with the text after it.
-fn quoted(text: &str) -> Option<(String, &str)> {
+fn parse_quoted(text: &str) -> Option<(String, &str)> {
     let mut chars = text.chars();
     let quote = chars.next().filter(|c| matches!(c, '"' | '\''))?;
     let mut value = String::new();
@@ -101,7 +101,7 @@ pub(super) fn expand(
         (expression, rest) = match after.strip_prefix('{') {
             Some(inner) => {
                 let end =
-                    closing(inner).filter(|_| name_length(inner) > 0 && depth <= MAX_DEPTH).ok_or_else(invalid)?;
+                    find_closing_brace(inner).filter(|_| name_length(inner) > 0 && depth <= MAX_DEPTH).ok_or_else(invalid)?;
                 (&inner[..end], &inner[end + 1..])
             }
             None => after.split_at(name_length(after)),
@@ -120,13 +120,13 @@ pub(super) fn expand(
             }
             (Some(("+", _)), None) => {}
             (Some(("?", "")), None) => return Err(format!("Required variable {name} isn't set.")),
-            (Some(("?", why)), None) => return Err(format!("Required variable {name} isn't set: {why}.")),
+            (Some(("?", reason)), None) => return Err(format!("Required variable {name} isn't set: {reason}.")),
             (Some(("-" | "?", _)), Some(value)) => out.push_str(&value),
             _ if !operator.is_empty() => return Err(invalid()),
             (_, Some(value)) => out.push_str(&value),
             (_, None) => unset.push(name.to_owned()),
         }
-        if out.len() > super::MAX_EXPANDED {
+        if out.len() > super::MAX_EXPANDED_BYTES {
             break;
         }
     }
@@ -141,7 +141,7 @@ fn name_length(text: &str) -> usize {
 }
 
 /// Finds the `}` that matches a `{` just before `text`.
-fn closing(text: &str) -> Option<usize> {
+fn find_closing_brace(text: &str) -> Option<usize> {
     let mut open = 1;
     text.bytes().position(|byte| {
         open += i32::from(byte == b'{') - i32::from(byte == b'}');

@@ -4,7 +4,7 @@
 //! Aliases share their anchor's node, and count toward a limit on the expanded size, which bounds all later work.
 
 use super::variables::{Variables, expand};
-use super::{MAX_EXPANDED, MAX_ITEMS, Report, error, too_large};
+use super::{MAX_EXPANDED_BYTES, MAX_ITEMS, Report, error, too_large};
 use crate::script::{Error, Position};
 use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
 use std::rc::Rc;
@@ -91,14 +91,14 @@ impl Yaml {
 /// Parses the YAML documents in `text`. There is always at least one.
 pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) -> Result<Vec<Rc<Yaml>>, Error> {
     let mut attempt = |text: String| {
-        let mut found = Report::default();
-        let documents = parse_leniently(text, variables, &mut found)?;
-        report.warnings.extend(found.warnings);
+        let mut attempt_report = Report::default();
+        let documents = parse_leniently(text, variables, &mut attempt_report)?;
+        report.warnings.extend(attempt_report.warnings);
         Ok::<_, Error>(documents)
     };
-    let is_odd = |line: &str| line.chars().take_while(|c| c.is_whitespace()).any(|c| c != ' ');
-    let odd = text.lines().position(|line| is_odd(line) && !line.trim().is_empty() && !line.trim().starts_with('#'));
-    let Some(index) = odd else { return attempt(with_blanks(text, 8)) };
+    let has_odd_indent = |line: &str| line.chars().take_while(|c| c.is_whitespace()).any(|c| c != ' ');
+    let first_odd_line = text.lines().position(|line| has_odd_indent(line) && !line.trim().is_empty() && !line.trim().starts_with('#'));
+    let Some(index) = first_odd_line else { return attempt(with_plain_spaces(text, 8)) };
     // Tabs are valid inside a multiline string.
     if !text.contains('\u{a0}')
         && let Ok(documents) = attempt(text.to_owned())
@@ -106,7 +106,7 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
         return Ok(documents);
     }
     // The author's tab width is unknown, but most files that mix tabs and spaces only parse with the right one.
-    let mut with_tab = |width: usize| attempt(with_blanks(text, width));
+    let mut with_tab = |width: usize| attempt(with_plain_spaces(text, width));
     let documents = with_tab(8).or_else(|first| with_tab(4).or_else(|_| with_tab(2)).map_err(|_| first))?;
     let reason = "YAML requires plain spaces, so Docker Compose may reject the file. The import treats them as spaces.";
     report.warn(index as u32 + 1, "Lines are indented with tabs or non-breaking spaces.".into(), reason, None);
@@ -114,11 +114,11 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
 }
 
 /// Replaces tabs and non-breaking spaces with plain spaces.
-fn with_blanks(text: &str, tab: usize) -> String {
+fn with_plain_spaces(text: &str, tab_width: usize) -> String {
     let mut out = String::with_capacity(text.len());
     for line in text.lines() {
         let rest = line.trim_start();
-        let step = |width: usize, c: char| if c == '\t' { (width / tab + 1) * tab } else { width + 1 };
+        let step = |width: usize, c: char| if c == '\t' { (width / tab_width + 1) * tab_width } else { width + 1 };
         out.extend(std::iter::repeat_n(' ', line[..line.len() - rest.len()].chars().fold(0, step)));
         out.push_str(&rest.replace(['\t', '\u{a0}'], " "));
         out.push('\n');
@@ -131,21 +131,21 @@ fn parse_leniently(mut text: String, variables: Variables<'_>, report: &mut Repo
     let mut work = 0;
     loop {
         *report = Report::default();
-        let wrong = match parse(&text, variables, report, &mut work) {
-            Err(wrong) if work < 2 * MAX_EXPANDED => wrong,
+        let parse_error = match parse(&text, variables, report, &mut work) {
+            Err(parse_error) if work < 2 * MAX_EXPANDED_BYTES => parse_error,
             result => return result,
         };
         work += text.len();
-        text = repaired(&text, &wrong).ok_or(wrong)?;
+        text = repaired(&text, &parse_error).ok_or(parse_error)?;
     }
 }
 
 /// Returns `text` with the cause of an error removed, without changing its meaning or its line numbers.
-fn repaired(text: &str, wrong: &Error) -> Option<String> {
+fn repaired(text: &str, parse_error: &Error) -> Option<String> {
     const INDENT: &str = "                ";
-    let start: usize = text.split_inclusive('\n').take((wrong.line as usize).saturating_sub(1)).map(str::len).sum();
-    let (before, rest) = text.split_at(start + text[start..].char_indices().nth(wrong.column as usize - 1)?.0);
-    let has = |part: &str| wrong.message.contains(part);
+    let start: usize = text.split_inclusive('\n').take((parse_error.line as usize).saturating_sub(1)).map(str::len).sum();
+    let (before, rest) = text.split_at(start + text[start..].char_indices().nth(parse_error.column as usize - 1)?.0);
+    let has = |part: &str| parse_error.message.contains(part);
     Some(if has("indentation in quoted") {
         // Indent the rest of the string. A doubled quote closes it and opens it again.
         let (quote, mut is_open, mut is_escaped) = (rest.chars().next()?, false, false);
@@ -168,7 +168,7 @@ fn repaired(text: &str, wrong: &Error) -> Option<String> {
 }
 
 /// A list or map that is still being parsed.
-struct Open {
+struct OpenCollection {
     line: u32,
     anchor: usize,
     merge: Merge,
@@ -186,12 +186,12 @@ fn merge_of(tag: Option<&Tag>) -> Merge {
 
 /// Parses standard YAML, and adds the size of each node to `work`.
 fn parse(text: &str, variables: Variables<'_>, report: &mut Report, work: &mut usize) -> Result<Vec<Rc<Yaml>>, Error> {
-    let (mut open, mut anchors) = (Vec::<Open>::new(), Vec::<Option<Rc<Yaml>>>::new());
-    let (mut documents, limit) = (Vec::new(), *work + MAX_EXPANDED);
+    let (mut open, mut anchors) = (Vec::<OpenCollection>::new(), Vec::<Option<Rc<Yaml>>>::new());
+    let (mut documents, limit) = (Vec::new(), *work + MAX_EXPANDED_BYTES);
     for event in Parser::new_from_str(text) {
-        let (event, span) = event.map_err(|wrong| {
-            let at = Position { line: wrong.marker().line() as u32, column: wrong.marker().col() as u32 + 1 };
-            Error::new(at, format!("invalid YAML: {}", wrong.info()))
+        let (event, span) = event.map_err(|parse_error| {
+            let at = Position { line: parse_error.marker().line() as u32, column: parse_error.marker().col() as u32 + 1 };
+            Error::new(at, format!("invalid YAML: {}", parse_error.info()))
         })?;
         let line = span.start.line() as u32;
         let (node, anchor) = match &event {
@@ -203,9 +203,9 @@ fn parse(text: &str, variables: Variables<'_>, report: &mut Report, work: &mut u
                     "" | "~" | "null" | "Null" | "NULL" if is_typed => Value::Null,
                     text if is_key => Value::Text(text.to_owned()),
                     text => match expand(text, variables, &mut node.unset, 0) {
-                        Ok(expanded) => Value::Text(typed(text).filter(|_| is_typed).unwrap_or(expanded)),
+                        Ok(expanded) => Value::Text(normalize_scalar(text).filter(|_| is_typed).unwrap_or(expanded)),
                         Err(message) => {
-                            report.compose_rejects(line, message, "");
+                            report.warn_compose_rejects(line, message, "");
                             node.is_invalid = true;
                             Value::Null
                         }
@@ -223,18 +223,18 @@ fn parse(text: &str, variables: Variables<'_>, report: &mut Report, work: &mut u
             }
             Event::SequenceStart(anchor, tag) | Event::MappingStart(anchor, tag) => {
                 let (merge, is_map) = (merge_of(tag.as_deref()), matches!(event, Event::MappingStart(..)));
-                open.push(Open { line, anchor: *anchor, merge, is_map, children: Vec::new() });
+                open.push(OpenCollection { line, anchor: *anchor, merge, is_map, children: Vec::new() });
                 continue;
             }
             Event::SequenceEnd | Event::MappingEnd => {
-                let Some(Open { line, anchor, merge, is_map, children }) = open.pop() else { continue };
+                let Some(OpenCollection { line, anchor, merge, is_map, children }) = open.pop() else { continue };
                 let depth = 1 + children.iter().map(|child| child.depth).max().unwrap_or(0);
                 if depth > MAX_DEPTH {
                     return Err(error(line, format!("cannot nest lists and maps more than {MAX_DEPTH} levels deep")));
                 }
                 let size = NODE_SIZE + children.iter().map(|child| child.size).sum::<usize>();
                 let value = match is_map {
-                    true => entries(&children, report).map(Value::Map),
+                    true => build_map(&children, report).map(Value::Map),
                     false => (children.len() <= MAX_ITEMS).then_some(Value::List(children)),
                 };
                 let too_long = || error(line, format!("cannot import a list or map with more than {MAX_ITEMS} items"));
@@ -261,7 +261,7 @@ fn parse(text: &str, variables: Variables<'_>, report: &mut Report, work: &mut u
 }
 
 /// Returns an unquoted number or Boolean as Compose prints it. For example, `010` is 8, and `1.0` is 1.
-fn typed(text: &str) -> Option<String> {
+fn normalize_scalar(text: &str) -> Option<String> {
     if matches!(text, "True" | "TRUE" | "False" | "FALSE") {
         return Some(text.to_ascii_lowercase());
     }
@@ -273,8 +273,8 @@ fn typed(text: &str) -> Option<String> {
     let sign = if plain.starts_with('-') { "-" } else { "" };
     let radixes = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)];
     let (rest, radix) = radixes.into_iter().find_map(|(prefix, radix)| Some((digits.strip_prefix(prefix)?, radix)))?;
-    if let Ok(whole) = u64::from_str_radix(rest, radix) {
-        return Some(format!("{sign}{whole}"));
+    if let Ok(integer) = u64::from_str_radix(rest, radix) {
+        return Some(format!("{sign}{integer}"));
     }
     let number = digits.parse::<f64>().ok().filter(|number| number.is_finite())?;
     let scientific = format!("{number:e}");
@@ -287,20 +287,20 @@ fn typed(text: &str) -> Option<String> {
 
 /// Builds a map from alternating keys and values. Its own entries take precedence over those merged with `<<`. Returns
 /// `None` if there are too many.
-fn entries(children: &[Rc<Yaml>], report: &mut Report) -> Option<Vec<Entry>> {
+fn build_map(children: &[Rc<Yaml>], report: &mut Report) -> Option<Vec<Entry>> {
     let (mut own, mut merged) = (Vec::<Entry>::new(), Vec::new());
     if children.len() > 2 * MAX_ITEMS {
         return None;
     }
     for [key, value] in children.as_chunks().0 {
         let Some(text) = key.text() else {
-            report.not_understood(key.line, "A key that isn't a string", "Compose keys must be plain names.");
+            report.warn_ignored(key.line, "A key that isn't a string", "Compose keys must be plain names.");
             continue;
         };
         if let Some(index) = own.iter().position(|entry| entry.key == text) {
             let message = format!("`{text}` is already defined on line {}.", own.remove(index).line);
             let help = if text == "<<" { " Write `<<: [*a, *b]`." } else { " The import uses the last one." };
-            report.compose_rejects(key.line, message, help);
+            report.warn_compose_rejects(key.line, message, help);
         }
         if text == "<<" {
             merged.extend(value.items().into_iter().map(Yaml::entries));

@@ -3,22 +3,23 @@
 //! Recent events come first, then waits, then ongoing problems, and finally a summary of a healthy cluster. Captions
 //! are for people who have never seen Kafka, but they use Kafka's own terms. Tests limit each sentence to 15 words.
 
-mod calm;
+mod steady_state;
 mod challenge;
-mod news;
-mod telling;
+mod events;
+mod captioner;
 mod waiting;
-mod words;
+mod phrases;
 mod zookeeper;
 
 pub use challenge::latest_event;
-pub use telling::Captioner;
-pub(crate) use words::{is_internal, name, seconds};
+pub use captioner::Captioner;
+pub(crate) use phrases::is_internal;
+pub use phrases::{format_seconds, name};
 
 use crate::base::SimTime;
 use crate::scene::{Scene, Wait};
 use crate::stage::Selection;
-use crate::timeline::{Chronicle, Mark};
+use crate::timeline::{TimelineLog, Mark};
 
 /// A caption. Backticks mark the names of topics, clients, and settings, and asterisks mark what is new.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -65,17 +66,17 @@ pub struct CaptionContext<'a> {
     /// The time being shown.
     pub at: SimTime,
     /// When the past is being shown, this also contains events after `at`.
-    pub chronicle: &'a Chronicle,
+    pub timeline: &'a TimelineLog,
     pub waits: &'a [Wait],
     /// The marks that were just reached.
-    pub news: &'a [Mark],
+    pub notable_events: &'a [Mark],
 }
 
 /// The minimum time that a caption is shown, in milliseconds.
-const LEAST_MS: f64 = 1_500.0;
+const MIN_DISPLAY_MS: f64 = 1_500.0;
 
 /// The reading time per word, in milliseconds.
-const WORD_MS: f64 = 220.0;
+const MS_PER_WORD: f64 = 220.0;
 
 impl Caption {
     fn new(weight: CaptionWeight, headline: impl Into<String>, detail: impl Into<String>) -> Self {
@@ -88,7 +89,7 @@ impl Caption {
 
     /// Returns the time needed to read the caption, in milliseconds.
     pub fn reading_ms(&self) -> f64 {
-        LEAST_MS.max(self.plain().split_whitespace().count() as f64 * WORD_MS)
+        MIN_DISPLAY_MS.max(self.plain().split_whitespace().count() as f64 * MS_PER_WORD)
     }
 
     /// Returns both sentences without markup.
@@ -102,7 +103,7 @@ pub fn pieces(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
     let strong = text.split('*').enumerate();
     strong.flat_map(|(n, part)| {
         let parts = if n % 2 == 1 { vec![CaptionSpan::New(part)] } else { names(part).collect() };
-        parts.into_iter().filter(|words| !matches!(words, CaptionSpan::Plain("") | CaptionSpan::New("")))
+        parts.into_iter().filter(|span| !matches!(span, CaptionSpan::Plain("") | CaptionSpan::New("")))
     })
 }
 
@@ -113,7 +114,7 @@ pub fn names(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
 }
 
 /// Returns the caption for the current moment.
-pub fn caption(now: &CaptionContext<'_>) -> Caption {
-    let lasting = || calm::state(now).unwrap_or_else(|| calm::calm(now));
-    news::news(now).or_else(|| waiting::wait(now)).unwrap_or_else(lasting)
+pub fn caption(context: &CaptionContext<'_>) -> Caption {
+    let steady_state = || steady_state::ongoing_problem(context).unwrap_or_else(|| steady_state::healthy_summary(context));
+    events::event_caption(context).or_else(|| waiting::wait_caption(context)).unwrap_or_else(steady_state)
 }

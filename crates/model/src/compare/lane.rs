@@ -4,7 +4,7 @@ use super::pair::Comparison;
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use crate::presentation::Subject;
 use crate::scene::Scene;
-use crate::timeline::{Chronicle, Mark, MarkGroup, MarkKind, marks, ticks};
+use crate::timeline::{TimelineLog, Mark, MarkGroup, MarkKind, group_marks, ticks};
 
 /// One side's lane. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -17,13 +17,13 @@ pub struct PairLane {
 }
 
 /// Writes less than this many pixels apart are drawn as one.
-const CLOSE: f64 = 9.0;
+const MIN_WRITE_GAP_PX: f64 = 9.0;
 
 /// A producer counts as steady after this many writes.
-const STEADY: usize = 6;
+const MIN_STEADY_WRITES: usize = 6;
 
 /// A write can be this late without counting as an outage.
-const LATE: SimDuration = SimDuration::from_secs(1);
+const WRITE_DELAY_TOLERANCE: SimDuration = SimDuration::from_secs(1);
 
 impl Comparison {
     /// Returns the position on the timeline of a time in microseconds.
@@ -43,58 +43,58 @@ impl Comparison {
         shown.map(|(x, label)| (self.place(x * end), label)).collect()
     }
 
-    /// Lays out the lane of a side whose history ends at `end` with the scene `last`.
+    /// Lays out the lane of a side whose history ends at `end` with the scene `final_scene`.
     pub(crate) fn lane(
         &self,
-        chronicle: &Chronicle,
-        (last, end): (&Scene, SimTime),
+        timeline: &TimelineLog,
+        (final_scene, end): (&Scene, SimTime),
         subject: Option<&Subject>,
         width: f64,
     ) -> PairLane {
-        let place = |at: SimTime| self.place(at.0 as f64);
+        let position = |at: SimTime| self.place(at.0 as f64);
         let shown: Vec<Mark> =
-            chronicle.marks().iter().filter(|it| it.at >= self.from && !it.is_internal()).cloned().collect();
+            timeline.marks().iter().filter(|it| it.at >= self.from && !it.is_internal()).cloned().collect();
         // These marks have no count, so they can be closer together than the sandbox's.
-        let mut marks = marks(&shown, self.span(), width * 1.5);
-        marks.iter_mut().for_each(|group| group.x = place(group.at));
+        let mut marks = group_marks(&shown, self.span(), width * 1.5);
+        marks.iter_mut().for_each(|group| group.x = position(group.at));
         let is_shown = |tp: &TopicPartition| match subject {
             Some(Subject::Partition(shown)) => shown == tp,
             Some(Subject::Topic(topic)) => *topic == tp.topic,
             Some(Subject::Group(_)) | None => true,
         };
-        let all = chronicle.writes().iter().filter(|(tp, _)| is_shown(tp)).flat_map(|(_, writes)| writes);
-        let mut writes: Vec<f64> = all.filter(|it| it.at >= self.from).map(|it| place(it.at)).collect();
+        let shown_writes = timeline.writes().iter().filter(|(tp, _)| is_shown(tp)).flat_map(|(_, writes)| writes);
+        let mut writes: Vec<f64> = shown_writes.filter(|it| it.at >= self.from).map(|it| position(it.at)).collect();
         writes.order_by(f64::total_cmp);
-        writes.dedup_by(|next, last| (*next - *last) * width < CLOSE);
+        writes.dedup_by(|next, last| (*next - *last) * width < MIN_WRITE_GAP_PX);
         let outages =
-            if let Some(Subject::Partition(tp)) = subject { outages(chronicle, last, tp, end) } else { Vec::new() };
+            if let Some(Subject::Partition(tp)) = subject { outages(timeline, final_scene, tp, end) } else { Vec::new() };
         let outages = outages.into_iter().filter(|(_, to)| *to > self.from);
-        PairLane { marks, writes, outages: outages.map(|(from, to)| (place(from), place(to))).collect() }
+        PairLane { marks, writes, outages: outages.map(|(from, to)| (position(from), position(to))).collect() }
     }
 }
 
 /// Returns the periods when a producer was trying to write to a partition, but nothing was written. The last period can
-/// extend to `end`, where the scene is `last`.
-pub fn outages(chronicle: &Chronicle, last: &Scene, tp: &TopicPartition, end: SimTime) -> Vec<(SimTime, SimTime)> {
-    let writes = chronicle.writes();
+/// extend to `end`, where the scene is `final_scene`.
+pub fn outages(timeline: &TimelineLog, final_scene: &Scene, tp: &TopicPartition, end: SimTime) -> Vec<(SimTime, SimTime)> {
+    let writes = timeline.writes();
     // The time of a steady producer's last write, if its next write is overdue at `at`.
     let overdue = |at: SimTime| {
         let (last, usual) = writes.rhythm(tp, at + SimDuration(1))?;
-        let is_steady = writes.of(tp).get(STEADY).is_some_and(|write| write.at <= last);
-        (is_steady && at.since(last) > usual * 2 + LATE).then_some(last)
+        let is_steady = writes.of(tp).get(MIN_STEADY_WRITES).is_some_and(|write| write.at <= last);
+        (is_steady && at.since(last) > usual * 2 + WRITE_DELAY_TOLERANCE).then_some(last)
     };
     // The chronicle measures an outage from the crash, but writes may have stopped earlier.
-    let mut all: Vec<_> = chronicle.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
-    let waiting = last.producers.values().filter_map(|it| it.oldest.as_ref()).filter(|(of, _)| of == tp);
+    let mut periods: Vec<_> = timeline.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
+    let waiting = final_scene.producers.values().filter_map(|it| it.oldest.as_ref()).filter(|(waiting_tp, _)| waiting_tp == tp);
     if let Some(since) = waiting.map(|(_, wait)| wait.since).min() {
         let from = overdue(end).unwrap_or(writes.of(tp).last().map_or(since, |write| since.max(write.at)));
-        all.extend((end.since(from) > LATE * 2).then_some((from, end)));
+        periods.extend((end.since(from) > WRITE_DELAY_TOLERANCE * 2).then_some((from, end)));
     }
     // The gap between the last write and the fault that follows it isn't part of the outage.
-    for (from, to) in &mut all {
-        let faults = chronicle.marks().iter().filter(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+    for (from, to) in &mut periods {
+        let faults = timeline.marks().iter().filter(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
         let first = faults.map(|mark| mark.at).find(|at| (*from..*to).contains(at));
         *from = first.filter(|at| overdue(*at).is_none()).unwrap_or(*from);
     }
-    all
+    periods
 }

@@ -5,7 +5,7 @@ use crate::playback::{Frame, Position, SeekResult};
 use crate::presentation::Subject;
 use crate::scene::{Scene, Tone};
 use crate::stage::Selection;
-use crate::timeline::{Chapter, MarkKind};
+use crate::timeline::{TimelineDelta, MarkKind};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub enum PairRequest {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum PairResponse {
     /// The comparison, each side's scene, position, and full history, and the typical network latency.
-    Opened(Box<Comparison>, Vec<(Scene, Position, Chapter)>, SimDuration),
+    Opened(Box<Comparison>, Vec<(Scene, Position, TimelineDelta)>, SimDuration),
     /// Both sides reached this time. Each has the result of its seek, if any, the frames since then, and its position.
     Moved(SimTime, Vec<(Option<SeekResult>, Vec<Frame>, Position)>),
     /// A sentence that explains why the two can't be compared.

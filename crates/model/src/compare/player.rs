@@ -4,19 +4,19 @@ use super::lane::PairLane;
 use super::pair::{Comparison, PairRequest, PairResponse};
 use crate::base::{SimTime, TopicPartition};
 use crate::playback::{Frame, Player, Speed};
-use crate::presentation::{Hall, Subject};
+use crate::presentation::Subject;
 use crate::scene::Scene;
 use std::sync::Arc;
 
 /// At `Story` speed, the length of the whole comparison and of the pause at each difference, in milliseconds.
 const STORY_MS: f64 = 14_000.0;
 
-const REST_MS: f64 = 1_200.0;
+const PAUSE_MS: f64 = 1_200.0;
 
-/// How far ahead to simulate per request: `AHEAD_MS` of real time, but at most `MOST_US` of simulated time.
+/// How far ahead to simulate per request: `AHEAD_MS` of real time, but at most `MAX_AHEAD_US` of simulated time.
 const AHEAD_MS: f64 = 400.0;
 
-const MOST_US: f64 = 2e6;
+const MAX_AHEAD_US: f64 = 2e6;
 
 /// A comparison's playback speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,55 +33,54 @@ pub struct PairPlayer {
     pub comparison: Comparison,
     pub speed: PairSpeed,
     players: Vec<Player>,
-    /// Each side's final scene.
-    last: Vec<Scene>,
+    final_scenes: Vec<Scene>,
     now: f64,
     computed: f64,
     playing: bool,
-    rests_ms: f64,
+    pause_left_ms: f64,
     /// Only one request is in flight at a time. Of the seeks made in the meantime, `wanted` keeps the last.
-    asked: Option<PairRequest>,
-    wanted: Option<SimTime>,
+    in_flight: Option<PairRequest>,
+    queued_seek: Option<SimTime>,
 }
 
 impl PairPlayer {
     /// Creates a player from `PairResponse::Opened`. Returns `None` for any other variant.
-    pub fn new(news: PairResponse) -> Option<Self> {
-        let PairResponse::Opened(comparison, sides, hop) = news else { return None };
+    pub fn new(response: PairResponse) -> Option<Self> {
+        let PairResponse::Opened(comparison, sides, latency) = response else { return None };
         let (mut players, mut last) = (Vec::new(), Vec::new());
         for (scene, position, history) in sides {
-            let mut player = Player::new(scene.clone(), position, hop);
-            player.recall(Frame::default(), history);
+            let mut player = Player::new(scene.clone(), position, latency);
+            player.load_history(Frame::default(), history);
             // A paused player would show frames as soon as it got them.
             player.play();
             players.push(player);
             last.push(scene);
         }
-        let (now, wanted) = (comparison.end.0 as f64, Some(comparison.start));
+        let (now, queued_seek) = (comparison.end.0 as f64, Some(comparison.start));
         let (comparison, speed) = (*comparison, PairSpeed::Story);
         Some(Self {
             comparison,
             speed,
             players,
-            last,
+            final_scenes: last,
             now,
             computed: now,
             playing: false,
-            rests_ms: 0.0,
-            asked: None,
-            wanted,
+            pause_left_ms: 0.0,
+            in_flight: None,
+            queued_seek,
         })
     }
 
     /// Applies a response from the worker.
-    pub fn hear(&mut self, news: PairResponse) {
-        let PairResponse::Moved(to, sides) = news else { return };
+    pub fn handle_response(&mut self, response: PairResponse) {
+        let PairResponse::Moved(to, sides) = response else { return };
         self.computed = to.0 as f64;
-        for (player, (sought, frames, position)) in self.players.iter_mut().zip(sides) {
-            sought.into_iter().for_each(|sought| player.jump(sought));
+        for (player, (seek_result, frames, position)) in self.players.iter_mut().zip(sides) {
+            seek_result.into_iter().for_each(|seek_result| player.jump(seek_result));
             player.receive(frames, position, None, true);
         }
-        if let Some(PairRequest::Seek(_)) = self.asked.take() {
+        if let Some(PairRequest::Seek(_)) = self.in_flight.take() {
             self.show(self.computed);
         }
     }
@@ -89,25 +88,25 @@ impl PairPlayer {
     /// Advances by `ms` milliseconds of real time. Returns the next request for the worker, if any.
     pub fn tick(&mut self, ms: f64) -> Option<PairRequest> {
         let end = self.comparison.end.0 as f64;
-        self.rests_ms -= ms;
-        if self.playing && self.target().is_none() && self.rests_ms <= 0.0 {
+        self.pause_left_ms -= ms;
+        if self.playing && self.seek_target().is_none() && self.pause_left_ms <= 0.0 {
             // Cap the step, so that playback doesn't jump after the browser tab was suspended.
             let mut to = (self.now + ms.min(100.0) * self.rate()).min(self.computed);
-            let next = self.beside(true).0 as f64;
+            let next = self.adjacent_difference(true).0 as f64;
             if self.speed == PairSpeed::Story && next <= to {
-                (to, self.rests_ms) = (next, REST_MS);
+                (to, self.pause_left_ms) = (next, PAUSE_MS);
             }
             self.playing = to < end;
             self.show(to);
         }
-        if self.asked.is_some() {
+        if self.in_flight.is_some() {
             return None;
         }
-        let ahead = (AHEAD_MS * self.rate()).min(MOST_US);
+        let ahead = (AHEAD_MS * self.rate()).min(MAX_AHEAD_US);
         let needs_more = self.playing && self.computed < end.min(self.now + ahead);
         let more = needs_more.then(|| PairRequest::Advance(SimTime((self.computed + ahead).ceil().min(end) as u64)));
-        self.asked = self.wanted.take().map(PairRequest::Seek).or(more);
-        self.asked
+        self.in_flight = self.queued_seek.take().map(PairRequest::Seek).or(more);
+        self.in_flight
     }
 
     fn show(&mut self, now: f64) {
@@ -126,31 +125,31 @@ impl PairPlayer {
     }
 
     /// Returns the target of the pending seek, if any.
-    fn target(&self) -> Option<SimTime> {
-        self.wanted.or(if let Some(PairRequest::Seek(at)) = self.asked { Some(at) } else { None })
+    fn seek_target(&self) -> Option<SimTime> {
+        self.queued_seek.or(if let Some(PairRequest::Seek(at)) = self.in_flight { Some(at) } else { None })
     }
 
     /// Seeks to `at` and pauses.
     pub fn seek(&mut self, at: SimTime) {
-        (self.playing, self.wanted) = (false, Some(at.clamp(self.comparison.from, self.comparison.end)));
+        (self.playing, self.queued_seek) = (false, Some(at.clamp(self.comparison.from, self.comparison.end)));
     }
 
     /// Plays or pauses. At the end, it restarts from the beginning.
     pub fn toggle(&mut self) {
-        let plays = !self.playing;
-        if plays && self.now() >= self.comparison.end.0 as f64 {
+        let should_play = !self.playing;
+        if should_play && self.now() >= self.comparison.end.0 as f64 {
             self.seek(self.comparison.from);
         }
-        (self.playing, self.rests_ms) = (plays, 0.0);
+        (self.playing, self.pause_left_ms) = (should_play, 0.0);
         self.show(self.now);
     }
 
     /// Returns the time of the next or previous difference. If there is none, returns the end or the start.
-    pub fn beside(&self, next: bool) -> SimTime {
-        let mut all = self.comparison.contrasts.iter().map(|row| row.at);
+    pub fn adjacent_difference(&self, next: bool) -> SimTime {
+        let mut times = self.comparison.contrasts.iter().map(|row| row.at);
         match next {
-            true => all.find(|at| at.0 as f64 > self.now()).unwrap_or(self.comparison.end),
-            false => all.rfind(|at| (at.0 as f64) < self.now()).unwrap_or(self.comparison.from),
+            true => times.find(|at| at.0 as f64 > self.now()).unwrap_or(self.comparison.end),
+            false => times.rfind(|at| (at.0 as f64) < self.now()).unwrap_or(self.comparison.from),
         }
     }
 
@@ -161,7 +160,7 @@ impl PairPlayer {
 
     /// Returns the playhead's time in microseconds.
     pub fn now(&self) -> f64 {
-        self.target().map_or(self.now, |at| at.0 as f64)
+        self.seek_target().map_or(self.now, |at| at.0 as f64)
     }
 
     pub fn playing(&self) -> bool {
@@ -173,58 +172,41 @@ impl PairPlayer {
         &self.players
     }
 
-    /// Returns one side's presentation view, or `None` if the whole cluster is shown. Both sides get the same
-    /// producers, and the same consumers of a topic. `still` leaves out the messages in flight.
-    pub fn hall(&self, side: usize, still: bool) -> Option<Hall> {
-        let subject = self.comparison.subject.as_ref()?;
-        let draw = |player: &Player| {
-            let flights = if still { &[] } else { player.flights() };
-            Hall::new(subject, player.scene(), player.waits(), flights, player.now())
-        };
-        let player = &self.players[side];
-        let mut hall = draw(player);
-        match subject {
-            Subject::Partition(tp) => {
-                hall.show_stragglers(tp, player.scene(), player.now());
-                if let Some(name) = self.producer(tp) {
-                    hall.show_producer(name, player.scene());
-                }
-            }
-            Subject::Topic(_) => hall.add_clients_of(&draw(&self.players[1 - side])),
-            // Which consumers are in a group is part of the result.
-            Subject::Group(_) => {}
-        }
-        Some(hall)
-    }
-
-    /// Returns the producer that both sides show next to a partition.
-    fn producer(&self, tp: &TopicPartition) -> Option<&Arc<str>> {
-        // The final scenes come first, so that the choice doesn't change during playback.
-        let scenes = self.last.iter().chain(self.players.iter().map(Player::scene));
-        let best = scenes.flat_map(|scene| scene.producers.iter()).min_by_key(|(name, view)| {
-            (view.topic != tp.topic, self.comparison.producer.as_ref() != Some(*name), view.acked == 0)
-        });
-        best.map(|(name, _)| name)
-    }
-
     /// Returns the subjects that can be shown, with their labels.
     pub fn subjects(&self) -> Vec<(String, Subject)> {
-        let mut all = Vec::new();
-        for scene in &self.last {
+        let mut subjects = Vec::new();
+        for scene in &self.final_scenes {
             let partitions = scene.partitions.keys().filter(|tp| !crate::scene::is_system_topic(&tp.topic));
             let partitions = partitions.map(|tp| (format!("Partition {tp}"), Subject::Partition(tp.clone())));
             let topics = scene.topics.keys().filter(|name| !crate::scene::is_system_topic(name));
             let topics = topics.map(|name| (format!("Topic {name}"), Subject::Topic(name.clone())));
             let groups = scene.groups.keys().map(|id| (format!("Group {id}"), Subject::Group(id.clone())));
-            let more: Vec<_> = topics.chain(groups).chain(partitions).filter(|it| !all.contains(it)).collect();
-            all.extend(more);
+            let more: Vec<_> = topics.chain(groups).chain(partitions).filter(|it| !subjects.contains(it)).collect();
+            subjects.extend(more);
         }
-        all
+        subjects
     }
 
     /// Lays out one side's lane for a timeline that is `width` pixels wide.
     pub fn lane(&self, side: usize, width: f64) -> PairLane {
-        let it = &self.comparison;
-        it.lane(self.players[side].chronicle(), (&self.last[side], it.sides[side].end), it.subject.as_ref(), width)
+        let comparison = &self.comparison;
+        comparison.lane(self.players[side].timeline(), (&self.final_scenes[side], comparison.sides[side].end), comparison.subject.as_ref(), width)
     }
+
+    #[deprecated(note = "renamed to `handle_response`")]
+    pub fn hear(&mut self, response: PairResponse) { self.handle_response(response) }
+
+    #[deprecated(note = "renamed to `adjacent_difference`")]
+    pub fn beside(&self, next: bool) -> SimTime { self.adjacent_difference(next) }
 }
+
+    /// Returns the producer that both sides show next to a partition.
+    pub fn shared_producer<'a>(pair: &'a PairPlayer, tp: &TopicPartition) -> Option<&'a Arc<str>> {
+        // The final scenes come first, so that the choice doesn't change during playback.
+        let scenes = pair.final_scenes.iter().chain(pair.players.iter().map(Player::scene));
+        let best = scenes.flat_map(|scene| scene.producers.iter()).min_by_key(|(name, view)| {
+            (view.topic != tp.topic, pair.comparison.producer.as_ref() != Some(*name), view.acked == 0)
+        });
+        best.map(|(name, _)| name)
+    }
+

@@ -9,7 +9,7 @@ use crate::timeline::MarkKind;
 use serde::{Deserialize, Serialize};
 
 /// Changes are offered this many microseconds before a command, because a new setting needs time to reach the brokers.
-const LEAD: u64 = 1_000_000;
+const LEAD_US: u64 = 1_000_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WhatIfChoices {
@@ -32,37 +32,37 @@ impl WhatIfChoices {
 }
 
 fn owners(scene: &Scene) -> Vec<(String, Owner, &'static str)> {
-    let mut all = Vec::new();
+    let mut owners = Vec::new();
     for name in scene.topics.keys().filter(|name| !crate::scene::is_system_topic(name)) {
-        all.push((format!("topic {name}"), Owner::Topic(name.clone()), "min.insync.replicas"));
+        owners.push((format!("topic {name}"), Owner::Topic(name.clone()), "min.insync.replicas"));
     }
     let down = |role| scene.hosts.values().filter(move |it| it.role == role && !it.process.is_up()).map(|it| &it.name);
     for name in scene.producers.keys().chain(down(Role::Producer)) {
-        all.push((format!("producer {name}"), Owner::Producer(name.clone()), "acks"));
+        owners.push((format!("producer {name}"), Owner::Producer(name.clone()), "acks"));
     }
     for (name, _) in scene.groups.iter().filter(|(_, group)| group.members.len() > 1) {
-        all.push((format!("every consumer in {name}"), Owner::Group(name.clone()), "session.timeout.ms"));
+        owners.push((format!("every consumer in {name}"), Owner::Group(name.clone()), "session.timeout.ms"));
     }
     for name in scene.consumers.keys().chain(down(Role::Consumer)) {
-        all.push((format!("consumer {name}"), Owner::Consumer(name.clone()), "session.timeout.ms"));
+        owners.push((format!("consumer {name}"), Owner::Consumer(name.clone()), "session.timeout.ms"));
     }
-    all.push(("all brokers".into(), Owner::Brokers, "unclean.leader.election.enable"));
-    all
+    owners.push(("all brokers".into(), Owner::Brokers, "unclean.leader.election.enable"));
+    owners
 }
 
 fn faults(scene: &Scene) -> Vec<(String, String)> {
     let (mut brokers, mut others) = (Vec::new(), Vec::new());
     for (host, view) in scene.hosts.iter() {
         let Some(node) = node_words(scene, *host) else { continue };
-        let all = if matches!(view.role, Role::Broker(_)) { &mut brokers } else { &mut others };
-        all.push((format!("{node} crashes"), format!("crash {node}")));
-        all.push((format!("{node} freezes"), format!("pause {node}")));
+        let faults = if matches!(view.role, Role::Broker(_)) { &mut brokers } else { &mut others };
+        faults.push((format!("{node} crashes"), format!("crash {node}")));
+        faults.push((format!("{node} freezes"), format!("pause {node}")));
         if view.role.is_server() {
-            all.push((format!("{node} loses power"), format!("power-loss {node}")));
-            all.push((format!("{node} shuts down gracefully"), format!("stop {node}")));
+            faults.push((format!("{node} loses power"), format!("power-loss {node}")));
+            faults.push((format!("{node} shuts down gracefully"), format!("stop {node}")));
         }
         if matches!(view.role, Role::Broker(_) | Role::Controller(_)) {
-            all.push((format!("{node} has a slow disk"), format!("slow disk {node} x1000")));
+            faults.push((format!("{node} has a slow disk"), format!("slow disk {node} x1000")));
         }
     }
     brokers.append(&mut others);
@@ -71,15 +71,15 @@ fn faults(scene: &Scene) -> Vec<(String, String)> {
 
 fn moments(player: &Player) -> Vec<(String, SimTime)> {
     let now = SimTime(player.now() as u64);
-    let deeds = player.chronicle().marks().iter().filter(|it| it.kind.is_command() && it.kind != MarkKind::Command);
-    let mut all: Vec<_> =
-        deeds.map(|mark| (format!("before {}", mark.text), SimTime(mark.at.0.saturating_sub(LEAD)))).collect();
-    all.dedup_by_key(|(_, at)| *at);
+    let actions = player.timeline().marks().iter().filter(|it| it.kind.is_command() && it.kind != MarkKind::Command);
+    let mut moments: Vec<_> =
+        actions.map(|mark| (format!("before {}", mark.text), SimTime(mark.at.0.saturating_sub(LEAD_US)))).collect();
+    moments.dedup_by_key(|(_, at)| *at);
     // A user who has rewound probably means the current time, unless it's too late: at the end of the history, or right
     // before the first fault.
-    let is_late = player.tip().is_none() || all.first().is_some_and(|(_, at)| (at.0..=at.0 + LEAD).contains(&now.0));
-    all.insert(if is_late { all.len() } else { 0 }, ("at the current time".into(), now));
-    all
+    let is_late = player.tip().is_none() || moments.first().is_some_and(|(_, at)| (at.0..=at.0 + LEAD_US).contains(&now.0));
+    moments.insert(if is_late { moments.len() } else { 0 }, ("at the current time".into(), now));
+    moments
 }
 
 /// A change to the past.

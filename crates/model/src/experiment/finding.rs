@@ -5,8 +5,8 @@
 //! becomes a note.
 
 use super::Results;
-use super::verdict::{Cost, HARMS, MIN_SEEDS, Verdict, is_data_loss, matters};
-use super::wording::{self, Form, amount, because, listed, more, noun, sentence};
+use super::verdict::{Cost, ALWAYS_CHECKED_COSTS, MIN_SEEDS, Verdict, is_data_loss, is_significant};
+use super::wording::{self, Form, format_amount, because_clause, join_list, increase_phrase, metric_noun, to_sentence};
 use crate::base::reports::{Blocker, Diagnosis, EXPIRED_LOCKS, Measure, NEVER, Overload, Problem, RunMetrics};
 use crate::base::{SimDuration, Sort};
 
@@ -23,7 +23,7 @@ struct Case {
 
 impl Case {
     fn bullet(&self, text: &str) -> String {
-        format!("{}{}", self.label, sentence(text))
+        format!("{}{}", self.label, to_sentence(text))
     }
 }
 
@@ -52,28 +52,28 @@ impl Results {
             cases.iter().any(|case| case.cost.is_some_and(|cost| cost.measure == measure))
                 || is_data_loss(measure) && self.runs.iter().flatten().any(|(run, _)| run.metrics.total(measure) > 0)
         };
-        let cited = HARMS.into_iter().filter(|measure| !report.contains(measure) && is_cited(*measure));
+        let cited = ALWAYS_CHECKED_COSTS.into_iter().filter(|measure| !report.contains(measure) && is_cited(*measure));
         report.iter().copied().chain(cited).collect()
     }
 
     /// Warns about a variant that affects clearly more records than the others, unless the winner's cost says so.
     fn outlier_note(&self, case: &Case, measure: Measure) -> Option<String> {
-        let mut others = self.healthy(&case.variants);
+        let mut others = self.healthy_variants(&case.variants);
         others.order_by_key(|variant| self.range(*variant, measure).median);
         let (worst, next) = (others.pop()?, *others.last()?);
         let is_cost = case.cost.is_some_and(|cost| (cost.winner, cost.measure) == (worst, measure));
-        let is_clear = case.variants.iter().all(|variant| self.of(*variant).len() >= MIN_SEEDS)
+        let is_clear = case.variants.iter().all(|variant| self.runs_of(*variant).len() >= MIN_SEEDS)
             && others.iter().all(|other| self.beats(measure, *other, worst));
         (matches!(measure, Measure::Failed | Measure::Duplicates) && is_clear && !is_cost).then(|| {
             let (name, numbers) =
                 (self.describe(&[worst], &case.variants), self.contrast(worst, next, &case.variants, measure));
-            case.bullet(&format!("{name} has the most {}: {numbers}", noun(measure)))
+            case.bullet(&format!("{name} has the most {}: {numbers}", metric_noun(measure)))
         })
     }
 
     /// Names a variant that typically does much better than the next one, but not on enough seeds to beat it.
     fn lowest_median_note(&self, case: &Case) -> Option<String> {
-        let (measure, mut ranked) = (self.experiment.report[0], self.healthy(&case.variants));
+        let (measure, mut ranked) = (self.experiment.report[0], self.healthy_variants(&case.variants));
         let median = |variant: usize| self.range(variant, measure).median;
         ranked.order_by_key(|variant| median(*variant));
         let [best, next, ..] = ranked[..] else { return None };
@@ -81,19 +81,19 @@ impl Results {
             Verdict::Best { winners, .. } => winners.contains(&best) && winners.contains(&next),
             verdict => matches!(verdict, Verdict::Gradual { .. }),
         };
-        (is_undecided && !self.beats(measure, best, next) && matters(measure, median(best), median(next))).then(|| {
+        (is_undecided && !self.beats(measure, best, next) && is_significant(measure, median(best), median(next))).then(|| {
             let (name, numbers) =
                 (self.describe(&[best], &case.variants), self.contrast(best, next, &case.variants, measure));
             case.bullet(&format!(
                 "by median, {name} has {}: {numbers}. Their ranges overlap, so a single run can go either way",
-                wording::best(measure)
+                wording::best_phrase(measure)
             ))
         })
     }
 
     /// Explains a variant that has several times as much lag as any other.
     fn worst_lag_note(&self, case: &Case) -> Option<String> {
-        let (measure, mut others) = (Measure::PeakLag, self.healthy(&case.variants));
+        let (measure, mut others) = (Measure::PeakLag, self.healthy_variants(&case.variants));
         others.order_by_key(|variant| self.range(*variant, measure).median);
         let (worst, next) = (others.pop()?, *others.last()?);
         let (blocker, span) = self.diagnoses_of(worst).filter_map(|run| run.reads).max_by_key(|(_, span)| *span)?;
@@ -104,7 +104,7 @@ impl Results {
         (self.experiment.report[0] == measure && others.len() > 1 && is_far && !is_shared).then(|| {
             let (name, numbers) =
                 (self.describe(&[worst], &case.variants), self.contrast(worst, next, &case.variants, measure));
-            case.bullet(&format!("{name} has by far the highest peak lag ({numbers}){}", because(blocker)))
+            case.bullet(&format!("{name} has by far the highest peak lag ({numbers}){}", because_clause(blocker)))
         })
     }
 
@@ -113,39 +113,39 @@ impl Results {
         let Cost { winner, measure, .. } = case.cost.filter(|cost| cost.measure == Measure::Downtime)?;
         let median = |variant: usize| self.range(variant, measure).median;
         let losers =
-            self.healthy(&case.variants).into_iter().filter(|it| *it != winner && !case.verdict.winners().contains(it));
-        let loser = losers.filter(|it| !matters(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
+            self.healthy_variants(&case.variants).into_iter().filter(|it| *it != winner && !case.verdict.winners().contains(it));
+        let loser = losers.filter(|it| !is_significant(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
         let (blocker, _) = self.diagnoses_of(loser).filter_map(|run| run.writes).max_by_key(|(_, span)| *span)?;
         let (name, time) = (self.describe(&[loser], &case.variants), self.medians(&[loser], measure));
-        Some(case.bullet(&format!("{name} also has {time} of write downtime, partly{}", because(blocker))))
+        Some(case.bullet(&format!("{name} also has {time} of write downtime, partly{}", because_clause(blocker))))
     }
 
     /// Returns every claim that must be made, with the most important first.
     fn claims(&self) -> Vec<String> {
-        let all: Vec<usize> = (0..self.experiment.variants()).collect();
-        if self.finished() == 0 {
+        let all_variants: Vec<usize> = (0..self.experiment.variants()).collect();
+        if self.finished_runs() == 0 {
             return Vec::new();
         }
-        if all.iter().any(|variant| self.of(*variant).is_empty()) {
+        if all_variants.iter().any(|variant| self.runs_of(*variant).is_empty()) {
             let advice = "Run the experiment to the end to compare them.";
             return vec!["There’s *no winner yet*, because some variants haven’t run.".into(), advice.into()];
         }
         if self.is_unmeasured(self.experiment.report[0]) {
-            let what = noun(self.experiment.report[0]);
-            let verdict = format!("There’s *no result* for {what}, because no records were written or read.");
+            let metric = metric_noun(self.experiment.report[0]);
+            let verdict = format!("There’s *no result* for {metric}, because no records were written or read.");
             return vec![verdict, "Add a producer to the script, and let it run.".into()];
         }
         if self.is_distorted(self.experiment.report[0]) {
             let verdict =
-                format!("There’s *no winner*, because scaled traffic distorts {}.", noun(self.experiment.report[0]));
+                format!("There’s *no winner*, because scaled traffic distorts {}.", metric_noun(self.experiment.report[0]));
             return vec![verdict, "Run it with a scale factor of 1.".into()];
         }
         let (cases, omitted) = self.notable_cases();
-        let problem = self.problem_bullet(&all);
-        let mut cause = self.cause_bullet(&all, problem.as_ref().map(|(problem, _)| *problem));
+        let problem = self.problem_bullet(&all_variants);
+        let mut cause = self.cause_bullet(&all_variants, problem.as_ref().map(|(problem, _)| *problem));
         let mut bullets: Vec<String> = problem.into_iter().map(|(_, bullet)| bullet).collect();
-        let losses = self.loss_bullet(&all, &cases).into_iter().chain(self.acks_zero_bullet(&all));
-        let mut explanations: Vec<String> = losses.chain(self.timeout_bullets(&all)).collect();
+        let losses = self.loss_bullet(&all_variants, &cases).into_iter().chain(self.acks_zero_bullet(&all_variants));
+        let mut explanations: Vec<String> = losses.chain(self.timeout_bullets(&all_variants)).collect();
         let required = bullets.len() + cases.len().max(1);
         // A wait that ends on its own gets a bullet if one is free. The pause in a rebalance is expected, so it's last.
         let is_free = required + explanations.len() < MAX_BULLETS;
@@ -155,14 +155,14 @@ impl Results {
         let mut extras: Vec<String> = cases.iter().filter_map(|case| self.extra_bullet(case)).take(room).collect();
         room -= extras.len();
         if cases.is_empty() {
-            bullets.push(self.summary_bullet(&all));
+            bullets.push(self.summary_bullet(&all_variants));
         }
         for (index, case) in cases.iter().enumerate() {
             let (claim, numbers) = self.verdict_parts(&case.verdict, &case.variants, self.experiment.report[0]);
             let note = if index + 1 == cases.len() { self.omission_note(case, &omitted) } else { String::new() };
             // Without a winner, the variant to avoid matters more than a harmless cost.
             let is_gradual = matches!(case.verdict, Verdict::Gradual { .. });
-            match case.cost.filter(|cost| room > 0 || !is_gradual || HARMS.contains(&cost.measure)) {
+            match case.cost.filter(|cost| room > 0 || !is_gradual || ALWAYS_CHECKED_COSTS.contains(&cost.measure)) {
                 Some(cost) if room == 0 => bullets.push(case.bullet(&self.trade_off(&claim, case, cost)) + &note),
                 cost => {
                     bullets.push(case.bullet(&(claim + &numbers)) + &note);
@@ -175,7 +175,7 @@ impl Results {
         bullets.append(&mut explanations);
         bullets.extend(cause.filter(|_| room > 0).map(|(_, bullet)| bullet));
         if bullets.len() == 1 {
-            bullets.push(self.closing_bullet(&all, &cases));
+            bullets.push(self.closing_bullet(&all_variants, &cases));
         }
         bullets
     }
@@ -188,16 +188,16 @@ impl Results {
     /// Returns the first case with a healthy variant, and the last one, preferably with a different outcome. Also
     /// returns the other cases that have a healthy variant.
     fn notable_cases(&self) -> (Vec<Case>, Vec<Case>) {
-        let cases = self.cases();
+        let cases = self.comparison_sets();
         let judged = cases.iter().map(|variants| {
             let verdict = self.verdict(variants, self.experiment.report[0]);
             let label = if cases.len() > 1 { self.part_name(variants[0], 1) + ": " } else { String::new() };
             let cost = match verdict {
-                Verdict::Gradual { best, .. } => self.cost(variants, &[best]),
-                Verdict::Tie | Verdict::Overlap if self.of(variants[variants.len() - 1]).len() >= MIN_SEEDS => {
-                    self.cost(variants, &self.healthy(variants)).filter(|cost| HARMS.contains(&cost.measure))
+                Verdict::Gradual { best, .. } => self.worst_cost(variants, &[best]),
+                Verdict::Tie | Verdict::Overlap if self.runs_of(variants[variants.len() - 1]).len() >= MIN_SEEDS => {
+                    self.worst_cost(variants, &self.healthy_variants(variants)).filter(|cost| ALWAYS_CHECKED_COSTS.contains(&cost.measure))
                 }
-                _ => self.cost(variants, verdict.winners()),
+                _ => self.worst_cost(variants, verdict.winners()),
             };
             Case { variants: variants.clone(), verdict, cost, label }
         });
@@ -220,9 +220,9 @@ impl Results {
         if omitted.is_empty() {
             return String::new();
         }
-        let all: Vec<usize> = (0..self.experiment.variants()).collect();
+        let all_variants: Vec<usize> = (0..self.experiment.variants()).collect();
         let variants: Vec<usize> = omitted.iter().flat_map(|case| &case.variants).copied().collect();
-        let name = self.describe(&variants, &all);
+        let name = self.describe(&variants, &all_variants);
         match last.verdict.winners() {
             _ if !omitted.iter().all(|case| self.have_same_outcome(last, case)) => {
                 format!(" For {name}, see the table.")
@@ -234,21 +234,21 @@ impl Results {
     }
 
     /// Returns a sentence that is about some of the variants.
-    fn scoped(&self, variants: &[usize], all: &[usize], text: &str) -> String {
+    fn scoped(&self, variants: &[usize], all_variants: &[usize], text: &str) -> String {
         let is_within =
-            |case: &Vec<usize>| case.len() < all.len() && variants.iter().all(|variant| case.contains(variant));
-        match self.cases().into_iter().find(is_within) {
+            |case: &Vec<usize>| case.len() < all_variants.len() && variants.iter().all(|variant| case.contains(variant));
+        match self.comparison_sets().into_iter().find(is_within) {
             Some(case) => {
-                format!("{}: {}", self.part_name(case[0], 1), sentence(&(self.condition(variants, &case) + text)))
+                format!("{}: {}", self.part_name(case[0], 1), to_sentence(&(self.condition_prefix(variants, &case) + text)))
             }
-            None => sentence(&(self.condition(variants, all) + text)),
+            None => to_sentence(&(self.condition_prefix(variants, all_variants) + text)),
         }
     }
 
     /// Describes the most serious problem that runs ended with, and returns it too.
-    fn problem_bullet(&self, all: &[usize]) -> Option<(Problem, String)> {
+    fn problem_bullet(&self, all_variants: &[usize]) -> Option<(Problem, String)> {
         let problems: Vec<(usize, Problem)> =
-            all.iter().filter_map(|variant| Some((*variant, self.problem(*variant)?))).collect();
+            all_variants.iter().filter_map(|variant| Some((*variant, self.problem(*variant)?))).collect();
         let worst = problems.iter().map(|(_, problem)| *problem).min_by_key(|problem| match problem {
             Problem::WritesBlocked(_) => 0,
             Problem::ReadsBlocked(_) => 1,
@@ -275,25 +275,25 @@ impl Results {
             1 => " The table marks another unhealthy variant.",
             _ => " The table marks other unhealthy variants.",
         };
-        Some((worst, self.scoped(&variants, all, &format!("{seeds}{}", wording::problem(worst))) + others))
+        Some((worst, self.scoped(&variants, all_variants, &format!("{seeds}{}", wording::describe_problem(worst))) + others))
     }
 
-    fn acks_zero_bullet(&self, all: &[usize]) -> Option<String> {
+    fn acks_zero_bullet(&self, all_variants: &[usize]) -> Option<String> {
         let text = "With acks=0, nothing is acknowledged, so *lost records aren’t counted*.";
-        all.iter().any(|variant| self.has_acks_zero(*variant)).then(|| text.into())
+        all_variants.iter().any(|variant| self.has_acks_zero(*variant)).then(|| text.into())
     }
 
     /// In a question about lag, reports evicted consumers and expired record locks. Both cause records to be processed
     /// again.
-    fn timeout_bullets(&self, all: &[usize]) -> Vec<String> {
+    fn timeout_bullets(&self, all_variants: &[usize]) -> Vec<String> {
         let report = &self.experiment.report;
         if !(wording::is_lag(report[0]) || report[0] == Measure::CatchUp) || report.contains(&Measure::Evictions) {
             return Vec::new();
         }
         let bullet = |applies: fn(&RunMetrics) -> bool, text: &str| {
             let variants: Vec<usize> =
-                all.iter().copied().filter(|variant| self.metrics(*variant).into_iter().any(applies)).collect();
-            (!variants.is_empty()).then(|| self.scoped(&variants, all, text))
+                all_variants.iter().copied().filter(|variant| self.metrics(*variant).into_iter().any(applies)).collect();
+            (!variants.is_empty()).then(|| self.scoped(&variants, all_variants, text))
         };
         let evictions = bullet(
             |run| run.total(Measure::Evictions) > 0,
@@ -307,7 +307,7 @@ impl Results {
     }
 
     /// Reports lost or skipped records that no other bullet mentions.
-    fn loss_bullet(&self, all: &[usize], cases: &[Case]) -> Option<String> {
+    fn loss_bullet(&self, all_variants: &[usize], cases: &[Case]) -> Option<String> {
         let losses =
             [(Measure::Lost, "*acknowledged records were lost*"), (Measure::Skipped, "*the group skipped records*")];
         losses.into_iter().find_map(|(measure, text)| {
@@ -316,29 +316,29 @@ impl Results {
                     || case.cost.is_some_and(|cost| cost.measure == measure)
             };
             let losers: Vec<usize> =
-                all.iter().copied().filter(|variant| self.range(*variant, measure).max > 0).collect();
-            let most = losers.iter().map(|variant| self.range(*variant, measure).max).max()?;
-            let text = format!("{text}: up to {} in a run", amount(measure, most));
-            (!cases.iter().any(is_mentioned)).then(|| self.scoped(&losers, all, &text))
+                all_variants.iter().copied().filter(|variant| self.range(*variant, measure).max > 0).collect();
+            let max = losers.iter().map(|variant| self.range(*variant, measure).max).max()?;
+            let text = format!("{text}: up to {} in a run", format_amount(measure, max));
+            (!cases.iter().any(is_mentioned)).then(|| self.scoped(&losers, all_variants, &text))
         })
     }
 
     /// Names what blocked writes or, if nothing did, reads, unless the `reported` problem already does.
-    fn cause_bullet(&self, all: &[usize], reported: Option<Problem>) -> Option<(Blocker, String)> {
+    fn cause_bullet(&self, all_variants: &[usize], reported: Option<Problem>) -> Option<(Blocker, String)> {
         let winners = self.winners();
-        let explain = |what: &str, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
+        let explain = |operation: &str, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
             let blockers = |variant: &usize| self.diagnoses_of(*variant).filter_map(blocked);
             // A winner's own outage explains its cost, so that comes before a longer one elsewhere.
-            let ranked = all.iter().flat_map(|variant| {
+            let ranked = all_variants.iter().flat_map(|variant| {
                 let is_winner = winners.contains(variant);
                 blockers(variant).map(move |(blocker, span)| (blocker.is_lasting().then_some(is_winner), span, blocker))
             });
             let (_, _, blocker) = ranked.max()?;
             let variants: Vec<usize> =
-                all.iter().copied().filter(|variant| blockers(variant).any(|(other, _)| other == blocker)).collect();
+                all_variants.iter().copied().filter(|variant| blockers(variant).any(|(other, _)| other == blocker)).collect();
             let all_fail = variants.iter().all(|variant| self.range(*variant, Measure::Failed).max > 0);
-            let failures = if all_fail && what == "writes" { ", and some failed," } else { "" };
-            Some((blocker, self.scoped(&variants, all, &format!("{what} were blocked{failures}{}", because(blocker)))))
+            let failures = if all_fail && operation == "writes" { ", and some failed," } else { "" };
+            Some((blocker, self.scoped(&variants, all_variants, &format!("{operation} were blocked{failures}{}", because_clause(blocker)))))
         };
         let (blocker, bullet) = explain("writes", |run| run.writes).or_else(|| explain("reads", |run| run.reads))?;
         let mentions = [Problem::WritesBlocked(blocker), Problem::ReadsBlocked(blocker)];
@@ -347,33 +347,33 @@ impl Results {
     }
 
     /// Replaces the verdict when there's nothing to compare.
-    fn summary_bullet(&self, all: &[usize]) -> String {
-        match all {
+    fn summary_bullet(&self, all_variants: &[usize]) -> String {
+        match all_variants {
             [only] => self.value_bullet(*only, self.experiment.report[0]),
             _ => "There’s *no winner*, because no variant ended healthy on every seed.".into(),
         }
     }
 
     fn value_bullet(&self, variant: usize, measure: Measure) -> String {
-        format!("{}: *{}*.", measure.quantity().label, amount(measure, self.range(variant, measure).median))
+        format!("{}: *{}*.", measure.quantity().label, format_amount(measure, self.range(variant, measure).median))
     }
 
     /// Formats the medians of some variants as one value or a range.
     fn medians(&self, variants: &[usize], measure: Measure) -> String {
         let medians = || variants.iter().map(|variant| self.range(*variant, measure).median);
         let (low, high) = (medians().min().unwrap_or(0), medians().max().unwrap_or(0));
-        match amount(measure, high) {
-            text if text == amount(measure, low) => text,
-            text => format!("{} to {text}", wording::number(measure, low)),
+        match format_amount(measure, high) {
+            text if text == format_amount(measure, low) => text,
+            text => format!("{} to {text}", wording::format_number(measure, low)),
         }
     }
 
     /// Formats two variants' medians, as in `93 records, compared with 281 for eager`.
     fn contrast(&self, variant: usize, other: usize, among: &[usize], measure: Measure) -> String {
-        let (own, name) = (self.medians(&[variant], measure), self.describe(&[other], among));
+        let (own_median, name) = (self.medians(&[variant], measure), self.describe(&[other], among));
         match self.range(other, measure).median {
-            NEVER => format!("{own}, while {name} hadn’t caught up by the end"),
-            theirs => format!("{own}, compared with {} for {name}", wording::number(measure, theirs)),
+            NEVER => format!("{own_median}, while {name} hadn’t caught up by the end"),
+            other_median => format!("{own_median}, compared with {} for {name}", wording::format_number(measure, other_median)),
         }
     }
 
@@ -385,12 +385,12 @@ impl Results {
             Form::AllButOne => name(variants),
             _ => format!("only {}", name(variants)),
         };
-        let (healthy, what) = (self.healthy(case), noun(measure));
+        let (healthy, metric) = (self.healthy_variants(case), metric_noun(measure));
         let compared = if healthy.len() < case.len() { "the other variants" } else { "the variants" };
         // The value is the median of each run's maximum, so some runs exceed it.
         let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "typically up to " } else { "" };
         let rest = match verdict {
-            Verdict::OnlyHealthy(winners) => format!(" ({what}: {})", self.medians(winners, measure)),
+            Verdict::OnlyHealthy(winners) => format!(" ({metric}: {})", self.medians(winners, measure)),
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
             Verdict::Tie if self.range(healthy[0], measure).median == NEVER => {
                 ", because none caught up by the end".into()
@@ -411,7 +411,7 @@ impl Results {
                 format!(
                     ", but {} has {}: {}",
                     name(&[*worst]),
-                    more(measure),
+                    increase_phrase(measure),
                     self.contrast(*worst, *best, case, measure)
                 )
             }
@@ -420,49 +420,49 @@ impl Results {
         let claim = match verdict {
             Verdict::AllUnhealthy => "there’s *no winner*".into(),
             Verdict::OnlyHealthy(winners) => format!("{} always ended healthy", only(winners)),
-            Verdict::Tie if is_data_loss(measure) => format!("{compared} *tie*, with no {what} in these runs"),
-            Verdict::Tie | Verdict::Overlap => format!("{compared} *tie* on {what}"),
-            Verdict::NeedsSeeds if case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) => {
-                format!("*more seeds are needed* to compare {what}. It takes at least three to name a winner")
+            Verdict::Tie if is_data_loss(measure) => format!("{compared} *tie*, with no {metric} in these runs"),
+            Verdict::Tie | Verdict::Overlap => format!("{compared} *tie* on {metric}"),
+            Verdict::NeedsSeeds if case.iter().any(|variant| self.runs_of(*variant).len() < MIN_SEEDS) => {
+                format!("*more seeds are needed* to compare {metric}. It takes at least three to name a winner")
             }
             Verdict::NeedsSeeds => {
-                format!("*more seeds are needed* to compare {what}, because the outcome depends on timing")
+                format!("*more seeds are needed* to compare {metric}, because the outcome depends on timing")
             }
             Verdict::Best { winners, .. } => {
                 let among = if healthy.len() < case.len() { "among the healthy variants, " } else { "" };
                 let verb = if form(winners) == Form::Plural { "tie for" } else { "has" };
-                format!("{among}{} {verb} {}", name(winners), wording::best(measure))
+                format!("{among}{} {verb} {}", name(winners), wording::best_phrase(measure))
             }
             Verdict::Gradual { .. } => "there’s *no clear winner*".into(),
             Verdict::DidLess { variant, undone: Measure::Downtime } => {
                 format!(
-                    "there’s *no winner* on {what}, because {} gets its lower number by blocking writes",
+                    "there’s *no winner* on {metric}, because {} gets its lower number by blocking writes",
                     name(&[*variant])
                 )
             }
             Verdict::DidLess { variant, undone } => {
                 format!(
-                    "there’s *no winner* on {what}, because {} gets its lower number with {}",
+                    "there’s *no winner* on {metric}, because {} gets its lower number with {}",
                     name(&[*variant]),
-                    more(*undone)
+                    increase_phrase(*undone)
                 )
             }
             Verdict::Safe(safe) if safe.is_empty() => {
-                format!("*none of {compared} is safe*. The number of {what} depends on timing, so fewer isn’t safer")
+                format!("*none of {compared} is safe*. The number of {metric} depends on timing, so fewer isn’t safer")
             }
             Verdict::Safe(safe) if measure == Measure::Lost => {
                 format!("{} lost no acknowledged records in these runs", only(safe))
             }
-            Verdict::Safe(safe) => format!("{} had no {what} in these runs", only(safe)),
-            Verdict::Smallest(variant) => format!("the lowest setting with no {what} is {}", name(&[*variant])),
+            Verdict::Safe(safe) => format!("{} had no {metric} in these runs", only(safe)),
+            Verdict::Smallest(variant) => format!("the lowest setting with no {metric} is {}", name(&[*variant])),
         };
         (claim, rest)
     }
 
     fn cost_text(&self, case: &Case, Cost { winner, measure, rival }: Cost) -> String {
         let name = self.describe(&[winner], &case.variants);
-        let whose = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {name}") };
-        format!("the cost{whose} is *{}*: {}", more(measure), self.contrast(winner, rival, &case.variants, measure))
+        let owner = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {name}") };
+        format!("the cost{owner} is *{}*: {}", increase_phrase(measure), self.contrast(winner, rival, &case.variants, measure))
     }
 
     /// Joins a verdict's claim and its cost, with one number for each.
@@ -472,7 +472,7 @@ impl Results {
         let value = self.medians(&[winner], first);
         let is_far = |other: &usize| {
             let [one, other] = [winner, *other].map(|variant| self.range(variant, first).median);
-            matters(first, one.min(other), one.max(other))
+            is_significant(first, one.min(other), one.max(other))
         };
         let opening = match (&case.verdict, case.verdict.winners()) {
             (Verdict::Best { .. }, [_]) => format!("{claim} ({value}), but it"),
@@ -480,12 +480,12 @@ impl Results {
                 format!("{claim} (the seeds vary too much to separate them), but {name}")
             }
             (Verdict::Best { .. } | Verdict::Tie, _) => format!("{claim} (about {value}), but {name}"),
-            (Verdict::Gradual { .. }, _) => format!("{claim} on {}, and {name}", noun(first)),
+            (Verdict::Gradual { .. }, _) => format!("{claim} on {}, and {name}", metric_noun(first)),
             (_, [_]) => format!("{claim}, but it"),
             _ => format!("{claim}, but {name}"),
         };
         let [high, low] = [winner, rival].map(|variant| self.range(variant, measure).median);
-        let (gap, more) = (amount(measure, high - low), more(measure));
+        let (gap, more) = (format_amount(measure, high - low), increase_phrase(measure));
         if high == NEVER {
             format!("{opening} has *{more}* than {other}")
         } else if wording::is_count(measure) && high - low > 1 {
@@ -498,16 +498,16 @@ impl Results {
     /// Returns another result that helps with the choice, if there is one.
     fn extra_bullet(&self, case: &Case) -> Option<String> {
         let (report, variants) = (&self.experiment.report, &case.variants);
-        let healthy = self.healthy(variants);
+        let healthy = self.healthy_variants(variants);
         if case.verdict == Verdict::NeedsSeeds {
             let median = |variant: &&usize| self.range(**variant, report[0]).median;
             let (low, high) = (healthy.iter().min_by_key(median)?, healthy.iter().max_by_key(median)?);
             let text = format!("so far, the results range from {}", self.medians(&healthy, report[0]));
-            return matters(report[0], median(&low), median(&high)).then(|| case.bullet(&text));
+            return is_significant(report[0], median(&low), median(&high)).then(|| case.bullet(&text));
         }
         if self.is_heat_map() && report[0] == Measure::CatchUp && healthy.len() < variants.len() {
             let catches_up = |variant: &usize| self.range(*variant, Measure::CatchUp).max != NEVER;
-            let smallest = [self.smallest(&healthy.into_iter().filter(catches_up).collect::<Vec<_>>())?];
+            let smallest = [self.smallest_variant(&healthy.into_iter().filter(catches_up).collect::<Vec<_>>())?];
             let (name, time) = (self.describe(&smallest, variants), self.medians(&smallest, report[0]));
             let text = format!("the smallest setup that catches up is *{name}*, in {time}");
             return (case.verdict.winners() != smallest).then(|| case.bullet(&text));
@@ -517,8 +517,8 @@ impl Results {
         }
         report[1..].iter().find_map(|measure| match self.verdict(variants, *measure) {
             Verdict::NeedsSeeds if healthy.len() == variants.len() => {
-                let (what, range) = (noun(*measure), self.medians(variants, *measure));
-                Some(case.bullet(&format!("they may differ in {what} ({range}), but *more seeds are needed* to tell")))
+                let (metric, range) = (metric_noun(*measure), self.medians(variants, *measure));
+                Some(case.bullet(&format!("they may differ in {metric} ({range}), but *more seeds are needed* to tell")))
             }
             verdict @ Verdict::Best { .. } => {
                 let (claim, numbers) = self.verdict_parts(&verdict, variants, *measure);
@@ -529,20 +529,20 @@ impl Results {
     }
 
     /// Says what else was checked, when there's nothing else to report.
-    fn closing_bullet(&self, all: &[usize], cases: &[Case]) -> String {
+    fn closing_bullet(&self, all_variants: &[usize], cases: &[Case]) -> String {
         let others: Vec<Measure> =
             self.experiment.report[1..].iter().copied().filter(|measure| !self.is_unmeasured(*measure)).collect();
         let is_zero = |measure: &&Measure| {
-            wording::is_count(**measure) && all.iter().all(|variant| self.range(*variant, **measure).max == 0)
+            wording::is_count(**measure) && all_variants.iter().all(|variant| self.range(*variant, **measure).max == 0)
         };
-        let zeros: Vec<String> = others.iter().filter(is_zero).map(|measure| noun(*measure)).collect();
+        let zeros: Vec<String> = others.iter().filter(is_zero).map(|measure| metric_noun(*measure)).collect();
         match (cases, &others[..]) {
-            ([], [next, ..]) => self.value_bullet(all[0], *next),
+            ([], [next, ..]) => self.value_bullet(all_variants[0], *next),
             ([case], [_, ..]) if !case.verdict.winners().is_empty() => {
-                let nouns: Vec<String> = others.iter().map(|measure| noun(*measure)).collect();
-                format!("That has *no clear cost* in {}.", listed(&nouns, "or"))
+                let nouns: Vec<String> = others.iter().map(|measure| metric_noun(*measure)).collect();
+                format!("That has *no clear cost* in {}.", join_list(&nouns, "or"))
             }
-            _ if !zeros.is_empty() => format!("No run had any {}.", listed(&zeros, "or")),
+            _ if !zeros.is_empty() => format!("No run had any {}.", join_list(&zeros, "or")),
             _ => "Every run ended healthy, and no writes or reads were blocked for two seconds or more.".into(),
         }
     }

@@ -1,6 +1,6 @@
 //! An experiment's form: the engine's check of its fields, and how to say which numbers a result is for.
 
-use super::wording::{in_sentence, listed};
+use super::wording::{lowercase_label, join_list};
 use crate::base::reports::{Experiment, Parameter, required_choice};
 use crate::text::count;
 use serde::{Deserialize, Serialize};
@@ -30,36 +30,36 @@ pub struct FormCheck {
 /// Names an experiment's main numbers, and any others that differ from `defaults`.
 pub fn main_numbers(experiment: &Experiment, defaults: &Experiment) -> Option<String> {
     // Advice about timeouts holds only for faults of these lengths.
-    let is_main = |nth: usize, it: &Parameter| nth < MAIN_PARAMETERS || it.unit == "s" && !it.is_extra;
-    let named = fixed(experiment).enumerate().filter(|(nth, it)| is_main(*nth, it) || differs(it, defaults));
+    let is_main = |index: usize, parameter: &Parameter| index < MAIN_PARAMETERS || parameter.unit == "s" && !parameter.is_extra;
+    let named = fixed_parameters(experiment).enumerate().filter(|(index, it)| is_main(*index, it) || differs(it, defaults));
     list(&named.map(|(_, parameter)| phrase(parameter)).collect::<Vec<_>>())
 }
 
 /// Names an experiment's numbers that differ from those of `other`.
 pub fn differing_numbers(experiment: &Experiment, other: &Experiment) -> Option<String> {
-    let mut phrases: Vec<_> = fixed(experiment).filter(|it| differs(it, other)).map(phrase).collect();
+    let mut phrases: Vec<_> = fixed_parameters(experiment).filter(|it| differs(it, other)).map(phrase).collect();
     if experiment.seeds != other.seeds {
         phrases.push(count(experiment.seeds.into(), "seed"));
     }
     list(&phrases)
 }
 
-fn fixed(experiment: &Experiment) -> impl Iterator<Item = &Parameter> {
-    experiment.parameters.iter().filter(|it| {
-        experiment.vary.iter().all(|(name, _)| *name != it.name) && required_choice(experiment, &it.name).is_none()
+fn fixed_parameters(experiment: &Experiment) -> impl Iterator<Item = &Parameter> {
+    experiment.parameters.iter().filter(|parameter| {
+        experiment.vary.iter().all(|(name, _)| *name != parameter.name) && required_choice(experiment, &parameter.name).is_none()
     })
 }
 
 fn differs(parameter: &Parameter, other: &Experiment) -> bool {
-    !fixed(other).any(|it| it.name == parameter.name && it.value == parameter.value)
+    !fixed_parameters(other).any(|it| it.name == parameter.name && it.value == parameter.value)
 }
 
 fn list(phrases: &[String]) -> Option<String> {
-    (!phrases.is_empty()).then(|| listed(phrases, "and"))
+    (!phrases.is_empty()).then(|| join_list(phrases, "and"))
 }
 
 fn phrase(parameter: &Parameter) -> String {
-    let (label, value) = (in_sentence(&parameter.label), parameter.shown(&parameter.value));
+    let (label, value) = (lowercase_label(&parameter.label), parameter.shown(&parameter.value));
     let is_count = ["brokers", "consumers", "partitions", "zones"].contains(&label.rsplit(' ').next().unwrap_or(""));
     match (parameter.value.parse::<u32>(), &*parameter.unit) {
         (Ok(number), "") if is_count => count(number.into(), label.trim_end_matches('s')),

@@ -4,14 +4,14 @@
 
 mod finding;
 mod form;
-mod numbers;
+mod cluster_numbers;
 mod poster;
 mod stored;
 mod verdict;
 mod wording;
 
 pub use form::{Field, FormCheck, differing_numbers, main_numbers};
-pub use numbers::ClusterNumbers;
+pub use cluster_numbers::ClusterNumbers;
 pub use stored::{QUESTION_TEXTS, default_results_path};
 
 use crate::base::reports::{
@@ -44,9 +44,9 @@ pub struct Spread {
 impl Spread {
     /// Formats the median, and the range if the seeds differ.
     pub fn texts(&self, measure: Measure) -> (String, Option<String>) {
-        let [min, median, max] = [self.min, self.median, self.max].map(|value| wording::number(measure, value));
+        let [min, median, max] = [self.min, self.median, self.max].map(|value| wording::format_number(measure, value));
         // Write a shared unit only once.
-        let unit = max.rfind(' ').map_or("", |at| &max[at..]);
+        let unit = max.rfind(' ').map_or("", |index| &max[index..]);
         (median, (min != max).then(|| format!("{}–{max}", min.strip_suffix(unit).unwrap_or(&min))))
     }
 }
@@ -77,12 +77,12 @@ impl Results {
         Self { runs: vec![None; experiment.runs()], experiment }
     }
 
-    pub fn finished(&self) -> usize {
+    pub fn finished_runs(&self) -> usize {
         self.runs.iter().flatten().count()
     }
 
     /// Returns a variant's finished runs, with their seeds.
-    pub fn of(&self, variant: usize) -> Vec<(u64, &RunResult)> {
+    pub fn runs_of(&self, variant: usize) -> Vec<(u64, &RunResult)> {
         let runs = self.runs.iter().skip(variant).step_by(self.experiment.variants());
         (1..).zip(runs).filter_map(|(seed, run)| Some((seed, &run.as_ref()?.0))).collect()
     }
@@ -92,20 +92,20 @@ impl Results {
     }
 
     pub fn metrics(&self, variant: usize) -> Vec<&RunMetrics> {
-        self.of(variant).into_iter().map(|(_, run)| &run.metrics).collect()
+        self.runs_of(variant).into_iter().map(|(_, run)| &run.metrics).collect()
     }
 
     /// Returns `None` until one of the variant's runs has finished.
     pub fn spread(&self, variant: usize, measure: Measure) -> Option<Spread> {
-        let mut all: Vec<_> =
-            self.of(variant).into_iter().map(|(seed, run)| (run.metrics.total(measure), seed)).collect();
-        all.order();
-        let (min, max, (lower, seed)) = (all.first()?.0, all.last()?.0, all[(all.len() - 1) / 2]);
-        let median = match all[all.len() / 2].0 {
+        let mut totals: Vec<_> =
+            self.runs_of(variant).into_iter().map(|(seed, run)| (run.metrics.total(measure), seed)).collect();
+        totals.order();
+        let (min, max, (lower, seed)) = (totals.first()?.0, totals.last()?.0, totals[(totals.len() - 1) / 2]);
+        let median = match totals[totals.len() / 2].0 {
             NEVER => NEVER,
             upper => lower + (upper - lower).div_ceil(2),
         };
-        Some(Spread { min, median, max, seed, seeds: all.len() })
+        Some(Spread { min, median, max, seed, seeds: totals.len() })
     }
 
     /// Returns whether a metric is about records, and no run had any. Its zeros then mean nothing.
@@ -173,8 +173,8 @@ impl Results {
     }
 
     /// Names a variant by its value of the first or the second varied parameter.
-    pub fn part_name(&self, variant: usize, nth: usize) -> String {
-        self.experiment.settings(variant).get(nth).copied().map_or_else(|| "Your setup".into(), setting_name)
+    pub fn part_name(&self, variant: usize, index: usize) -> String {
+        self.experiment.settings(variant).get(index).copied().map_or_else(|| "Your setup".into(), setting_name)
     }
 
     pub fn color(&self, variant: usize) -> Color {
@@ -184,15 +184,15 @@ impl Results {
 
     /// Returns each failed expectation, with the run that it failed in.
     pub fn failures(&self) -> Vec<String> {
-        let mut all = Vec::new();
+        let mut failures = Vec::new();
         for variant in 0..self.experiment.variants() {
-            for (seed, run) in self.of(variant) {
-                all.extend(
+            for (seed, run) in self.runs_of(variant) {
+                failures.extend(
                     run.failures.iter().map(|failure| format!("{}, seed {seed}: {failure}", self.name(variant))),
                 );
             }
         }
-        all
+        failures
     }
 
     /// Returns every run's totals, errors, and time series as CSV.
@@ -201,8 +201,8 @@ impl Results {
         let mut text = format!("{names}seed,metric,time_s,value\n");
         for variant in 0..self.experiment.variants() {
             let values: String =
-                self.experiment.settings(variant).iter().map(|(_, it)| format!("{},", cell(it))).collect();
-            self.of(variant)
+                self.experiment.settings(variant).iter().map(|(_, it)| format!("{},", escape_cell(it))).collect();
+            self.runs_of(variant)
                 .into_iter()
                 .for_each(|(seed, run)| csv_rows(&mut text, &format!("{values}{seed},"), &run.metrics, &[]));
         }
@@ -238,7 +238,7 @@ pub fn csv_rows(text: &mut String, prefix: &str, run: &RunMetrics, unknown: &[&s
 }
 
 /// Keeps a spreadsheet from reading a parameter's value as a formula.
-fn cell(value: &str) -> String {
+fn escape_cell(value: &str) -> String {
     if value.starts_with(['=', '-']) { format!("'{value}") } else { value.into() }
 }
 

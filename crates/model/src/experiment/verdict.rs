@@ -9,11 +9,11 @@ use crate::base::reports::{Measure, NEVER, Problem, Unit};
 /// The fewest seeds that can show a range.
 pub(super) const MIN_SEEDS: usize = 3;
 
-/// A difference matters if it's at least this percentage of the larger value, and at least the metric's [`floor`].
-const MARGIN: u64 = 20;
+/// A difference matters if it's at least this percentage of the larger value, and at least the metric's [`min_difference`].
+const MIN_DIFFERENCE_PERCENT: u64 = 20;
 
 /// The costs that are checked even if the experiment doesn't report them, with the most serious first.
-pub(super) const HARMS: [Measure; 4] = [Measure::Lost, Measure::Skipped, Measure::Failed, Measure::Duplicates];
+pub(super) const ALWAYS_CHECKED_COSTS: [Measure; 4] = [Measure::Lost, Measure::Skipped, Measure::Failed, Measure::Duplicates];
 
 /// The outcome of comparing some variants on one metric.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ pub(super) struct Cost {
 }
 
 /// Returns the smallest difference that can matter.
-fn floor(measure: Measure) -> u64 {
+fn min_difference(measure: Measure) -> u64 {
     match measure {
         Measure::PeakLag | Measure::LagP50 | Measure::LagP99 => 20,
         Measure::Duplicates | Measure::Retries => 10,
@@ -78,9 +78,9 @@ fn floor(measure: Measure) -> u64 {
 }
 
 /// Returns whether `low` is enough below `high` to matter.
-pub(super) fn matters(measure: Measure, low: u64, high: u64) -> bool {
+pub(super) fn is_significant(measure: Measure, low: u64, high: u64) -> bool {
     let difference = high.saturating_sub(low);
-    difference >= floor(measure) && u128::from(difference) * 100 >= u128::from(high) * u128::from(MARGIN)
+    difference >= min_difference(measure) && u128::from(difference) * 100 >= u128::from(high) * u128::from(MIN_DIFFERENCE_PERCENT)
 }
 
 /// Returns whether any amount is unacceptable. How much is lost depends on timing, so less isn't safer.
@@ -92,22 +92,22 @@ impl Results {
     /// Returns the variants that the finding names as the best in the first reported metric.
     pub fn winners(&self) -> Vec<usize> {
         let measure = self.experiment.report[0];
-        self.cases().iter().flat_map(|case| self.verdict(case, measure).winners().to_vec()).collect()
+        self.comparison_sets().iter().flat_map(|case| self.verdict(case, measure).winners().to_vec()).collect()
     }
 
     /// Splits the variants into the sets to compare: one for each value of the second parameter, unless the question
     /// is which combination to choose. There are none until every variant has a result.
-    pub(super) fn cases(&self) -> Vec<Vec<usize>> {
-        let all: Vec<usize> = (0..self.experiment.variants()).collect();
-        if all.len() == 1
+    pub(super) fn comparison_sets(&self) -> Vec<Vec<usize>> {
+        let variants: Vec<usize> = (0..self.experiment.variants()).collect();
+        if variants.len() == 1
             || self.is_distorted(self.experiment.report[0])
-            || all.iter().any(|variant| self.of(*variant).is_empty())
+            || variants.iter().any(|variant| self.runs_of(*variant).is_empty())
         {
             Vec::new()
         } else if self.rows() == 1 || self.is_heat_map() || is_data_loss(self.experiment.report[0]) {
-            vec![all]
+            vec![variants]
         } else {
-            all.chunks(self.rows()).map(<[usize]>::to_vec).collect()
+            variants.chunks(self.rows()).map(<[usize]>::to_vec).collect()
         }
     }
 
@@ -120,7 +120,7 @@ impl Results {
         self.diagnoses_of(variant).any(|diagnosis| diagnosis.has_acks_zero)
     }
 
-    pub(super) fn healthy(&self, variants: &[usize]) -> Vec<usize> {
+    pub(super) fn healthy_variants(&self, variants: &[usize]) -> Vec<usize> {
         variants.iter().copied().filter(|variant| self.problem(*variant).is_none()).collect()
     }
 
@@ -131,11 +131,11 @@ impl Results {
 
     pub(super) fn beats(&self, measure: Measure, winner: usize, loser: usize) -> bool {
         let (low, high) = (self.range(winner, measure), self.range(loser, measure));
-        !self.is_distorted(measure) && low.max < high.min && matters(measure, low.median, high.median)
+        !self.is_distorted(measure) && low.max < high.min && is_significant(measure, low.median, high.median)
     }
 
     pub(super) fn verdict(&self, case: &[usize], measure: Measure) -> Verdict {
-        let healthy = self.healthy(case);
+        let healthy = self.healthy_variants(case);
         if healthy.is_empty() {
             return Verdict::AllUnhealthy;
         }
@@ -153,7 +153,7 @@ impl Results {
             verdict => verdict,
         };
         let needs_ranges = verdict != Verdict::Tie && verdict != Verdict::Safe(Vec::new());
-        if needs_ranges && case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) {
+        if needs_ranges && case.iter().any(|variant| self.runs_of(*variant).len() < MIN_SEEDS) {
             return Verdict::NeedsSeeds;
         }
         verdict
@@ -176,7 +176,7 @@ impl Results {
         if measure == Measure::Evictions
             && varies_timeouts
             && !others.is_empty()
-            && let Some(variant) = self.smallest(&zeros)
+            && let Some(variant) = self.smallest_variant(&zeros)
         {
             let is_clear = others.iter().any(|other| range(other).min > 0);
             return if is_clear { Verdict::Smallest(variant) } else { Verdict::Overlap };
@@ -184,16 +184,16 @@ impl Results {
         let mut ranked = variants.to_vec();
         ranked.order_by_key(|variant| range(variant).median);
         let (best, worst) = (ranked[0], ranked[ranked.len() - 1]);
-        if !matters(measure, range(&best).median, range(&worst).median) {
+        if !is_significant(measure, range(&best).median, range(&worst).median) {
             return Verdict::Tie;
         }
         let beats = |winner: &usize, loser: &usize| self.beats(measure, *winner, *loser);
-        let stands_apart = |(winners, rest): &(&[usize], &[usize])| {
+        let is_clear_split = |(winners, rest): &(&[usize], &[usize])| {
             winners
                 .iter()
-                .all(|one| rest.iter().all(|other| beats(one, other)) && !winners.iter().any(|other| beats(one, other)))
+                .all(|winner| rest.iter().all(|other| beats(winner, other)) && !winners.iter().any(|other| beats(winner, other)))
         };
-        let (verdict, leaders, loser) = match (1..ranked.len()).map(|count| ranked.split_at(count)).find(stands_apart) {
+        let (verdict, leaders, loser) = match (1..ranked.len()).map(|count| ranked.split_at(count)).find(is_clear_split) {
             Some((leaders, rest)) => {
                 let winners = variants.iter().copied().filter(|variant| leaders.contains(variant)).collect();
                 (Verdict::Best { winners, next: rest[0] }, leaders, rest[0])
@@ -204,13 +204,13 @@ impl Results {
                 (Verdict::Gradual { best: *best, worst: *worst }, std::slice::from_ref(best), *worst)
             }
         };
-        leaders.iter().find_map(|leader| self.did_less(*leader, loser, measure)).unwrap_or(verdict)
+        leaders.iter().find_map(|leader| self.check_did_less_work(*leader, loser, measure)).unwrap_or(verdict)
     }
 
     /// Checks whether a variant leads only because it handled fewer records. A write that fails is fast, and a record
     /// that is never written causes no lag.
-    fn did_less(&self, variant: usize, other: usize, measure: Measure) -> Option<Verdict> {
-        let has_more = |sign: &Measure| *sign != measure && self.beats(*sign, other, variant);
+    fn check_did_less_work(&self, variant: usize, other: usize, measure: Measure) -> Option<Verdict> {
+        let has_more = |indicator: &Measure| *indicator != measure && self.beats(*indicator, other, variant);
         let mut blockers = self.diagnoses_of(variant).filter_map(|diagnosis| diagnosis.writes);
         let wrote_less = has_more(&Measure::Downtime) || blockers.any(|(blocker, _)| blocker.is_lasting());
         let hides_lag = wrote_less && (is_lag(measure) || measure == Measure::CatchUp);
@@ -220,11 +220,11 @@ impl Results {
     }
 
     /// Returns the variant with the smallest values, among these.
-    pub(super) fn smallest(&self, variants: &[usize]) -> Option<usize> {
+    pub(super) fn smallest_variant(&self, variants: &[usize]) -> Option<usize> {
         // The values can be listed in any order.
-        let rank = |(at, (_, values)): (usize, &(String, Vec<String>))| {
-            let numbers: Vec<f64> = values.iter().map(|value| crate::text::decimal(value).unwrap_or(0.0)).collect();
-            numbers.iter().filter(|number| **number < numbers[at]).count()
+        let rank = |(index, (_, values)): (usize, &(String, Vec<String>))| {
+            let numbers: Vec<f64> = values.iter().map(|value| crate::text::parse_decimal(value).unwrap_or(0.0)).collect();
+            numbers.iter().filter(|number| **number < numbers[index]).count()
         };
         variants.iter().copied().min_by_key(|variant| {
             let ranks: Vec<usize> = [variant % self.rows(), variant / self.rows()]
@@ -238,10 +238,10 @@ impl Results {
 
     /// Finds where the winners do worst compared with the other healthy variants. Harm to records comes first, and
     /// then the largest ratio. Rebalances and retries come last, because they only matter through their effects.
-    pub(super) fn cost(&self, case: &[usize], winners: &[usize]) -> Option<Cost> {
+    pub(super) fn worst_cost(&self, case: &[usize], winners: &[usize]) -> Option<Cost> {
         let report = &self.experiment.report;
-        let healthy = self.healthy(case);
-        let measures = report.iter().chain(&HARMS).copied().filter(|measure| *measure != report[0]);
+        let healthy = self.healthy_variants(case);
+        let measures = report.iter().chain(&ALWAYS_CHECKED_COSTS).copied().filter(|measure| *measure != report[0]);
         let costs = measures.filter_map(|measure| {
             let order = |variant: &&usize| (self.range(**variant, measure).median, self.range(**variant, measure).max);
             let winner = *winners.iter().max_by_key(order)?;
@@ -249,14 +249,14 @@ impl Results {
             let other_winner = winners.iter().min_by_key(order).filter(|other| self.beats(measure, **other, winner));
             let rival = *other_winner.or_else(|| healthy.iter().min_by_key(order))?;
             let (high, low) = (self.range(winner, measure), self.range(rival, measure));
-            let is_cost = self.beats(measure, rival, winner) || (low.max == 0 && matters(measure, 0, high.median));
-            let rank = match HARMS.iter().position(|harm| *harm == measure) {
+            let is_cost = self.beats(measure, rival, winner) || (low.max == 0 && is_significant(measure, 0, high.median));
+            let rank = match ALWAYS_CHECKED_COSTS.iter().position(|harm| *harm == measure) {
                 Some(rank) => rank,
-                None => HARMS.len() + usize::from(matches!(measure, Measure::Rebalances | Measure::Retries)),
+                None => ALWAYS_CHECKED_COSTS.len() + usize::from(matches!(measure, Measure::Rebalances | Measure::Retries)),
             };
-            let share = if high.median == NEVER { 0 } else { low.median.saturating_mul(1_000) / high.median.max(1) };
-            let is_fair = is_data_loss(measure) || self.did_less(rival, winner, measure).is_none();
-            (is_cost && is_fair).then_some(((rank, share), Cost { winner, measure, rival }))
+            let ratio = if high.median == NEVER { 0 } else { low.median.saturating_mul(1_000) / high.median.max(1) };
+            let is_fair = is_data_loss(measure) || self.check_did_less_work(rival, winner, measure).is_none();
+            (is_cost && is_fair).then_some(((rank, ratio), Cost { winner, measure, rival }))
         });
         costs.min_by_key(|(order, _)| *order).map(|(_, cost)| cost)
     }

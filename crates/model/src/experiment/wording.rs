@@ -4,37 +4,37 @@ use super::Results;
 use crate::base::reports::{Blocker, Bottleneck, Measure, NEVER, Overload, Problem, Unit};
 
 /// Names the best value of a metric.
-pub(super) fn best(measure: Measure) -> String {
+pub(super) fn best_phrase(measure: Measure) -> String {
     match measure {
         Measure::CatchUp => "the shortest catch-up time".into(),
         Measure::ProduceMax => "the shortest write delays".into(),
         Measure::UnownedMax => "the shortest time without an owner".into(),
-        _ if is_count(measure) => format!("the fewest {}", noun(measure)),
-        _ => format!("the lowest {}", noun(measure)),
+        _ if is_count(measure) => format!("the fewest {}", metric_noun(measure)),
+        _ => format!("the lowest {}", metric_noun(measure)),
     }
 }
 
 /// Names an increase in a metric.
-pub(super) fn more(measure: Measure) -> String {
+pub(super) fn increase_phrase(measure: Measure) -> String {
     match measure {
         Measure::CatchUp => "a longer catch-up time".into(),
         Measure::ProduceMax => "slower writes".into(),
         Measure::UnownedMax => "a longer time without an owner".into(),
         Measure::Downtime | Measure::UnownedTotal | Measure::UnderReplicatedTime | Measure::OfflineTime => {
-            format!("more {}", noun(measure))
+            format!("more {}", metric_noun(measure))
         }
-        _ if is_count(measure) => format!("more {}", noun(measure)),
-        _ => format!("a higher {}", noun(measure)),
+        _ if is_count(measure) => format!("more {}", metric_noun(measure)),
+        _ => format!("a higher {}", metric_noun(measure)),
     }
 }
 
 /// Names a metric in the middle of a sentence.
-pub(super) fn noun(measure: Measure) -> String {
-    let label = in_sentence(measure.quantity().label);
+pub(super) fn metric_noun(measure: Measure) -> String {
+    let label = lowercase_label(measure.quantity().label);
     match (measure, label.strip_suffix(", p99")) {
         (Measure::ProduceMax | Measure::UnownedMax, _) => format!("the {label}"),
         (Measure::EndToEndMax, _) => "maximum end-to-end latency".into(),
-        (_, Some(what)) => format!("p99 {what}"),
+        (_, Some(metric)) => format!("p99 {metric}"),
         (_, None) => label,
     }
 }
@@ -49,17 +49,17 @@ pub(super) fn is_lag(measure: Measure) -> bool {
 }
 
 /// Formats a value, with its unit unless the metric's name has it.
-pub(super) fn amount(measure: Measure, value: u64) -> String {
+pub(super) fn format_amount(measure: Measure, value: u64) -> String {
     let unit = match value {
         _ if !is_lag(measure) => "",
         1 => " record",
         _ => " records",
     };
-    number(measure, value) + unit
+    format_number(measure, value) + unit
 }
 
 /// Formats a value without saying what it counts.
-pub(super) fn number(measure: Measure, value: u64) -> String {
+pub(super) fn format_number(measure: Measure, value: u64) -> String {
     match measure.quantity().unit {
         // A run can't show that something never happens, only that it hadn't by the end.
         Unit::Time if value == NEVER => "not reached".into(),
@@ -68,10 +68,10 @@ pub(super) fn number(measure: Measure, value: u64) -> String {
 }
 
 /// Describes how a run ended.
-pub(super) fn problem(problem: Problem) -> String {
+pub(super) fn describe_problem(problem: Problem) -> String {
     match problem {
         Problem::Overloaded(Overload { limit, capacity, traffic, has_lost_consumer }) => {
-            let (capacity, traffic) = (Unit::Rate.format(capacity), Unit::Rate.format(nominal(traffic)));
+            let (capacity, traffic) = (Unit::Rate.format(capacity), Unit::Rate.format(nominal_rate(traffic)));
             let claim = match (limit, has_lost_consumer) {
                 (Bottleneck::Consumers, false) => "*the group is overloaded*",
                 (Bottleneck::Consumers, true) => "*the group is overloaded once it loses a consumer*",
@@ -86,21 +86,21 @@ pub(super) fn problem(problem: Problem) -> String {
             let unit = if capacity == "1" { "record" } else { "records" };
             format!("{claim}. It can process {capacity} {unit} per second and gets {traffic}")
         }
-        Problem::WritesBlocked(blocker) => format!("*writes never recovered*{}", because(blocker)),
-        Problem::ReadsBlocked(blocker) => format!("*reads never recovered*{}", because(blocker)),
+        Problem::WritesBlocked(blocker) => format!("*writes never recovered*{}", because_clause(blocker)),
+        Problem::ReadsBlocked(blocker) => format!("*reads never recovered*{}", because_clause(blocker)),
         Problem::Behind => "*the group hadn’t caught up* when the run ended".into(),
     }
 }
 
 /// Rounds a measured rate such as 499 up to 500. The measurement is slightly low, because the last records are still in
 /// the producer.
-fn nominal(rate: u64) -> u64 {
-    let round = rate.next_multiple_of(10_u64.pow(rate.max(10).ilog10() - 1));
-    if round - rate <= rate / 400 { round } else { rate }
+fn nominal_rate(rate: u64) -> u64 {
+    let rounded = rate.next_multiple_of(10_u64.pow(rate.max(10).ilog10() - 1));
+    if rounded - rate <= rate / 400 { rounded } else { rate }
 }
 
 /// Returns a clause that explains a blocker, starting with a space.
-pub(super) fn because(blocker: Blocker) -> String {
+pub(super) fn because_clause(blocker: Blocker) -> String {
     let cause = match blocker {
         Blocker::NoQuorum => "*the controller quorum was lost*, so no leader or ISR could change",
         Blocker::Offline => "*a partition was offline*, with no in-sync replica left to lead it",
@@ -134,7 +134,7 @@ pub(super) fn because(blocker: Blocker) -> String {
 }
 
 /// Lowercases a label for the middle of a sentence, unless it starts with an abbreviation.
-pub(super) fn in_sentence(label: &str) -> String {
+pub(super) fn lowercase_label(label: &str) -> String {
     match label.split_at_checked(1) {
         Some((first, rest)) if rest.starts_with(char::is_lowercase) => first.to_lowercase() + rest,
         _ => label.into(),
@@ -142,26 +142,26 @@ pub(super) fn in_sentence(label: &str) -> String {
 }
 
 /// Capitalizes a sentence, even if it starts with emphasis, but not if it starts with a config.
-pub(super) fn sentence(text: &str) -> String {
-    let (emphasis, words) = text.split_at(usize::from(text.starts_with('*')));
-    if words.split(' ').next().is_some_and(|word| word.contains(['.', '='])) {
+pub(super) fn to_sentence(text: &str) -> String {
+    let (emphasis, body) = text.split_at(usize::from(text.starts_with('*')));
+    if body.split(' ').next().is_some_and(|word| word.contains(['.', '='])) {
         return format!("{text}.");
     }
-    format!("{emphasis}{}.", crate::text::capital(words))
+    format!("{emphasis}{}.", crate::text::capitalize(body))
 }
 
 /// Joins words as in `a, b, or c`.
-pub(super) fn listed(items: &[String], conjunction: &str) -> String {
+pub(super) fn join_list(items: &[String], conjunction: &str) -> String {
     match items {
         [first, last] => format!("{first} {conjunction} {last}"),
-        [most @ .., last] if !most.is_empty() => format!("{}, {conjunction} {last}", most.join(", ")),
+        [rest @ .., last] if !rest.is_empty() => format!("{}, {conjunction} {last}", rest.join(", ")),
         _ => items.concat(),
     }
 }
 
 /// Lists each parameter's values with `conjunction`, and puts `separator` between the parameters.
-fn joined(parts: &[Vec<String>], conjunction: &str, separator: &str) -> String {
-    parts.iter().map(|values| listed(values, conjunction)).collect::<Vec<_>>().join(separator)
+fn join_parameter_values(parts: &[Vec<String>], conjunction: &str, separator: &str) -> String {
+    parts.iter().map(|values| join_list(values, conjunction)).collect::<Vec<_>>().join(separator)
 }
 
 /// The grammatical form of a name for some variants.
@@ -183,7 +183,7 @@ impl Results {
     pub(super) fn name_and_form(&self, variants: &[usize], among: &[usize]) -> (String, Form) {
         if let Some(parts) = self.shared_values(variants, among) {
             let form = if parts.iter().any(|values| values.len() > 1) { Form::Plural } else { Form::Singular };
-            return (joined(&parts, "and", " with "), form);
+            return (join_parameter_values(&parts, "and", " with "), form);
         }
         match variants {
             _ if variants.len() + 1 == among.len() => {
@@ -192,17 +192,17 @@ impl Results {
             }
             [_, _] | [_, _, _] => {
                 let names: Vec<String> = variants.iter().map(|variant| self.describe(&[*variant], among)).collect();
-                (listed(&names, "and"), Form::Plural)
+                (join_list(&names, "and"), Form::Plural)
             }
             _ => (format!("{} of the {} variants", variants.len(), among.len()), Form::Plural),
         }
     }
 
     /// Starts a sentence that is only about some of the variants in `among`.
-    pub(super) fn condition(&self, variants: &[usize], among: &[usize]) -> String {
+    pub(super) fn condition_prefix(&self, variants: &[usize], among: &[usize]) -> String {
         match self.shared_values(variants, among) {
             Some(parts) if parts.is_empty() => String::new(),
-            Some(parts) => format!("With {}, ", joined(&parts, "or", " and ")),
+            Some(parts) => format!("With {}, ", join_parameter_values(&parts, "or", " and ")),
             None => format!("In {} variants, ", if 2 * variants.len() > among.len() { "most" } else { "some" }),
         }
     }
@@ -226,8 +226,8 @@ impl Results {
         let differing = parameters.filter(|(nth, _)| values(variants, *nth).len() < values(among, *nth).len());
         let parts = differing.map(|(nth, (parameter, _))| {
             let name = |(index, value)| match index {
-                0 => in_sentence(&super::setting_name((parameter, value))),
-                _ => in_sentence(&parameter.shown(value)),
+                0 => lowercase_label(&super::setting_name((parameter, value))),
+                _ => lowercase_label(&parameter.shown(value)),
             };
             values(variants, nth).into_iter().enumerate().map(name).collect()
         });

@@ -48,7 +48,7 @@ impl Addition {
         }
     }
 
-    fn verb(self) -> &'static str {
+    fn command_name(self) -> &'static str {
         match self {
             Self::Broker => "broker",
             Self::Topic => "kafka-topics.sh --create",
@@ -97,31 +97,31 @@ impl Draft {
     /// Creates a form with default values and an unused name. Clients use `topic`, or else the first topic. Returns
     /// `None` for a client if there are no topics.
     pub fn new(addition: Addition, scene: &Scene, topic: Option<&str>) -> Option<Self> {
-        let own = |name: &&str| !crate::scene::is_system_topic(name);
-        let first = || scene.topics.keys().map(|name| &**name).find(own);
-        let topic = || Some(FormField::topic(scene, topic.filter(own).or_else(first)?));
-        let client = |stem: &str| free(stem, |name| is_client(scene, name));
+        let is_user_topic = |name: &&str| !crate::scene::is_system_topic(name);
+        let first = || scene.topics.keys().map(|name| &**name).find(is_user_topic);
+        let topic = || Some(FormField::topic(scene, topic.filter(is_user_topic).or_else(first)?));
+        let client = |stem: &str| unused_name(stem, |name| is_client(scene, name));
         let fields = match addition {
             Addition::Broker => vec![
-                FormField::new("node.id", "", &free_broker(scene).to_string()).with(Rule::NewName(nodes(scene))),
-                FormField::new("broker.rack", "--rack", rack(scene).as_deref().unwrap_or_default()),
+                FormField::new("node.id", "", &unused_broker_id(scene).to_string()).with_rule(Rule::NewName(node_ids(scene))),
+                FormField::new("broker.rack", "--rack", least_used_rack(scene).as_deref().unwrap_or_default()),
                 FormField::new("port", "--port", ""),
                 FormField::configs("--set"),
             ],
             Addition::Topic => vec![
-                FormField::new("name", "--topic", &free("topic-", |name| scene.topics.contains_key(name)))
-                    .with(Rule::NewTopic(scene.topics.keys().map(|name| name.to_string()).collect())),
-                FormField::new("partitions", "--partitions", "3").with(Rule::UpTo(PARTITIONS)),
+                FormField::new("name", "--topic", &unused_name("topic-", |name| scene.topics.contains_key(name)))
+                    .with_rule(Rule::NewTopic(scene.topics.keys().map(|name| name.to_string()).collect())),
+                FormField::new("partitions", "--partitions", "3").with_rule(Rule::UpTo(MAX_PARTITIONS)),
                 FormField::new(
                     "replication factor",
                     "--replication-factor",
                     &scene.brokers.len().clamp(1, 3).to_string(),
                 )
-                .with(Rule::UpTo(scene.brokers.len())),
-                FormField::configs("--config").with(Rule::TopicConfigs),
+                .with_rule(Rule::UpTo(scene.brokers.len())),
+                FormField::configs("--config").with_rule(Rule::TopicConfigs),
             ],
             Addition::Producer => vec![
-                FormField::new("name", "", &client("p")).with(Rule::NewName(clients(scene))),
+                FormField::new("name", "", &client("p")).with_rule(Rule::NewName(client_names(scene))),
                 topic()?,
                 FormField::new("rate", "--rate", "5/s"),
                 FormField::new("keys", "--keys", "uniform:7"),
@@ -130,15 +130,15 @@ impl Draft {
             ],
             Addition::Consumer => FormField::consumer("name", &client("c"), topic()?, "", scene),
             Addition::Group => {
-                let group = free("group-", |name| is_group(scene, name));
+                let group = unused_name("group-", |name| is_group(scene, name));
                 FormField::consumer("first member", &client("c"), topic()?, &group, scene)
             }
             Addition::ShareGroup => vec![
-                FormField::new("first member", "", &client("c")).with(Rule::NewName(clients(scene))),
+                FormField::new("first member", "", &client("c")).with_rule(Rule::NewName(client_names(scene))),
                 topic()?,
-                FormField::new("group.id", "--group", &free("share-", |name| is_group(scene, name))),
+                FormField::new("group.id", "--group", &unused_name("share-", |name| is_group(scene, name))),
                 FormField::new("processing time per record", "--work", "200ms"),
-                FormField::choice("share.acquire.mode", "--command-property share.acquire.mode=", MODES[0], &MODES),
+                FormField::choice("share.acquire.mode", "--command-property share.acquire.mode=", ACQUIRE_MODES[0], &ACQUIRE_MODES),
                 FormField::new("max.poll.records", "--command-property max.poll.records=", "1"),
                 FormField::configs("--command-property"),
             ],
@@ -148,7 +148,7 @@ impl Draft {
 
     /// Returns the command that this form describes.
     pub fn line(&self) -> String {
-        let mut line = self.addition.verb().to_owned();
+        let mut line = self.addition.command_name().to_owned();
         for field in &self.fields {
             let words = if field.many { field.value.split_whitespace().collect() } else { vec![field.value.trim()] };
             for word in words.into_iter().filter(|word| !word.is_empty()) {
@@ -170,72 +170,72 @@ impl Draft {
 
     /// Returns the first invalid field and its error. This doesn't check [`Self::topic_configs`].
     pub fn mistake(&self) -> Option<(usize, String)> {
-        self.fields.iter().enumerate().find_map(|(n, field)| Some((n, field.wrong()?)))
+        self.fields.iter().enumerate().find_map(|(n, field)| Some((n, field.validation_error()?)))
     }
 }
 
 impl FormField {
-    fn with(self, rule: Rule) -> Self {
+    fn with_rule(self, rule: Rule) -> Self {
         Self { rule, ..self }
     }
 
-    fn wrong(&self) -> Option<String> {
+    fn validation_error(&self) -> Option<String> {
         let (label, value) = (self.label, self.value.trim());
-        let taken =
+        let duplicate_error =
             |names: &[String]| names.iter().any(|name| name == value).then(|| format!("{value} already exists."));
         match &self.rule {
             Rule::Any | Rule::TopicConfigs => None,
             Rule::NewName(_) | Rule::NewTopic(_) if value.is_empty() => Some(format!("{label}: enter a value.")),
-            Rule::NewName(names) => taken(names),
-            Rule::NewTopic(names) => topic_name_error(value).or_else(|| taken(names)),
+            Rule::NewName(names) => duplicate_error(names),
+            Rule::NewTopic(names) => topic_name_error(value).or_else(|| duplicate_error(names)),
             Rule::UpTo(_) if value.is_empty() => None,
-            Rule::UpTo(most) => match value.parse::<usize>() {
-                Ok(number) if (1..=*most).contains(&number) => None,
-                _ if *most == 0 => Some("There are no brokers yet. Add one first.".into()),
+            Rule::UpTo(max) => match value.parse::<usize>() {
+                Ok(number) if (1..=*max).contains(&number) => None,
+                _ if *max == 0 => Some("There are no brokers yet. Add one first.".into()),
                 _ if label == "replication factor" => {
-                    Some(format!("{label}: expected 1 to {most} (the number of brokers), found “{value}”."))
+                    Some(format!("{label}: expected 1 to {max} (the number of brokers), found “{value}”."))
                 }
-                _ => Some(format!("{label}: expected a whole number from 1 to {most}, found “{value}”.")),
+                _ => Some(format!("{label}: expected a whole number from 1 to {max}, found “{value}”.")),
             },
         }
     }
-    fn new(label: &'static str, before: &'static str, value: &str) -> Self {
-        Self { label, before, value: value.to_owned(), choices: Vec::new(), many: false, rule: Rule::Any }
+    fn new(label: &'static str, prefix: &'static str, value: &str) -> Self {
+        Self { label, before: prefix, value: value.to_owned(), choices: Vec::new(), many: false, rule: Rule::Any }
     }
 
-    fn choice(label: &'static str, before: &'static str, value: &str, choices: &[&str]) -> Self {
+    fn choice(label: &'static str, prefix: &'static str, value: &str, choices: &[&str]) -> Self {
         let choices = choices.iter().map(|&choice| choice.to_owned()).collect();
-        Self { choices, ..Self::new(label, before, value) }
+        Self { choices, ..Self::new(label, prefix, value) }
     }
 
-    fn configs(before: &'static str) -> Self {
-        Self { many: true, ..Self::new("configs, as name=value", before, "") }
+    fn configs(prefix: &'static str) -> Self {
+        Self { many: true, ..Self::new("configs, as name=value", prefix, "") }
     }
 
     /// Creates the field for a client's topic. Internal topics aren't offered.
     fn topic(scene: &Scene, value: &str) -> Self {
-        let own: Vec<&str> =
+        let user_topics: Vec<&str> =
             scene.topics.keys().map(|name| &**name).filter(|name| !crate::scene::is_system_topic(name)).collect();
-        Self::choice("topic", "--topic", value, &own)
+        Self::choice("topic", "--topic", value, &user_topics)
     }
 
     fn consumer(label: &'static str, name: &str, topic: Self, group: &str, scene: &Scene) -> Vec<Self> {
         vec![
-            Self::new(label, "", name).with(Rule::NewName(clients(scene))),
+            Self::new(label, "", name).with_rule(Rule::NewName(client_names(scene))),
             topic,
             Self::new("group.id", "--group", group),
             Self::new("processing time per record", "--work", ""),
-            Self::choice("auto.offset.reset", "--command-property auto.offset.reset=", "earliest", &RESETS),
+            Self::choice("auto.offset.reset", "--command-property auto.offset.reset=", "earliest", &OFFSET_RESET_POLICIES),
             Self::configs("--command-property"),
         ]
     }
 }
 
 /// The most partitions that Kafka creates in one request.
-const PARTITIONS: usize = 10_000;
+const MAX_PARTITIONS: usize = 10_000;
 
 /// Returns the names of all clients, past and present.
-fn clients(scene: &Scene) -> Vec<String> {
+fn client_names(scene: &Scene) -> Vec<String> {
     scene
         .hosts
         .values()
@@ -245,7 +245,7 @@ fn clients(scene: &Scene) -> Vec<String> {
 }
 
 /// Returns the IDs of all nodes, past and present.
-fn nodes(scene: &Scene) -> Vec<String> {
+fn node_ids(scene: &Scene) -> Vec<String> {
     let id = |role| match role {
         Role::Broker(id) | Role::Controller(id) => Some(id.to_string()),
         _ => None,
@@ -253,9 +253,9 @@ fn nodes(scene: &Scene) -> Vec<String> {
     scene.hosts.values().filter_map(|host| id(host.role)).collect()
 }
 
-const MODES: [&str; 2] = ["record_limit", "batch_optimized"];
+const ACQUIRE_MODES: [&str; 2] = ["record_limit", "batch_optimized"];
 
-const RESETS: [&str; 3] = ["earliest", "latest", "none"];
+const OFFSET_RESET_POLICIES: [&str; 3] = ["earliest", "latest", "none"];
 
 /// Returns the command that adds a member to a group, or `None` if there are no topics.
 pub fn member_line(scene: &Scene, group: &str, topic: Option<&str>) -> Option<String> {
@@ -268,18 +268,18 @@ pub fn member_line(scene: &Scene, group: &str, topic: Option<&str>) -> Option<St
     let mut stems = members.map(|(name, _)| (name, name.trim_end_matches(|c: char| c.is_ascii_digit())));
     if let Some((_, stem)) = stems.find(|(name, stem)| name.len() > stem.len()) {
         let name = draft.fields.iter_mut().find(|field| matches!(field.rule, Rule::NewName(_)))?;
-        name.value = free(stem, |name| is_client(scene, name));
+        name.value = unused_name(stem, |name| is_client(scene, name));
     }
     Some(draft.line())
 }
 
-fn free(stem: &str, taken: impl Fn(&str) -> bool) -> String {
-    (1..).map(|n| format!("{stem}{n}")).find(|name| !taken(name)).expect("the range is unbounded")
+fn unused_name(stem: &str, is_taken: impl Fn(&str) -> bool) -> String {
+    (1..).map(|n| format!("{stem}{n}")).find(|name| !is_taken(name)).expect("the range is unbounded")
 }
 
 /// Returns `name`, with a number appended if a client already has that name.
 pub fn free_client(scene: &Scene, name: &str) -> String {
-    if is_client(scene, name) { free(name, |name| is_client(scene, name)) } else { name.to_owned() }
+    if is_client(scene, name) { unused_name(name, |name| is_client(scene, name)) } else { name.to_owned() }
 }
 
 fn is_client(scene: &Scene, name: &str) -> bool {
@@ -293,16 +293,16 @@ fn is_group(scene: &Scene, name: &str) -> bool {
 }
 
 /// Returns an ID that no node has ever had.
-fn free_broker(scene: &Scene) -> i32 {
-    let had = |id: i32| {
+fn unused_broker_id(scene: &Scene) -> i32 {
+    let was_used = |id: i32| {
         scene.hosts.values().any(|host| matches!(host.role, Role::Broker(of) | Role::Controller(of) if of == id))
     };
-    let after_all = scene.brokers.keys().next_back().map_or(1, |last| last.saturating_add(1));
-    (after_all..).find(|id| !had(*id)).expect("the range is unbounded")
+    let first_candidate = scene.brokers.keys().next_back().map_or(1, |last| last.saturating_add(1));
+    (first_candidate..).find(|id| !was_used(*id)).expect("the range is unbounded")
 }
 
 /// Returns the rack with the fewest brokers, if there are racks.
-fn rack(scene: &Scene) -> Option<Arc<str>> {
+fn least_used_rack(scene: &Scene) -> Option<Arc<str>> {
     let mut racks: SortedMap<Arc<str>, usize> = SortedMap::new();
     for rack in scene.brokers.values().filter_map(|broker| broker.rack.clone()) {
         *racks.entry(rack).or_default() += 1;

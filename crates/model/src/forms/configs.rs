@@ -21,9 +21,9 @@ pub enum Owner {
 impl Owner {
     /// Returns the command that sets a config: `kafka-configs.sh`, or a restart for a client.
     pub fn set_line(&self, name: &str, value: &str) -> String {
-        let restart = |what: &str, client: &str| match name.starts_with("--") {
-            true => format!("restart {what} {client} {name} {}", quoted(value)),
-            false => format!("restart {what} {client} --command-property {}", quoted(&format!("{name}={value}"))),
+        let restart = |kind: &str, client: &str| match name.starts_with("--") {
+            true => format!("restart {kind} {client} {name} {}", quoted(value)),
+            false => format!("restart {kind} {client} --command-property {}", quoted(&format!("{name}={value}"))),
         };
         match self {
             Self::Producer(client) => restart("producer", client),
@@ -31,9 +31,9 @@ impl Owner {
             Self::Group(group) => restart("group", &quoted(group)),
             _ => {
                 // `kafka-configs.sh` needs brackets around a value that contains commas.
-                let given = if value.contains(',') { format!("[{value}]") } else { value.to_owned() };
-                let given = given.replace('\\', "\\\\").replace('"', "\\\"");
-                format!("kafka-configs.sh --alter {} --add-config \"{name}={given}\"", self.entity())
+                let bracketed = if value.contains(',') { format!("[{value}]") } else { value.to_owned() };
+                let escaped = bracketed.replace('\\', "\\\\").replace('"', "\\\"");
+                format!("kafka-configs.sh --alter {} --add-config \"{name}={escaped}\"", self.entity_flags())
             }
         }
     }
@@ -44,12 +44,12 @@ impl Owner {
             Self::Producer(_) | Self::Consumer(_) | Self::Group(_) => {
                 config.default.as_ref().map(|default| self.set_line(&config.name, default))
             }
-            _ => Some(format!("kafka-configs.sh --alter {} --delete-config {}", self.entity(), config.name)),
+            _ => Some(format!("kafka-configs.sh --alter {} --delete-config {}", self.entity_flags(), config.name)),
         }
     }
 
     /// Returns the `kafka-configs.sh` flags that select this owner.
-    fn entity(&self) -> String {
+    fn entity_flags(&self) -> String {
         match self {
             Self::Topic(topic) => format!("--entity-type topics --entity-name {topic}"),
             Self::Broker(id) => format!("--entity-type brokers --entity-name {id}"),

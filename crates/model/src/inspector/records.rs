@@ -2,7 +2,7 @@
 
 use super::segments::SegmentView;
 use crate::base::TopicPartition;
-use crate::text::{in_quotes, text};
+use crate::text::{in_quotes, printable_text};
 use serde::{Deserialize, Serialize};
 
 /// Selects the records to show.
@@ -74,40 +74,43 @@ pub enum Format {
 }
 
 impl BrowsedRecord {
-    /// Returns `true` if the key, the value, or a header contains `wanted`, ignoring ASCII case.
-    pub fn holds(&self, wanted: &str) -> bool {
-        let within =
-            |bytes: &[u8]| bytes.windows(wanted.len()).any(|part| part.eq_ignore_ascii_case(wanted.as_bytes()));
-        let any = |bytes: &Option<Vec<u8>>| bytes.as_deref().is_some_and(within);
-        let header = |(name, value): &(String, Option<Vec<u8>>)| within(name.as_bytes()) || any(value);
-        let in_avro = || self.decoded.iter().flatten().any(|(_, json)| within(json.as_bytes()));
-        wanted.is_empty() || in_avro() || any(&self.key) || any(&self.value) || self.headers.iter().any(header)
+    /// Returns `true` if the key, the value, or a header contains `needle`, ignoring ASCII case.
+    pub fn contains_text(&self, needle: &str) -> bool {
+        let contains_needle =
+            |bytes: &[u8]| bytes.windows(needle.len()).any(|part| part.eq_ignore_ascii_case(needle.as_bytes()));
+        let field_matches = |bytes: &Option<Vec<u8>>| bytes.as_deref().is_some_and(contains_needle);
+        let header_matches = |(name, value): &(String, Option<Vec<u8>>)| contains_needle(name.as_bytes()) || field_matches(value);
+        let in_avro = || self.decoded.iter().flatten().any(|(_, json)| contains_needle(json.as_bytes()));
+        needle.is_empty() || in_avro() || field_matches(&self.key) || field_matches(&self.value) || self.headers.iter().any(header_matches)
     }
+
+    #[deprecated(note = "renamed to `contains_text`")]
+    pub fn holds(&self, needle: &str) -> bool { self.contains_text(needle) }
 }
 
 /// Formats bytes for display.
-pub fn shown(bytes: Option<&[u8]>, format: Format) -> String {
+pub fn format_bytes(bytes: Option<&[u8]>, format: Format) -> String {
     let Some(bytes) = bytes else { return "null".into() };
     match (format, std::str::from_utf8(bytes)) {
         (Format::Hex, _) => bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join(" "),
-        (Format::Json, Ok(json)) if json.trim_start().starts_with(['{', '[']) => indented(json),
+        (Format::Json, Ok(json)) if json.trim_start().starts_with(['{', '[']) => pretty_print_json(json),
         (_, Ok(plain)) if !plain.chars().any(char::is_control) => plain.to_owned(),
-        _ => text(bytes),
+        _ => printable_text(bytes),
     }
 }
 
 /// Pretty-prints JSON. It only looks at brackets, commas, and colons, so invalid JSON stays readable.
-fn indented(json: &str) -> String {
+fn pretty_print_json(json: &str) -> String {
     let mut out = String::new();
-    let (mut depth, mut quoted, mut escaped) = (0usize, false, false);
-    let line = |out: &mut String, depth: usize| {
+    let (mut depth, mut in_string, mut escaped) = (0usize, false, false);
+    let new_line = |out: &mut String, depth: usize| {
         out.push('\n');
         out.push_str(&"  ".repeat(depth));
     };
     for c in json.chars() {
-        if quoted {
+        if in_string {
             out.push(c);
-            quoted = escaped || c != '"';
+            in_string = escaped || c != '"';
             escaped = c == '\\' && !escaped;
             continue;
         }
@@ -115,21 +118,21 @@ fn indented(json: &str) -> String {
             '{' | '[' => {
                 depth += 1;
                 out.push(c);
-                line(&mut out, depth);
+                new_line(&mut out, depth);
             }
             '}' | ']' => {
                 depth = depth.saturating_sub(1);
-                line(&mut out, depth);
+                new_line(&mut out, depth);
                 out.push(c);
             }
             ',' => {
                 out.push(c);
-                line(&mut out, depth);
+                new_line(&mut out, depth);
             }
             ':' => out.push_str(": "),
             c if c.is_whitespace() => {}
             c => {
-                quoted = c == '"';
+                in_string = c == '"';
                 out.push(c);
             }
         }

@@ -25,25 +25,25 @@ pub struct SegmentView {
 
 impl SegmentView {
     /// Describes in a few words what will happen to the segment.
-    pub fn fate(&self) -> String {
+    pub fn retention_status(&self) -> String {
         match self.goes {
-            Some((span, _)) => format!("deleted in {}", rough(span)),
+            Some((span, _)) => format!("deleted in {}", format_approx_duration(span)),
             None if self.is_active => "active".into(),
             None => "retained".into(),
         }
     }
 
     /// Explains why the segment will be deleted. Returns an empty string if it won't be.
-    pub fn why(&self) -> String {
+    pub fn deletion_explanation(&self) -> String {
         let Some((_, cause)) = self.goes else { return String::new() };
         let cause = match cause {
-            SegmentDeletion::RetentionMs(most) => {
+            SegmentDeletion::RetentionMs(retention_ms) => {
                 format!(
                     "by then, all its records will be older than retention.ms ({})",
-                    age(SimDuration::from_millis(most.unsigned_abs()))
+                    format_config_duration(SimDuration::from_millis(retention_ms.unsigned_abs()))
                 )
             }
-            _ => reason(1, cause),
+            _ => deletion_reason(1, cause),
         };
         let unless = if self.is_active { " unless more records are written" } else { "" };
         format!("The broker checks for old segments periodically. It will delete this one{unless}: {cause}.")
@@ -55,14 +55,20 @@ impl SegmentView {
         let offsets = self.end - self.base;
         let records = match self.records {
             kept if kept < offsets => format!("{kept} of {}", count(offsets, "record")),
-            all => count(all, "record"),
+            total => count(total, "record"),
         };
-        format!("{records}, {}, {} old", size(self.bytes), rough(age))
+        format!("{records}, {}, {} old", format_size(self.bytes), format_approx_duration(age))
     }
+
+    #[deprecated(note = "renamed to `retention_status`")]
+    pub fn fate(&self) -> String { self.retention_status() }
+
+    #[deprecated(note = "renamed to `deletion_explanation`")]
+    pub fn why(&self) -> String { self.deletion_explanation() }
 }
 
 /// Formats a size: `812 B`, `2.1 kB`, `14 MB`.
-pub fn size(bytes: u64) -> String {
+pub fn format_size(bytes: u64) -> String {
     let (value, unit) = match bytes {
         0..1_000 => return format!("{bytes} B"),
         1_000..1_000_000 => (bytes as f64 / 1e3, "kB"),
@@ -73,7 +79,7 @@ pub fn size(bytes: u64) -> String {
 }
 
 /// Formats an approximate duration: `8 s`, `4 min`, `3 h`, `6 days`.
-pub fn rough(span: SimDuration) -> String {
+pub fn format_approx_duration(span: SimDuration) -> String {
     let s = span.as_millis().div_ceil(1_000);
     match s {
         0..120 => format!("{s} s"),
@@ -84,22 +90,22 @@ pub fn rough(span: SimDuration) -> String {
 }
 
 /// Explains why retention deletes this many segments.
-pub fn reason(segments: u32, cause: SegmentDeletion) -> String {
-    let (their, lie) = if segments == 1 { ("its", "it is") } else { ("their", "they are") };
+pub fn deletion_reason(segments: u32, cause: SegmentDeletion) -> String {
+    let (their, subject) = if segments == 1 { ("its", "it is") } else { ("their", "they are") };
     match cause {
-        SegmentDeletion::RetentionMs(most) => {
-            let most = SimDuration::from_millis(most.unsigned_abs());
-            format!("all {their} records are older than retention.ms ({})", age(most))
+        SegmentDeletion::RetentionMs(retention_ms) => {
+            let retention = SimDuration::from_millis(retention_ms.unsigned_abs());
+            format!("all {their} records are older than retention.ms ({})", format_config_duration(retention))
         }
-        SegmentDeletion::RetentionBytes(most) => {
-            format!("the log is larger than retention.bytes ({})", count(most, "byte"))
+        SegmentDeletion::RetentionBytes(retention_bytes) => {
+            format!("the log is larger than retention.bytes ({})", count(retention_bytes, "byte"))
         }
-        SegmentDeletion::LogStart => format!("{lie} below the log start offset"),
+        SegmentDeletion::LogStart => format!("{subject} below the log start offset"),
     }
 }
 
 /// Formats a configured duration in the largest unit that divides it: `1 day`, `36 h`, `5 min`, `90 s`, `300 ms`.
-pub fn age(span: SimDuration) -> String {
+pub fn format_config_duration(span: SimDuration) -> String {
     const UNITS: [(u64, &str); 4] = [(86_400_000, "day"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
     let ms = span.as_millis();
     match UNITS.iter().find(|(unit, _)| ms >= *unit && ms.is_multiple_of(*unit)) {
@@ -110,6 +116,6 @@ pub fn age(span: SimDuration) -> String {
 }
 
 /// `oldest segment`, or `3 oldest segments`.
-pub fn oldest(segments: u32) -> String {
+pub fn oldest_segments_text(segments: u32) -> String {
     if segments == 1 { "oldest segment".into() } else { format!("{segments} oldest segments") }
 }

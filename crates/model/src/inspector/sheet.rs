@@ -10,7 +10,7 @@ use crate::scene::{
     Scene, SetConfig, Tone, records_text, replica_words,
 };
 use crate::stage::{Selection, process_word};
-use crate::text::capital;
+use crate::text::capitalize;
 use std::sync::Arc;
 
 /// The inspector's content for one selection.
@@ -37,11 +37,11 @@ pub struct Table {
 }
 
 impl Sheet {
-    fn row(&mut self, name: &'static str, value: impl ToString) {
+    fn add_row(&mut self, name: &'static str, value: impl ToString) {
         self.rows.push((name, value.to_string(), Tone::Plain));
     }
 
-    fn toned(&mut self, name: &'static str, value: impl ToString, tone: Tone) {
+    fn add_row_with_tone(&mut self, name: &'static str, value: impl ToString, tone: Tone) {
         self.rows.push((name, value.to_string(), tone));
     }
 }
@@ -54,22 +54,22 @@ pub fn sheet<'a>(
     packets: impl IntoIterator<Item = &'a PacketView>,
 ) -> Sheet {
     match selection {
-        Selection::Partition(tp) | Selection::Replica(tp, _) => partition(scene, tp, now),
-        Selection::Broker(id) => broker(scene, *id, now),
-        Selection::Controller(id) => controller(scene, *id, now),
-        Selection::ZooKeeper(id) => zookeeper::server(scene, *id, now),
-        Selection::Client(host) => client(scene, *host, now),
-        Selection::Group(id) => group(scene, id, now),
-        Selection::Link(a, b) => link(scene, *a, *b),
+        Selection::Partition(tp) | Selection::Replica(tp, _) => partition_sheet(scene, tp, now),
+        Selection::Broker(id) => broker_sheet(scene, *id, now),
+        Selection::Controller(id) => controller_sheet(scene, *id, now),
+        Selection::ZooKeeper(id) => zookeeper::server_sheet(scene, *id, now),
+        Selection::Client(host) => client_sheet(scene, *host, now),
+        Selection::Group(id) => group_sheet(scene, id, now),
+        Selection::Link(a, b) => link_sheet(scene, *a, *b),
         Selection::Packet(id) => {
-            packets.into_iter().find(|p| p.id == *id).map(|p| packet(scene, p)).unwrap_or_default()
+            packets.into_iter().find(|p| p.id == *id).map(|p| packet_sheet(scene, p)).unwrap_or_default()
         }
     }
 }
 
-fn partition(scene: &Scene, tp: &TopicPartition, now: f64) -> Sheet {
-    let nothing = PartitionView::default();
-    let view = scene.partitions.get(tp).unwrap_or(&nothing);
+fn partition_sheet(scene: &Scene, tp: &TopicPartition, now: f64) -> Sheet {
+    let default_view = PartitionView::default();
+    let view = scene.partitions.get(tp).unwrap_or(&default_view);
     let mut out = Sheet { chip: Some(tp.partition), title: tp.to_string(), ..Sheet::default() };
     out.state = match scene.health(tp) {
         Health::Whole => None,
@@ -77,50 +77,50 @@ fn partition(scene: &Scene, tp: &TopicPartition, now: f64) -> Sheet {
         Health::BelowMinIsr => Some(("Below min ISR".into(), Tone::Warn)),
         Health::Offline => Some(("No leader".into(), Tone::Bad)),
     };
-    out.lead = partition_lead(scene, tp, view);
-    out.row("Leader", view.leader.map_or("none".into(), |id| format!("Broker {id}")));
-    out.row("Leader epoch", view.leader_epoch);
-    out.row("Partition epoch", view.partition_epoch);
-    let (min, held) = (scene.min_isr(tp), scene.hw_held(tp));
-    if held {
-        out.toned("ISR", format!("{:?} of {min} required", view.isr), Tone::Warn);
+    out.lead = partition_summary(scene, tp, view);
+    out.add_row("Leader", view.leader.map_or("none".into(), |id| format!("Broker {id}")));
+    out.add_row("Leader epoch", view.leader_epoch);
+    out.add_row("Partition epoch", view.partition_epoch);
+    let (min_isr, is_hw_stalled) = (scene.min_isr(tp), scene.hw_held(tp));
+    if is_hw_stalled {
+        out.add_row_with_tone("ISR", format!("{:?} of {min_isr} required", view.isr), Tone::Warn);
     } else {
-        out.row("ISR", format!("{:?}", view.isr));
+        out.add_row("ISR", format!("{:?}", view.isr));
     }
-    out.row("Replicas", format!("{:?}", view.replicas));
+    out.add_row("Replicas", format!("{:?}", view.replicas));
     if !view.adding.is_empty() {
-        out.row("Adding replicas", format!("{:?}", view.adding));
+        out.add_row("Adding replicas", format!("{:?}", view.adding));
     }
     if !view.removing.is_empty() {
-        out.row("Removing replicas", format!("{:?}", view.removing));
+        out.add_row("Removing replicas", format!("{:?}", view.removing));
     }
     if !view.elr.is_empty() {
-        out.row("Eligible leader replicas", format!("{:?}", view.elr));
+        out.add_row("Eligible leader replicas", format!("{:?}", view.elr));
     }
     if !view.last_known_elr.is_empty() {
-        out.row("Last known ELR", format!("{:?}", view.last_known_elr));
+        out.add_row("Last known ELR", format!("{:?}", view.last_known_elr));
     }
     if let Some((id, leader)) = scene.leader_replica(tp) {
-        let hw = if held { format!("{} (stalled)", leader.hw) } else { leader.hw.to_string() };
-        out.toned("High watermark", hw, if held { Tone::Warn } else { Tone::Plain });
+        let hw = if is_hw_stalled { format!("{} (stalled)", leader.hw) } else { leader.hw.to_string() };
+        out.add_row_with_tone("High watermark", hw, if is_hw_stalled { Tone::Warn } else { Tone::Plain });
         if leader.is_held() {
-            out.row("Last stable offset", leader.lso);
+            out.add_row("Last stable offset", leader.lso);
         }
         // After a power loss, the dead leader's disk can end before the high watermark.
-        let whose = if leader.leo < leader.hw { format!(" on broker {id}’s disk") } else { String::new() };
-        out.row("Log end offset", format!("{}{whose}", leader.leo));
-        out.row("Log start offset", leader.start);
+        let disk_note = if leader.leo < leader.hw { format!(" on broker {id}’s disk") } else { String::new() };
+        out.add_row("Log end offset", format!("{}{disk_note}", leader.leo));
+        out.add_row("Log start offset", leader.start);
     }
-    out.row("min.insync.replicas", scene.topics.get(&tp.topic).map_or(1, |t| t.min_isr));
-    out.tables.push(replicas(scene, tp, view));
-    out.tables.extend(readers(scene, tp));
+    out.add_row("min.insync.replicas", scene.topics.get(&tp.topic).map_or(1, |t| t.min_isr));
+    out.tables.push(replicas_table(scene, tp, view));
+    out.tables.extend(consumers_table(scene, tp));
     // The stage shows the first share group too.
-    out.tables.extend(scene.groups.values().find_map(|group| shares::records(group, now, &|of, _| of == tp)));
-    out.tables.extend(overrides(scene, tp));
+    out.tables.extend(scene.groups.values().find_map(|group| shares::records(group, now, &|partition, _| partition == tp)));
+    out.tables.extend(config_overrides_table(scene, tp));
     out
 }
 
-fn partition_lead(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> String {
+fn partition_summary(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> String {
     let Some((leader, replica)) = scene.leader_replica(tp) else {
         return match view.leader {
             Some(leader) => format!("Broker {leader} was elected leader but has no log yet."),
@@ -131,39 +131,39 @@ fn partition_lead(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> S
         return format!("Broker {leader} is down but still the leader, so the partition can’t serve reads or writes.");
     }
     if scene.hw_held(tp) {
-        let alone =
+        let isr_note =
             if view.isr.len() == 1 { "and the only in-sync replica" } else { "but has too few in-sync replicas" };
         return format!(
-            "Broker {leader} is the leader {alone}. Writes with acks=all are rejected, and consumers stop at \
+            "Broker {leader} is the leader {isr_note}. Writes with acks=all are rejected, and consumers stop at \
              offset {}.",
             replica.hw
         );
     }
-    let alone = if view.isr.len() == 1 && view.replicas.len() > 1 { " and the only in-sync replica" } else { "" };
+    let isr_note = if view.isr.len() == 1 && view.replicas.len() > 1 { " and the only in-sync replica" } else { "" };
     if replica.is_held() {
-        let from = replica.lso;
+        let lso = replica.lso;
         return format!(
-            "Broker {leader} is the leader{alone}. A transaction is open, so read_committed consumers stop \
-             at offset {from}."
+            "Broker {leader} is the leader{isr_note}. A transaction is open, so read_committed consumers stop \
+             at offset {lso}."
         );
     }
     match (replica.leo - replica.hw).max(0) as u64 {
-        0 if replica.leo == 0 => format!("Broker {leader} is the leader{alone}. There are no records yet."),
-        0 if replica.leo == 1 => format!("Broker {leader} is the leader{alone}. Its only record is committed."),
-        0 => format!("Broker {leader} is the leader{alone}. All {} are committed.", records_text(replica.leo as u64)),
-        open => format!("Broker {leader} is the leader{alone}. It has {} waiting to be committed.", records_text(open)),
+        0 if replica.leo == 0 => format!("Broker {leader} is the leader{isr_note}. There are no records yet."),
+        0 if replica.leo == 1 => format!("Broker {leader} is the leader{isr_note}. Its only record is committed."),
+        0 => format!("Broker {leader} is the leader{isr_note}. All {} are committed.", records_text(replica.leo as u64)),
+        uncommitted => format!("Broker {leader} is the leader{isr_note}. It has {} waiting to be committed.", records_text(uncommitted)),
     }
 }
 
-fn replicas(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
-    let leader = scene.leader_replica(tp).map(|(_, r)| r.known_end());
+fn replicas_table(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
+    let leader_end = scene.leader_replica(tp).map(|(_, r)| r.known_end());
     let row = |broker: &i32| {
         let replica = scene.replicas.get(&(tp.clone(), *broker));
         let leo = replica.map_or(0, |r| r.leo);
-        let lag = leader.map_or("".into(), |end| (end - leo).max(0).to_string());
-        let (state, tone) = match scene.standing(tp, *broker) {
+        let lag = leader_end.map_or("".into(), |end| (end - leo).max(0).to_string());
+        let (state, tone) = match scene.replica_status(tp, *broker) {
             ReplicaStatus::Leads => ("leader, in ISR".to_owned(), Tone::Plain),
-            ReplicaStatus::Offline { .. } if scene.starts(*broker) => ("starting".into(), Tone::Warn),
+            ReplicaStatus::Offline { .. } if scene.is_starting(*broker) => ("starting".into(), Tone::Warn),
             ReplicaStatus::Offline { in_elr: true, .. } => ("down, in ELR".into(), Tone::Quiet),
             ReplicaStatus::Offline { .. } => ("down".into(), Tone::Quiet),
             ReplicaStatus::OutOfSync { .. } => ("out of ISR".into(), Tone::Warn),
@@ -176,11 +176,11 @@ fn replicas(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
             None if view.removing.contains(broker) => format!("{state}, being removed"),
             None => state,
         };
-        let cut = replica.is_some_and(|r| r.diverges.is_some());
-        let words = replica_words(scene, tp, *broker).filter(|_| cut).map(|(words, _)| words);
+        let has_diverged = replica.is_some_and(|r| r.diverges.is_some());
+        let divergence_text = replica_words(scene, tp, *broker).filter(|_| has_diverged).map(|(divergence_text, _)| divergence_text);
         let epoch = replica.map_or(String::new(), |r| format!("e{}", r.epoch));
-        let cells = vec![format!("Broker {broker}"), epoch, leo.to_string(), lag, words.unwrap_or(state)];
-        (cells, if cut { Tone::Bad } else { tone })
+        let cells = vec![format!("Broker {broker}"), epoch, leo.to_string(), lag, divergence_text.unwrap_or(state)];
+        (cells, if has_diverged { Tone::Bad } else { tone })
     };
     Table {
         title: "Replicas",
@@ -189,29 +189,28 @@ fn replicas(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
     }
 }
 
-/// Builds the table of the topic's config overrides.
-fn overrides(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
-    let row = |(name, set): (&Arc<str>, &SetConfig)| {
-        let value = if set.built { set.value.to_string() } else { format!("{} (no effect yet)", set.value) };
-        (vec![name.to_string(), value], if set.built { Tone::Plain } else { Tone::Quiet })
+fn config_overrides_table(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
+    let row = |(name, config): (&Arc<str>, &SetConfig)| {
+        let value = if config.built { config.value.to_string() } else { format!("{} (no effect yet)", config.value) };
+        (vec![name.to_string(), value], if config.built { Tone::Plain } else { Tone::Quiet })
     };
     let rows: Vec<_> = scene.topics.get(&tp.topic)?.configs.iter().map(row).collect();
     (!rows.is_empty()).then_some(Table { title: "Topic config", head: vec!["", "set to"], rows })
 }
 
-fn readers(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
+fn consumers_table(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
     let hw = scene.leader_replica(tp).map_or(0, |(_, r)| r.hw);
     let rows: Vec<(Vec<String>, Tone)> = scene
         .consumers
         .iter()
-        .filter_map(|(name, c)| Some((name, c.positions.iter().find(|(of, _)| of == tp)?.1)))
-        .map(|(name, at)| (vec![name.to_string(), at.to_string(), (hw - at).max(0).to_string()], Tone::Plain))
+        .filter_map(|(name, consumer)| Some((name, consumer.positions.iter().find(|(partition, _)| partition == tp)?.1)))
+        .map(|(name, position)| (vec![name.to_string(), position.to_string(), (hw - position).max(0).to_string()], Tone::Plain))
         .collect();
     let head = vec!["", "position", "lag to HW"];
     (!rows.is_empty()).then_some(Table { title: "Consumers", head, rows })
 }
 
-fn group(scene: &Scene, id: &str, now: f64) -> Sheet {
+fn group_sheet(scene: &Scene, id: &str, now: f64) -> Sheet {
     let kind = if scene.is_share(id) { "Share group" } else { "Group" };
     let mut out = Sheet { title: format!("{kind} {id}"), ..Sheet::default() };
     let Some(view) = scene.groups.get(id) else { return out };
@@ -245,32 +244,32 @@ fn group(scene: &Scene, id: &str, now: f64) -> Sheet {
         }
     }
     .into();
-    out.row("Coordinator", view.coordinator.map_or("none".into(), |id| format!("Broker {id}")));
+    out.add_row("Coordinator", view.coordinator.map_or("none".into(), |id| format!("Broker {id}")));
     if view.state == GroupState::Unknown {
         return out;
     }
-    out.row(if view.is_of_consumers { "Epoch" } else { "Generation" }, view.generation);
-    out.row("Assignor", view.protocol.as_deref().unwrap_or("none"));
-    out.row("Lag", scene.group_lag(view));
-    out.tables.extend(members(view));
+    out.add_row(if view.is_of_consumers { "Epoch" } else { "Generation" }, view.generation);
+    out.add_row("Assignor", view.protocol.as_deref().unwrap_or("none"));
+    out.add_row("Lag", scene.group_lag(view));
+    out.tables.extend(members_table(view));
     match view.is_share() {
-        true => shares::group(&mut out, scene, view, now),
-        false => out.tables.extend(committed(scene, view)),
+        true => shares::add_group_tables(&mut out, scene, view, now),
+        false => out.tables.extend(committed_offsets_table(scene, view)),
     }
     out
 }
 
-fn members(view: &GroupView) -> Option<Table> {
+fn members_table(view: &GroupView) -> Option<Table> {
     let row = |member: &MemberInfo| {
         let assigned: Vec<String> = member.assigned.iter().map(ToString::to_string).collect();
         let assigned = if assigned.is_empty() { "nothing".into() } else { assigned.join(", ") };
-        let waits = match (member.awaits_join, member.awaits_sync) {
+        let status = match (member.awaits_join, member.awaits_sync) {
             (true, _) => "waiting in JoinGroup",
             (_, true) => "waiting in SyncGroup",
             _ if view.leader.as_ref() == Some(&member.id) => "leader",
             _ => "",
         };
-        let state = member.target.as_ref().map_or(waits.into(), |(epoch, target)| epoch_text(*epoch, target, member));
+        let state = member.target.as_ref().map_or(status.into(), |(epoch, target)| epoch_text(*epoch, target, member));
         (vec![member.client.to_string(), assigned, state], Tone::Plain)
     };
     let rows: Vec<_> = view.members.iter().map(row).collect();
@@ -282,13 +281,13 @@ fn epoch_text(epoch: i32, target: &[TopicPartition], member: &MemberInfo) -> Str
     let list = |from: &[TopicPartition], without: &[TopicPartition]| {
         from.iter().filter(|tp| !without.contains(tp)).map(ToString::to_string).collect::<Vec<_>>().join(", ")
     };
-    let (coming, going) = (list(target, &member.assigned), list(&member.assigned, target));
-    let words = [("gaining", coming), ("revoking", going)].into_iter().filter(|(_, all)| !all.is_empty());
-    let words: String = words.map(|(verb, all)| format!(", {verb} {all}")).collect();
-    if epoch < 0 { format!("away{words}") } else { format!("epoch {epoch}{words}") }
+    let (gaining, revoking) = (list(target, &member.assigned), list(&member.assigned, target));
+    let changes = [("gaining", gaining), ("revoking", revoking)].into_iter().filter(|(_, partitions)| !partitions.is_empty());
+    let changes: String = changes.map(|(verb, partitions)| format!(", {verb} {partitions}")).collect();
+    if epoch < 0 { format!("away{changes}") } else { format!("epoch {epoch}{changes}") }
 }
 
-fn committed(scene: &Scene, view: &GroupView) -> Option<Table> {
+fn committed_offsets_table(scene: &Scene, view: &GroupView) -> Option<Table> {
     let row = |(tp, offset): &(TopicPartition, i64)| {
         let lag = scene.lag_of(view, tp, *offset).map_or("no leader".into(), |lag| lag.to_string());
         (vec![tp.to_string(), offset.to_string(), lag], Tone::Plain)
@@ -298,27 +297,27 @@ fn committed(scene: &Scene, view: &GroupView) -> Option<Table> {
 }
 
 /// Adds a process's state to the sheet's header, and a row that says how long it has been in that state.
-fn process(out: &mut Sheet, scene: &Scene, host: u32, now: f64) {
+fn add_process_state(out: &mut Sheet, scene: &Scene, host: u32, now: f64) {
     let Some(view) = scene.hosts.get(&host) else { return };
     let age = ((now - view.since.0 as f64) / 1e6).max(0.0);
     if let Some(word) = process_word(view.process) {
         let tone = if view.process == Process::Paused { Tone::Warn } else { Tone::Bad };
-        out.state = Some((capital(word), tone));
-        out.toned("Process", format!("{word} for {age:.1} s"), tone);
+        out.state = Some((capitalize(word), tone));
+        out.add_row_with_tone("Process", format!("{word} for {age:.1} s"), tone);
     } else {
-        out.row("Process", format!("running for {age:.1} s"));
+        out.add_row("Process", format!("running for {age:.1} s"));
     }
     for impairment in view.impairments() {
-        out.toned("Impaired", impairment, Tone::Warn);
+        out.add_row_with_tone("Impaired", impairment, Tone::Warn);
     }
 }
 
-fn broker(scene: &Scene, id: i32, now: f64) -> Sheet {
+fn broker_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
     let mut out = Sheet { title: format!("Broker {id}"), ..Sheet::default() };
     let Some(view) = scene.brokers.get(&id) else { return out };
-    process(&mut out, scene, view.host, now);
-    let up = scene.broker_process(id).is_up();
-    out.lead = match (up, view.fenced) {
+    add_process_state(&mut out, scene, view.host, now);
+    let is_up = scene.broker_process(id).is_up();
+    out.lead = match (is_up, view.fenced) {
         (true, _) if view.phase == BrokerPhase::Stopping => {
             "It’s shutting down gracefully, and handing over leadership first.".into()
         }
@@ -335,50 +334,50 @@ fn broker(scene: &Scene, id: i32, now: f64) -> Sheet {
         }
         (false, false) => "Its process is down, but the controller won’t notice until its session expires.".into(),
     };
-    out.row("Rack", view.rack.as_deref().unwrap_or("none"));
-    out.row("Listener", &view.listener);
+    out.add_row("Rack", view.rack.as_deref().unwrap_or("none"));
+    out.add_row("Listener", &view.listener);
     if scene.ensemble.is_some() {
-        zookeeper::broker(&mut out, scene, (id, view), now);
+        zookeeper::add_broker_session(&mut out, scene, (id, view), now);
     } else if view.fenced {
         out.state.get_or_insert(("Fenced".into(), Tone::Warn));
-        out.toned("Registration", "fenced", Tone::Warn);
-        out.row("Fenced at", format!("{:.3} s", view.fenced_since.0 as f64 / 1e6));
+        out.add_row_with_tone("Registration", "fenced", Tone::Warn);
+        out.add_row("Fenced at", format!("{:.3} s", view.fenced_since.0 as f64 / 1e6));
     } else {
-        out.row("Registration", "in service");
+        out.add_row("Registration", "in service");
     }
     if let Some(epoch) = view.epoch {
-        out.row("Broker epoch", epoch);
+        out.add_row("Broker epoch", epoch);
     }
-    if up && !scene.controllers.is_empty() {
+    if is_up && !scene.controllers.is_empty() {
         let behind = (scene.quorum_of(id).hw - view.metadata_offset).max(0);
         let text = if behind > 0 {
             format!("{} ({behind} behind)", view.metadata_offset)
         } else {
             view.metadata_offset.to_string()
         };
-        out.row("Metadata offset", text);
+        out.add_row("Metadata offset", text);
     }
-    out.row("Leaders", view.leads);
-    out.row("Replicas", view.holds);
-    out.tables.extend(held(scene, id));
+    out.add_row("Leaders", view.leads);
+    out.add_row("Replicas", view.holds);
+    out.tables.extend(hosted_replicas_table(scene, id));
     out
 }
 
 /// The most partitions to list for a broker.
-const LISTED: usize = 30;
+const MAX_LISTED_PARTITIONS: usize = 30;
 
-fn held(scene: &Scene, id: i32) -> Option<Table> {
-    let on = scene.partitions.iter().filter(|(_, p)| p.replicas.contains(&id));
+fn hosted_replicas_table(scene: &Scene, id: i32) -> Option<Table> {
+    let hosted = scene.partitions.iter().filter(|(_, p)| p.replicas.contains(&id));
     let mut rows: Vec<(TopicPartition, ReplicaStatus)> =
-        on.map(|(tp, _)| (tp.clone(), scene.standing(tp, id))).collect();
+        hosted.map(|(tp, _)| (tp.clone(), scene.replica_status(tp, id))).collect();
     let rank = |s: &ReplicaStatus| match s {
         ReplicaStatus::Deposed | ReplicaStatus::OutOfSync { .. } => 0,
         ReplicaStatus::Leads => 1,
         _ => 2,
     };
     rows.order_by_key(|(tp, s)| (crate::scene::is_system_topic(&tp.topic), rank(s), tp.clone()));
-    let row = |(tp, standing): (TopicPartition, ReplicaStatus)| {
-        let (state, tone) = match standing {
+    let row = |(tp, status): (TopicPartition, ReplicaStatus)| {
+        let (state, tone) = match status {
             ReplicaStatus::Leads => ("leader", Tone::Plain),
             ReplicaStatus::Deposed => ("deposed", Tone::Warn),
             ReplicaStatus::InSync { .. } => ("in ISR", Tone::Plain),
@@ -391,20 +390,20 @@ fn held(scene: &Scene, id: i32) -> Option<Table> {
         let (hw, leo) = (number(replica.map(|r| r.hw)), number(replica.map(|r| r.leo)));
         (vec![tp.to_string(), hw, leo, state.into()], tone)
     };
-    let rows: Vec<_> = rows.into_iter().take(LISTED).map(row).collect();
+    let rows: Vec<_> = rows.into_iter().take(MAX_LISTED_PARTITIONS).map(row).collect();
     (!rows.is_empty()).then_some(Table { title: "Hosted replicas", head: vec!["", "HW", "LEO", "state"], rows })
 }
 
-fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
+fn controller_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
     let mut out = Sheet { title: format!("Controller {id}"), ..Sheet::default() };
     let Some(view) = scene.controllers.get(&id) else { return out };
-    process(&mut out, scene, view.host, now);
-    let active = scene.quorum_of(id).active == Some(id) && scene.controller_process(id).is_up();
-    if active && out.state.is_none() {
+    add_process_state(&mut out, scene, view.host, now);
+    let is_active = scene.quorum_of(id).active == Some(id) && scene.controller_process(id).is_up();
+    if is_active && out.state.is_none() {
         out.state = Some(("Active".into(), Tone::Plain));
     }
     out.lead = match scene.quorum_of(id).active {
-        _ if active => {
+        _ if is_active => {
             "It leads the metadata log. Brokers send it their registrations, heartbeats, and requests.".into()
         }
         Some(leader) => {
@@ -412,37 +411,37 @@ fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
         }
         None => "The quorum has no leader, so the cluster’s metadata can’t change.".into(),
     };
-    out.row("Role", view.role);
-    out.row("Quorum epoch", view.epoch);
-    out.row("Metadata log ends at", view.leo);
-    out.row("Committed up to", view.hw.map_or("unknown".into(), |hw| hw.to_string()));
+    out.add_row("Role", view.role);
+    out.add_row("Quorum epoch", view.epoch);
+    out.add_row("Metadata log ends at", view.leo);
+    out.add_row("Committed up to", view.hw.map_or("unknown".into(), |hw| hw.to_string()));
     let others =
         scene.controllers.iter().filter(|(other, _)| scene.side_of_node(**other) == scene.side_of_node(id)).map(
-            |(other, c)| {
+            |(other, controller)| {
                 let tone = if scene.controller_process(*other).is_up() { Tone::Plain } else { Tone::Quiet };
-                (vec![other.to_string(), c.role.to_string(), c.epoch.to_string(), c.leo.to_string()], tone)
+                (vec![other.to_string(), controller.role.to_string(), controller.epoch.to_string(), controller.leo.to_string()], tone)
             },
         );
     out.tables.push(Table { title: "Quorum", head: vec!["", "role", "epoch", "LEO"], rows: others.collect() });
     if let Some(record) = &scene.quorum_of(id).record {
-        out.row("Last record", format!("@{} {}", record.offset, record.words));
+        out.add_row("Last record", format!("@{} {}", record.offset, record.words));
     }
     out
 }
 
-fn client(scene: &Scene, host: u32, now: f64) -> Sheet {
+fn client_sheet(scene: &Scene, host: u32, now: f64) -> Sheet {
     let Some(view) = scene.hosts.get(&host) else { return Sheet::default() };
     let mut out = Sheet { title: view.name.to_string(), ..Sheet::default() };
     if let Some(word) = process_word(view.process) {
-        out.state = Some((capital(word), Tone::Warn));
+        out.state = Some((capitalize(word), Tone::Warn));
     }
-    let share = scene.consumers.get(&view.name).and_then(|it| scene.groups.get(it.group.as_ref()?));
-    let share = share.filter(|group| group.is_share());
+    let share_group = scene.consumers.get(&view.name).and_then(|it| scene.groups.get(it.group.as_ref()?));
+    let share_group = share_group.filter(|group| group.is_share());
     out.lead = match view.role {
         _ if view.program.is_some() => "A code lab program. These numbers come from its requests and responses.",
-        _ if crate::scene::is_real(host) => "A real client. These numbers come from its requests and responses.",
+        _ if crate::scene::is_real_client(host) => "A real client. These numbers come from its requests and responses.",
         Role::Producer => "A producer.",
-        Role::Consumer if share.is_some() => "A share consumer. It acquires records and acknowledges each one.",
+        Role::Consumer if share_group.is_some() => "A share consumer. It acquires records and acknowledges each one.",
         Role::Consumer => "A consumer.",
         Role::Copier => "A consumer and a producer in one process. It commits its output and its offsets together.",
         Role::Registry => {
@@ -454,67 +453,67 @@ fn client(scene: &Scene, host: u32, now: f64) -> Sheet {
     }
     .into();
     if let (Role::Application(kind), Some(report)) = (view.role, scene.processes.get(&host)) {
-        crate::scene::describe(&mut out, kind, report);
+        crate::scene::describe_process(&mut out, kind, report);
     }
     scene.registry.iter().filter(|it| it.host == host).for_each(|it| it.describe(&mut out));
-    if let Some((_, p)) = scene.producers.iter().find(|(_, p)| p.host == host) {
-        out.row("Writes to", &p.topic);
-        out.row("acks", p.acks_label());
-        if let Some(stage) = p.transaction {
-            out.toned("Transaction", stage.name(), if stage.is_bad() { Tone::Bad } else { Tone::Plain });
+    if let Some((_, producer)) = scene.producers.iter().find(|(_, producer)| producer.host == host) {
+        out.add_row("Writes to", &producer.topic);
+        out.add_row("acks", producer.acks_label());
+        if let Some(stage) = producer.transaction {
+            out.add_row_with_tone("Transaction", stage.name(), if stage.is_bad() { Tone::Bad } else { Tone::Plain });
         }
-        out.row("Acknowledged", p.acked);
-        if !crate::scene::is_real(host) {
-            out.row("Pending", p.pending);
-            out.toned("Failed", p.failed, if p.failed > 0 { Tone::Bad } else { Tone::Plain });
+        out.add_row("Acknowledged", producer.acked);
+        if !crate::scene::is_real_client(host) {
+            out.add_row("Pending", producer.pending);
+            out.add_row_with_tone("Failed", producer.failed, if producer.failed > 0 { Tone::Bad } else { Tone::Plain });
         }
     }
-    if let Some((_, c)) = scene.consumers.iter().find(|(_, c)| c.host == host) {
-        out.row("Delivered", c.delivered);
-        if let Some(group) = share {
-            out.row("Acquired records", group.locks(Some(&view.name)));
+    if let Some((_, consumer)) = scene.consumers.iter().find(|(_, consumer)| consumer.host == host) {
+        out.add_row("Delivered", consumer.delivered);
+        if let Some(group) = share_group {
+            out.add_row("Acquired records", group.locks(Some(&view.name)));
             out.tables
                 .extend(shares::records(group, now, &|_, run| run.holder.as_ref().is_some_and(|it| it.0 == view.name)));
             return out;
         }
-        let lag = |tp: &TopicPartition, at: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - at).max(0));
-        let row = |(tp, at): &(TopicPartition, i64)| {
-            (vec![tp.to_string(), at.to_string(), lag(tp, *at).to_string()], Tone::Plain)
+        let lag = |tp: &TopicPartition, position: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - position).max(0));
+        let row = |(tp, position): &(TopicPartition, i64)| {
+            (vec![tp.to_string(), position.to_string(), lag(tp, *position).to_string()], Tone::Plain)
         };
         let head = vec!["", "position", "lag to HW"];
-        out.tables.push(Table { title: "Positions", head, rows: c.positions.iter().map(row).collect() });
+        out.tables.push(Table { title: "Positions", head, rows: consumer.positions.iter().map(row).collect() });
     }
     out
 }
 
-fn link(scene: &Scene, a: u32, b: u32) -> Sheet {
+fn link_sheet(scene: &Scene, a: u32, b: u32) -> Sheet {
     let (from, to) = (scene.host_name(a), scene.host_name(b));
     let mut out = Sheet { title: format!("{from} to {to}"), ..Sheet::default() };
-    let way = |from, to| scene.links.get(&(from, to)).copied().unwrap_or_default();
-    let words = |link: LinkView| match (link.cut, link.latency) {
+    let direction = |from, to| scene.links.get(&(from, to)).copied().unwrap_or_default();
+    let describe = |link: LinkView| match (link.cut, link.latency) {
         (true, _) => ("cut".to_owned(), Tone::Bad),
         (false, Some(latency)) => (format!("slow, {} ms", latency.0 / 1_000), Tone::Warn),
         (false, None) => ("normal for this network".into(), Tone::Plain),
     };
-    let (there, back) = (words(way(a, b)), words(way(b, a)));
+    let (forward, reverse) = (describe(direction(a, b)), describe(direction(b, a)));
     out.lead = "Each direction of a link can be cut separately. Messages in flight wait at the cut and arrive once \
          it heals."
         .into();
-    out.toned("Forward", there.0, there.1);
-    out.toned("Reverse", back.0, back.1);
-    if there.1 != Tone::Plain || back.1 != Tone::Plain {
-        let cut = [there.1, back.1].contains(&Tone::Bad);
-        out.state = Some(if cut { ("Cut".into(), Tone::Bad) } else { ("Slow".into(), Tone::Warn) });
+    out.add_row_with_tone("Forward", forward.0, forward.1);
+    out.add_row_with_tone("Reverse", reverse.0, reverse.1);
+    if forward.1 != Tone::Plain || reverse.1 != Tone::Plain {
+        let is_cut = [forward.1, reverse.1].contains(&Tone::Bad);
+        out.state = Some(if is_cut { ("Cut".into(), Tone::Bad) } else { ("Slow".into(), Tone::Warn) });
     }
     out
 }
 
-fn packet(scene: &Scene, packet: &PacketView) -> Sheet {
+fn packet_sheet(scene: &Scene, packet: &PacketView) -> Sheet {
     let kind = if packet.response { "response" } else { "request" };
     let mut out = Sheet { title: format!("{} {kind}", packet.api), ..Sheet::default() };
     if packet.is_http() {
         out.title = format!("HTTP {kind}");
-        out.row(if packet.response { "Status" } else { "Request" }, &packet.api);
+        out.add_row(if packet.response { "Status" } else { "Request" }, &packet.api);
     }
     // Watch events and most messages between servers have no response.
     if packet.is_zookeeper() {
@@ -522,18 +521,18 @@ fn packet(scene: &Scene, packet: &PacketView) -> Sheet {
     }
     if let Some(error) = &packet.error {
         out.state = Some(("Rejected".into(), Tone::Bad));
-        out.toned("Error", error, Tone::Bad);
+        out.add_row_with_tone("Error", error, Tone::Bad);
     }
     out.lead = format!("{} to {}. {}", scene.host_name(packet.from), scene.host_name(packet.to), packet.summary());
     if !packet.is_http() && !packet.is_zookeeper() {
-        out.row("Version", packet.version);
-        out.row("Correlation ID", packet.correlation_id);
+        out.add_row("Version", packet.version);
+        out.add_row("Correlation ID", packet.correlation_id);
     }
-    out.row("Bytes", packet.size);
-    out.row("Sent at", format!("{:.3} s", packet.sent.0 as f64 / 1e6));
-    let until = packet.until.map_or("waiting".into(), |at| format!("{:.3} s", at.0 as f64 / 1e6));
-    out.row("Arrives at", until);
-    out.row("Message", packet.id.0);
+    out.add_row("Bytes", packet.size);
+    out.add_row("Sent at", format!("{:.3} s", packet.sent.0 as f64 / 1e6));
+    let arrival = packet.until.map_or("waiting".into(), |at| format!("{:.3} s", at.0 as f64 / 1e6));
+    out.add_row("Arrives at", arrival);
+    out.add_row("Message", packet.id.0);
     out
 }
 
@@ -542,7 +541,7 @@ mod tests {
     use super::*;
     use crate::scene::fixture;
 
-    fn of(selection: Selection) -> Sheet {
+    fn sheet_for(selection: Selection) -> Sheet {
         let scene = fixture::two_faults();
         let packets = fixture::two_faults_traffic(&scene, 12_820_000);
         sheet(&selection, &scene, 12.82e6, &packets)
@@ -554,7 +553,7 @@ mod tests {
 
     #[test]
     fn reports_a_partition_below_min_isr() {
-        let sheet = of(Selection::Partition(TopicPartition::new("orders", 0)));
+        let sheet = sheet_for(Selection::Partition(TopicPartition::new("orders", 0)));
         assert_eq!(sheet.state, Some(("Below min ISR".into(), Tone::Warn)));
         assert!(
             sheet.lead.starts_with("Broker 1 is the leader and the only in-sync replica. Writes with acks=all are rejected, and consumers stop at offset 46")
@@ -567,10 +566,10 @@ mod tests {
 
     #[test]
     fn describes_a_dead_broker_and_the_active_controller() {
-        let down = of(Selection::Broker(2));
+        let down = sheet_for(Selection::Broker(2));
         assert_eq!(down.state, Some(("Down".into(), Tone::Bad)));
         assert_eq!((value(&down, "Process"), value(&down, "Fenced at")), ("down for 3.8 s", "11.000 s"));
-        let active = of(Selection::Controller(102));
+        let active = sheet_for(Selection::Controller(102));
         assert_eq!((value(&active, "Role"), active.tables[0].rows.len()), ("leader", 3));
         assert_eq!(active.state, Some(("Active".into(), Tone::Plain)));
     }
@@ -578,10 +577,10 @@ mod tests {
     #[test]
     fn describes_links_and_messages() {
         let scene = fixture::two_faults();
-        let link = of(Selection::link(scene.brokers[&3].host, scene.brokers[&1].host));
+        let link = sheet_for(Selection::link(scene.brokers[&3].host, scene.brokers[&1].host));
         assert_eq!((value(&link, "Forward"), value(&link, "Reverse")), ("slow, 300 ms", "normal for this network"));
-        let refused = of(Selection::Packet(crate::base::EventId(1)));
-        assert_eq!((value(&refused, "Error"), &*refused.title), ("NOT_ENOUGH_REPLICAS", "Produce response"));
-        assert_eq!(of(Selection::Packet(crate::base::EventId(999))), Sheet::default());
+        let rejected = sheet_for(Selection::Packet(crate::base::EventId(1)));
+        assert_eq!((value(&rejected, "Error"), &*rejected.title), ("NOT_ENOUGH_REPLICAS", "Produce response"));
+        assert_eq!(sheet_for(Selection::Packet(crate::base::EventId(999))), Sheet::default());
     }
 }

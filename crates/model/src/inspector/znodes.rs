@@ -8,10 +8,10 @@ use crate::scene::{BROKERS_ZNODE, CONTROLLER_ZNODE, Scene, ZnodeChange, ZnodeVie
 use std::sync::Arc;
 
 /// The most children to list for a znode.
-const LISTED: usize = 12;
+const MAX_LISTED_CHILDREN: usize = 12;
 
 /// The znodes that are listed before their siblings, in this order.
-const FIRST: [&str; 6] =
+const PRIORITY_ZNODES: [&str; 6] =
     [CONTROLLER_ZNODE, "/controller_epoch", "/brokers", BROKERS_ZNODE, "/brokers/topics", "/config/topics"];
 
 /// A row of the tree.
@@ -45,7 +45,7 @@ pub fn znode_rows(scene: &Scene, now: f64) -> Vec<ZnodeRow<'_>> {
         children.entry(path.rsplit_once('/').map_or("", |(parent, _)| parent)).or_default().push(path);
     }
     let (tree, mut rows) = (Tree { scene, children, now }, Vec::new());
-    tree.children_of("").into_iter().for_each(|path| tree.add(&mut rows, "", path, 0));
+    tree.children_of("").into_iter().for_each(|path| tree.add_rows(&mut rows, "", path, 0));
     rows
 }
 
@@ -56,34 +56,34 @@ pub fn watched_absent(scene: &Scene) -> impl Iterator<Item = (&Arc<str>, &Vec<u3
 
 impl<'a> Tree<'a> {
     fn children_of(&self, path: &str) -> Vec<&'a str> {
-        let mut all = self.children.get(path).cloned().unwrap_or_default();
-        all.order_by_key(|path| {
-            let place = FIRST.iter().position(|first| first == path).unwrap_or(FIRST.len());
+        let mut children = self.children.get(path).cloned().unwrap_or_default();
+        children.order_by_key(|path| {
+            let rank = PRIORITY_ZNODES.iter().position(|first| first == path).unwrap_or(PRIORITY_ZNODES.len());
             // Sort numerically, so that partition 10 comes after partition 9.
-            (place, is_system_topic(last_name(path)), last_name(path).parse::<i64>().ok(), *path)
+            (rank, is_system_topic(last_component(path)), last_component(path).parse::<i64>().ok(), *path)
         });
-        all
+        children
     }
 
     fn watchers(&self, path: &str) -> &'a [u32] {
         self.scene.ensemble.as_ref().and_then(|it| it.watches.get(path)).map_or(&[], Vec::as_slice)
     }
 
-    fn add(&self, rows: &mut Vec<ZnodeRow<'a>>, parent: &str, path: &'a str, depth: usize) {
+    fn add_rows(&self, rows: &mut Vec<ZnodeRow<'a>>, parent: &str, path: &'a str, depth: usize) {
         let Some(znode) = self.scene.znodes.get(path) else { return };
         let (children, watchers) = (self.children_of(path), self.watchers(path));
         if let ([only], None, []) = (&children[..], &znode.data, watchers) {
-            return self.add(rows, parent, only, depth);
+            return self.add_rows(rows, parent, only, depth);
         }
-        let listed = if is_system_topic(last_name(path)) { 0 } else { LISTED };
+        let max_listed = if is_system_topic(last_component(path)) { 0 } else { MAX_LISTED_CHILDREN };
         let writes = self.scene.ensemble.iter().flat_map(|it| &it.writes).filter(|it| is_recent(it.at, self.now));
-        let change = writes.flat_map(|it| &it.changes).rfind(|(_, of)| **of == *path).map(|(change, _)| *change);
-        let (name, more) = (&path[parent.len()..], children.len().saturating_sub(listed));
+        let change = writes.flat_map(|it| &it.changes).rfind(|(_, changed_path)| **changed_path == *path).map(|(change, _)| *change);
+        let (name, more) = (&path[parent.len()..], children.len().saturating_sub(max_listed));
         rows.push(ZnodeRow { path, name, depth, znode, watchers, change, more });
-        children.into_iter().take(listed).for_each(|child| self.add(rows, path, child, depth + 1));
+        children.into_iter().take(max_listed).for_each(|child| self.add_rows(rows, path, child, depth + 1));
     }
 }
 
-fn last_name(path: &str) -> &str {
+fn last_component(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }

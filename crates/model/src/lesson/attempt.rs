@@ -11,7 +11,7 @@ pub struct Attempt {
     /// The position of a goal that had to stay true and didn't. It ends the attempt.
     pub broken: Option<usize>,
     /// The position of the wrong move whose result is on the stage now.
-    pub slip: Option<usize>,
+    pub mistake: Option<usize>,
     /// Whether the challenge is solved. That ends the attempt too.
     pub solved: bool,
     /// When the next goal became true.
@@ -19,45 +19,45 @@ pub struct Attempt {
 }
 
 /// How many times the goals are checked for each wait, including once at its end.
-const SAMPLES: u64 = 20;
+const SAMPLES_PER_WAIT: u64 = 20;
 
 /// Returns the moments within a wait at which the goals are checked. The page and `lesson check` both use them, so
 /// a verdict never depends on the frame rate.
 pub fn sample_times(from: SimTime, until: SimTime) -> impl Iterator<Item = SimTime> {
-    (1..SAMPLES).map(move |sample| SimTime(from.0 + until.since(from).0 * sample / SAMPLES))
+    (1..SAMPLES_PER_WAIT).map(move |sample| SimTime(from.0 + until.since(from).0 * sample / SAMPLES_PER_WAIT))
 }
 
 impl Attempt {
-    /// Updates the attempt with the cluster's state at `now`. `holds` says whether a predicate is true.
-    pub fn observe(&mut self, task: &ResolvedTask, now: SimTime, holds: impl Fn(&str) -> bool) {
+    /// Updates the attempt with the cluster's state at `now`. `is_true` says whether a predicate is true.
+    pub fn observe(&mut self, task: &ResolvedTask, now: SimTime, is_true: impl Fn(&str) -> bool) {
         if self.solved {
             return;
         }
         // A failed attempt keeps its verdict, but its checklist has to keep agreeing with the picture.
         let was_broken = self.broken.is_some();
         self.broken =
-            self.broken.or_else(|| task.goals.iter().position(|goal| goal.lasts.is_none() && !holds(&goal.predicate)));
+            self.broken.or_else(|| task.goals.iter().position(|goal| goal.lasts.is_none() && !is_true(&goal.predicate)));
         let timed = task.goals.iter().enumerate().filter_map(|(n, goal)| Some((n, &goal.predicate, goal.lasts?)));
         let mut is_complete = self.broken.is_none();
-        for (n, predicate, lasts) in timed.skip(self.done.len()) {
-            self.since = holds(predicate).then(|| self.since.map_or(now, |since| since.min(now)));
-            if self.since.is_none_or(|since| now.since(since) < lasts) {
+        for (n, predicate, duration) in timed.skip(self.done.len()) {
+            self.since = is_true(predicate).then(|| self.since.map_or(now, |since| since.min(now)));
+            if self.since.is_none_or(|since| now.since(since) < duration) {
                 is_complete = false;
                 break;
             }
             self.done.push((n, now));
             self.since = None;
         }
-        self.solved = is_complete && holds(&task.predicate);
+        self.solved = is_complete && is_true(&task.predicate);
         if !was_broken {
-            self.slip = task.slips.iter().position(|(slip, _)| !self.solved && holds(slip));
+            self.mistake = task.slips.iter().position(|(predicate, _)| !self.solved && is_true(predicate));
         }
     }
 
     /// What went wrong, if anything has.
-    pub fn setback<'a>(&self, task: &'a ResolvedTask) -> Option<&'a str> {
-        let slip = self.slip.map(|n| task.slips[n].1.as_str());
-        slip.or(self.broken.map(|n| task.goals[n].broken.as_str()))
+    pub fn failure_message<'a>(&self, task: &'a ResolvedTask) -> Option<&'a str> {
+        let mistake = self.mistake.map(|n| task.slips[n].1.as_str());
+        mistake.or(self.broken.map(|n| task.goals[n].broken.as_str()))
     }
 }
 
@@ -107,8 +107,8 @@ mod tests {
         let attempt = play(&["ka", "b", "kb", "kbt"]);
         assert_eq!((attempt.solved, attempt.broken), (false, Some(1)));
         assert_eq!(attempt.done.len(), 2, "a goal that was reached is still checked off");
-        assert_eq!(play(&["ks"]).slip, Some(0));
+        assert_eq!(play(&["ks"]).mistake, Some(0));
         let attempt = play(&["ks", "kab", "kb", "kbt", ""]);
-        assert_eq!((attempt.solved, attempt.broken, attempt.slip), (true, None, None));
+        assert_eq!((attempt.solved, attempt.broken, attempt.mistake), (true, None, None));
     }
 }

@@ -49,24 +49,30 @@ pub struct DraftReport {
 
 impl Draft {
     /// Returns a prompt for each wrong option that has no feedback yet.
-    pub fn unanswered(&self, holds: &[(String, bool)]) -> Vec<DraftProblem> {
-        let others = holds.iter().enumerate().filter(|(_, (predicate, holds))| !holds && !predicate.is_empty());
-        let asked =
-            others.map(|(n, _)| (Field::Reply(n), format!("What do you tell a learner who predicted {}?", letter(n))));
-        let empty = asked.filter(|(field, _)| self.get(*field).is_empty());
+    pub fn unanswered(&self, predicate_results: &[(String, bool)]) -> Vec<DraftProblem> {
+        let wrong_options = predicate_results.iter().enumerate().filter(|(_, (predicate, is_true))| !is_true && !predicate.is_empty());
+        let prompts =
+            wrong_options.map(|(n, _)| (Field::Reply(n), format!("What do you tell a learner who predicted {}?", letter(n))));
+        let empty = prompts.filter(|(field, _)| self.get(*field).is_empty());
         empty.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect()
     }
 
     /// Attaches an error to the field at its position.
-    pub fn wrong(&self, error: Error, seed: Option<u64>) -> DraftProblem {
+    pub fn problem_from_error(&self, error: Error, seed: Option<u64>) -> DraftProblem {
         let field = self.field_at(Position { line: error.line, column: error.column });
         DraftProblem { field, message: error.message, seed }
     }
 
     /// Attaches each of a check's errors to its field.
-    pub fn found(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> {
-        found.into_iter().map(|LessonFinding { error, seed }| self.wrong(error, seed)).collect()
+    pub fn problems_from_findings(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> {
+        found.into_iter().map(|LessonFinding { error, seed }| self.problem_from_error(error, seed)).collect()
     }
+
+    #[deprecated(note = "renamed to `problem_from_error`")]
+    pub fn wrong(&self, error: Error, seed: Option<u64>) -> DraftProblem { self.problem_from_error(error, seed) }
+
+    #[deprecated(note = "renamed to `problems_from_findings`")]
+    pub fn found(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> { self.problems_from_findings(found) }
 }
 
 /// A statement about the end of a run.

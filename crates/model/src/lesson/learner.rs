@@ -30,8 +30,7 @@ impl Step {
         (Self::Why, "Explain"),
     ];
 
-    /// Returns the CSS class name.
-    pub fn word(self) -> &'static str {
+    pub fn css_class(self) -> &'static str {
         match self {
             Self::SetUp => "set-up",
             Self::Bet => "bet",
@@ -41,6 +40,9 @@ impl Step {
             Self::Task => "task",
         }
     }
+
+    #[deprecated(note = "renamed to `css_class`")]
+    pub fn word(self) -> &'static str { self.css_class() }
 }
 
 /// Tracks which of a lesson's texts the audience sees: the current step's, or an earlier one. Paging back doesn't undo
@@ -48,35 +50,35 @@ impl Step {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reading {
     /// The earlier step being shown, if any.
-    earlier: Option<Step>,
+    earlier_step: Option<Step>,
     /// How many reasons have been revealed.
-    reasons: usize,
+    revealed_reasons: usize,
 }
 
 impl Reading {
     /// Returns the step whose text is shown while the lesson is at `step`.
     pub fn text(&self, step: Step) -> Step {
-        self.earlier.unwrap_or(step)
+        self.earlier_step.unwrap_or(step)
     }
 
     /// Returns the index of the reason being shown, or `None` before the first one.
     pub fn reason(&self) -> Option<usize> {
-        self.reasons.checked_sub(1)
+        self.revealed_reasons.checked_sub(1)
     }
 
     /// Pages forward or back in a lesson that is at `step` and has `reasons` reasons. Returns `false` if the lesson
     /// itself has to advance instead.
-    pub fn turn(&mut self, next: bool, step: Step, reasons: usize) -> bool {
+    pub fn turn(&mut self, is_forward: bool, step: Step, reasons: usize) -> bool {
         // The run step has no text to return to.
         let mut texts = Step::ALL.iter().map(|(text, _)| *text).filter(|text| *text != Step::Run);
-        match (next, self.earlier) {
-            (true, Some(earlier)) => self.earlier = texts.find(|text| *text > earlier && *text < step),
+        match (is_forward, self.earlier_step) {
+            (true, Some(earlier)) => self.earlier_step = texts.find(|text| *text > earlier && *text < step),
             (true, None) if step < Step::Why => return false,
-            (true, None) => self.reasons = (self.reasons + 1).min(reasons),
-            (false, None) if step == Step::Why && self.reasons > 0 => self.reasons -= 1,
+            (true, None) => self.revealed_reasons = (self.revealed_reasons + 1).min(reasons),
+            (false, None) if step == Step::Why && self.revealed_reasons > 0 => self.revealed_reasons -= 1,
             (false, earlier) => {
-                let now = earlier.unwrap_or(step);
-                self.earlier = texts.rfind(|text| *text < now).or(earlier);
+                let current = earlier.unwrap_or(step);
+                self.earlier_step = texts.rfind(|text| *text < current).or(earlier);
             }
         }
         true

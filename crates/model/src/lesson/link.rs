@@ -22,9 +22,9 @@ pub fn lesson_in(address: &str) -> Option<&str> {
 /// Returns a sentence that explains why the link can't be opened.
 pub fn lesson_of_link(link: &str) -> Result<String, String> {
     let bytes = unpacked(link).map_err(|error| error.to_string())?;
-    let text = bytes.split_first_chunk().and_then(|(sum, text)| {
+    let text = bytes.split_first_chunk().and_then(|(checksum, text)| {
         let text = std::str::from_utf8(text).ok()?;
-        (*sum == hash(text)).then(|| text.to_owned())
+        (*checksum == hash(text)).then(|| text.to_owned())
     });
     text.ok_or_else(|| UnpackError::Damaged.to_string())
 }

@@ -7,9 +7,9 @@ mod learner;
 mod link;
 mod moves;
 mod names;
-mod notes;
+mod speaker_notes;
 mod resolved;
-mod sick;
+mod troubleshooting;
 mod stills;
 mod syntax;
 mod variables;
@@ -19,13 +19,13 @@ pub use draft::{Draft, Field, Phase, letter};
 pub use findings::{DraftProblem, DraftReport, DraftSuggestions, Fact, LEFT_OUT, LessonFinding, OptionVariant, SEEDS};
 pub use learner::{Confidence, Reading, Step};
 pub use link::{file_name, lesson_in, lesson_of_link, link_of_lesson};
-pub use moves::{always_offered, changes_setting, stage_move, verdict_time};
-pub use names::{PROGRAMS, SETS, TOPICS_AND_GROUPS, named};
-pub use notes::Slide;
+pub use moves::{always_offered, changes_setting, stage_action_commands, verdict_time};
+pub use names::{CLIENT_NAMES, NAME_SET_COUNT, TOPICS_AND_GROUPS, text_for_seed};
+pub use speaker_notes::Slide;
 pub use resolved::{
     Check, Goal, Moments, Real, RealKind, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput, shuffled,
 };
-pub use syntax::{FORMAT_2_WORDS, OWN, TOUR_WORDS, block_end, commands_in, piece};
-pub use variables::{Variable, chosen, variables, varied};
+pub use syntax::{FORMAT_2_KEYWORDS, LESSON_KEYWORDS, TOUR_KEYWORDS, block_end, split_commands, read_token};
+pub use variables::{Variable, substitute_choices, variables, substitute_for_seed};
 
-pub use sick::{case_name, case_seed};
+pub use troubleshooting::{case_name, case_seed};

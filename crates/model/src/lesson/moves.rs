@@ -5,10 +5,10 @@ use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::scene::{ConsumerView, Process, Scene};
 
 /// The time that passes after an action on the stage, so that it has an effect.
-const AFTER_ACTION: &str = "run 5s";
+const WAIT_AFTER_ACTION: &str = "run 5s";
 
 /// A little more than the default `auto.commit.interval.ms`.
-const NEXT_COMMIT: SimDuration = SimDuration::from_secs(6);
+const NEXT_COMMIT_WAIT: SimDuration = SimDuration::from_secs(6);
 
 /// Returns whether each `offer` line of a lesson file has `--always`. The others are hints.
 pub fn always_offered(file: &str) -> Vec<bool> {
@@ -16,13 +16,13 @@ pub fn always_offered(file: &str) -> Vec<bool> {
 }
 
 /// Returns the commands for an action on the stage. If a prepared move does only that, it knows how long to wait.
-pub fn stage_move(task: &ResolvedTask, line: &str) -> String {
-    let waits = |(_, commands): &(String, String)| {
+pub fn stage_action_commands(task: &ResolvedTask, line: &str) -> String {
+    let wait_commands = |(_, commands): &(String, String)| {
         let (first, rest) = commands.split_once('\n')?;
         let is_same = first == line || [first, line].iter().all(|it| it.starts_with("clone "));
         (is_same && rest.lines().all(|it| it.starts_with("run "))).then(|| rest.to_owned())
     };
-    format!("{line}\n{}", task.offers.iter().find_map(waits).as_deref().unwrap_or(AFTER_ACTION))
+    format!("{line}\n{}", task.offers.iter().find_map(wait_commands).as_deref().unwrap_or(WAIT_AFTER_ACTION))
 }
 
 /// Returns when a solved challenge can show its verdict, if that's later than `now`.
@@ -32,7 +32,7 @@ pub fn stage_move(task: &ResolvedTask, line: &str) -> String {
 pub fn verdict_time(scene: &Scene, now: SimTime) -> Option<SimTime> {
     let is_quiet = |tp: &TopicPartition| {
         let leader = scene.leader_replica(tp).and_then(|(leader, _)| scene.beliefs.get(&(tp.clone(), leader)));
-        leader.is_some_and(|leader| leader.appended.is_none_or(|append| now.since(append.at) > NEXT_COMMIT))
+        leader.is_some_and(|leader| leader.appended.is_none_or(|append| now.since(append.at) > NEXT_COMMIT_WAIT))
     };
     let has_uncommitted = |consumer: &ConsumerView| {
         let Some(group) = consumer.group.as_ref().and_then(|id| scene.groups.get(id)) else { return false };
@@ -42,7 +42,7 @@ pub fn verdict_time(scene: &Scene, now: SimTime) -> Option<SimTime> {
         scene.hosts.get(&consumer.host).is_some_and(|host| host.process == Process::Running)
             && consumer.positions.iter().any(is_ahead)
     };
-    scene.consumers.values().any(has_uncommitted).then(|| now + NEXT_COMMIT)
+    scene.consumers.values().any(has_uncommitted).then(|| now + NEXT_COMMIT_WAIT)
 }
 
 /// Returns whether any prepared move changes a setting, whether or not that helps.

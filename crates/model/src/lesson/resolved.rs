@@ -154,9 +154,9 @@ impl ResolvedLesson {
             1 => (0..count).collect(),
             // A custom lesson has different names in the teacher's browser and the students', but needs the same letters.
             _ if self.id.starts_with("my-") || self.id.starts_with("own-") => {
-                shuffled(&format!("{} {}", self.title, step.word()), self.seed, count)
+                shuffled(&format!("{} {}", self.title, step.css_class()), self.seed, count)
             }
-            _ => shuffled(&format!("{} {}", self.id, step.word()), self.seed, count),
+            _ => shuffled(&format!("{} {}", self.id, step.css_class()), self.seed, count),
         }
     }
 
@@ -166,20 +166,23 @@ impl ResolvedLesson {
     }
 
     /// Returns the position of the correct option.
-    pub fn right(&self) -> Option<usize> {
+    pub fn correct_choice(&self) -> Option<usize> {
         self.choices.iter().position(|choice| choice.holds)
     }
 
-    /// Returns `true` if the learner has reached every goal. `holds` says whether a predicate is true now.
-    pub fn is_solved(&self, holds: impl Fn(&str) -> bool) -> bool {
-        !self.tasks.is_empty() && self.tasks.iter().all(|task| holds(&task.predicate))
+    /// Returns `true` if the learner has reached every goal. `is_true` says whether a predicate is true now.
+    pub fn is_solved(&self, is_true: impl Fn(&str) -> bool) -> bool {
+        !self.tasks.is_empty() && self.tasks.iter().all(|task| is_true(&task.predicate))
     }
 
     /// Returns the subject to show during a step.
     pub fn stage_in(&self, step: Step) -> &Subject {
-        let own = self.tasks.iter().find_map(|task| task.stage.as_ref());
-        own.filter(|_| step == Step::Task).unwrap_or(&self.stage)
+        let task_stage = self.tasks.iter().find_map(|task| task.stage.as_ref());
+        task_stage.filter(|_| step == Step::Task).unwrap_or(&self.stage)
     }
+
+    #[deprecated(note = "renamed to `correct_choice`")]
+    pub fn right(&self) -> Option<usize> { self.correct_choice() }
 }
 
 /// One option of a prediction.
@@ -237,7 +240,7 @@ impl ResolvedTask {
     /// Returns every predicate that decides how an attempt is going.
     pub fn predicates(&self) -> impl Iterator<Item = &String> {
         let goals = self.goals.iter().map(|goal| &goal.predicate);
-        std::iter::once(&self.predicate).chain(goals).chain(self.slips.iter().map(|(slip, _)| slip))
+        std::iter::once(&self.predicate).chain(goals).chain(self.slips.iter().map(|(mistake, _)| mistake))
     }
 }
 

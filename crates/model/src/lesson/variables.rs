@@ -14,7 +14,7 @@ pub struct Variable<'a> {
 }
 
 impl<'a> Variable<'a> {
-    fn read(line: &'a str) -> Option<Self> {
+    fn parse(line: &'a str) -> Option<Self> {
         let (keyword, rest) = line.split_once(' ').filter(|(keyword, _)| matches!(*keyword, "vary" | "choose"))?;
         let (name, mut quoted) = (rest.split_whitespace().next()?, rest.split('"').skip(1).step_by(2));
         let label = if keyword == "choose" { Some(quoted.next()?) } else { None };
@@ -25,18 +25,18 @@ impl<'a> Variable<'a> {
 
 /// The variables that a file declares.
 pub fn variables(text: &str) -> Vec<Variable<'_>> {
-    text.lines().filter_map(Variable::read).collect()
+    text.lines().filter_map(Variable::parse).collect()
 }
 
 /// The file with the values that belong to a seed. All variables use the same column, so their values can depend on each other.
-pub fn varied(text: &str, seed: u64) -> String {
+pub fn substitute_for_seed(text: &str, seed: u64) -> String {
     let column = (seed.saturating_sub(1) % u64::from(u32::MAX)) as usize;
-    chosen(text, &vec![column; variables(text).len()])
+    substitute_choices(text, &vec![column; variables(text).len()])
 }
 
 /// The file with the given value of each variable. An index past the last value wraps around, and a missing one is 0.
-pub fn chosen(text: &str, indexes: &[usize]) -> String {
-    let line = |line| if Variable::read(line).is_some() { "\n" } else { line };
+pub fn substitute_choices(text: &str, indexes: &[usize]) -> String {
+    let line = |line| if Variable::parse(line).is_some() { "\n" } else { line };
     let mut out: String = text.split_inclusive('\n').map(line).collect();
     for (Variable { name, values, .. }, index) in
         variables(text).iter().zip(indexes.iter().chain(std::iter::repeat(&0)))
@@ -56,9 +56,9 @@ mod tests {
 
     #[test]
     fn values_replace_their_names_and_lines_keep_their_numbers() {
-        assert_eq!(varied(TEXT, 1), "\n\nacks=1 .");
-        assert_eq!(varied(TEXT, 4), "\n\nacks=all --keys 9.");
-        assert_eq!(chosen(TEXT, &[0, 1]), "\n\nacks=1 --keys 9.");
+        assert_eq!(substitute_for_seed(TEXT, 1), "\n\nacks=1 .");
+        assert_eq!(substitute_for_seed(TEXT, 4), "\n\nacks=all --keys 9.");
+        assert_eq!(substitute_choices(TEXT, &[0, 1]), "\n\nacks=1 --keys 9.");
         assert_eq!(variables(TEXT)[1].label, Some("Key"));
     }
 
@@ -67,7 +67,7 @@ mod tests {
         let mut rng = Rng::stream(1, "variables");
         for seed in 0..2_000 {
             let text: String = TEXT.chars().filter(|_| rng.below(8) > 0).collect();
-            assert!(variables(&varied(&text, seed)).is_empty(), "{text}");
+            assert!(variables(&substitute_for_seed(&text, seed)).is_empty(), "{text}");
         }
     }
 }

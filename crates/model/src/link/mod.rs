@@ -15,7 +15,7 @@ pub use parsing::{ConfigFinding, ConfigReport, Parse, Parsed};
 pub use export::{File, Format};
 pub use questions::{Answer, Question};
 
-use crate::base::reports::{Judgement, Options, Progress, Rebalancing, RunResult, SearchGoal, Trial, TrialResult};
+use crate::base::reports::{HistoryAnalysis, Options, Progress, Rebalancing, RunResult, SearchGoal, Trial, TrialResult};
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::compare::{BranchEdit, BranchList, PairRequest, PairResponse, WhatIf};
 use crate::inspector::{Dissection, Query, Records};
@@ -23,7 +23,7 @@ use crate::lesson::{DraftProblem, DraftReport, OptionVariant, ResolvedLesson};
 use crate::playback::{Frame, Goal, Position, SeekResult, Undoable};
 use crate::save::Mark;
 use crate::scene::Scene;
-use crate::timeline::Chapter;
+use crate::timeline::TimelineDelta;
 use crate::tour::Tour;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -216,7 +216,7 @@ pub enum JournalAction {
 /// An entry in the page's journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The sequence number. The page and the worker both increment it for every message that has a [`ToWorker::act`].
+    /// The sequence number. The page and the worker both increment it for every message that has a [`ToWorker::journal_action`].
     pub number: u64,
     pub session: u64,
     pub act: JournalAction,
@@ -227,7 +227,7 @@ pub struct Entry {
 
 impl ToWorker {
     /// Returns whether this message initializes a new worker. Messages sent earlier wait for it.
-    pub fn opens(&self) -> bool {
+    pub fn initializes_worker(&self) -> bool {
         matches!(
             self,
             Self::Open { .. } | Self::Teach { .. } | Self::Make { .. } | Self::Explore { .. } | Self::Measure { .. }
@@ -235,17 +235,23 @@ impl ToWorker {
     }
 
     /// Returns the action to journal for this message, or `None` if it makes no lasting change.
-    pub fn act(&self) -> Option<JournalAction> {
+    pub fn journal_action(&self) -> Option<JournalAction> {
         match self {
             Self::Command { line, .. } => Some(JournalAction::Line(line.clone())),
             Self::Seek { goal: Goal::Undo } => Some(JournalAction::Undo),
             Self::Seek { goal: Goal::Redo } => Some(JournalAction::Redo),
             Self::Seek { goal: Goal::Branch(id) } => Some(JournalAction::Branch(*id)),
-            Self::WhatIf(what) => Some(JournalAction::WhatIf(what.clone())),
+            Self::WhatIf(what_if) => Some(JournalAction::WhatIf(what_if.clone())),
             Self::EditBranch(edit) => Some(JournalAction::EditBranch(edit.clone())),
             _ => None,
         }
     }
+
+    #[deprecated(note = "renamed to `initializes_worker`")]
+    pub fn opens(&self) -> bool { self.initializes_worker() }
+
+    #[deprecated(note = "renamed to `journal_action`")]
+    pub fn act(&self) -> Option<JournalAction> { self.journal_action() }
 }
 
 /// A message from the worker to the page.
@@ -335,7 +341,7 @@ pub enum ToPage {
     /// The response to [`ToWorker::Ask`].
     Told(Box<Answer>),
     /// The response to [`ToWorker::Judge`].
-    Judged(Box<Judgement>),
+    Judged(Box<HistoryAnalysis>),
     /// How a group handled the change in the latest [`ToWorker::Compare`].
     Compared(Trial, Rebalancing, Box<TrialResult>),
     /// The current breakpoints.
@@ -432,7 +438,7 @@ pub struct Opened {
     /// The most recent messages and log lines, used to fill the lists and to show messages that are still in flight.
     pub recent: Frame,
     /// The full history so far, for the timeline.
-    pub history: Chapter,
+    pub history: TimelineDelta,
     pub position: Position,
     /// The duration of a typical network hop.
     pub hop: SimDuration,
@@ -547,7 +553,7 @@ mod tests {
         let opened = Opened {
             title: Some("First light".into()),
             recent: Frame::default(),
-            history: Chapter::default(),
+            history: TimelineDelta::default(),
             scene: fixture::scene(&[("orders", 3)], &["a"], &["b"]),
             position: Position { at: SimTime(5), steps: 1, events: 2, hash: 3 },
             hop: SimDuration(25_000),
@@ -564,8 +570,8 @@ mod tests {
         for message in messages {
             assert_eq!(decode::<ToPage>(&encode(&message)), Some(message));
         }
-        let ask = ToWorker::Advance { to: SimTime(9) };
-        assert_eq!(decode::<ToWorker>(&encode(&ask)), Some(ask));
+        let request = ToWorker::Advance { to: SimTime(9) };
+        assert_eq!(decode::<ToWorker>(&encode(&request)), Some(request));
         assert_eq!(decode::<ToWorker>(&[250]), None);
     }
 }

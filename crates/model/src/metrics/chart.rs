@@ -9,20 +9,20 @@ use crate::stage::Rect;
 const MARGINS: [f64; 4] = [46.0, 18.0, 10.0, 18.0];
 
 /// The lowest latency on a logarithmic axis, in microseconds.
-const FLOOR: u64 = 1_000;
+const MIN_LOG_LATENCY: u64 = 1_000;
 
 /// A latency axis is logarithmic if it goes past this, in microseconds.
-const LINEAR_UP_TO: u64 = 500_000;
+const MAX_LINEAR_LATENCY: u64 = 500_000;
 
 /// A line is interrupted if it has no value for longer than this, in microseconds.
-const GAP: u64 = 1_600_000;
+const MAX_GAP: u64 = 1_600_000;
 
 /// The ranges that several charts of one series share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Axes {
     pub series: Series,
     pub end: SimTime,
-    top: u64,
+    max_value: u64,
     pub is_logarithmic: bool,
 }
 
@@ -30,12 +30,12 @@ impl Axes {
     /// Returns axes that fit all of these runs.
     pub fn of(series: Series, runs: &[&RunMetrics]) -> Self {
         let samples = runs.iter().flat_map(|run| &run.samples);
-        let most = samples.map(|sample| sample[series as usize]).max().unwrap_or(0);
+        let max_sample = samples.map(|sample| sample[series as usize]).max().unwrap_or(0);
         let end = runs.iter().map(|run| run.end).fold(SimTime(1_000_000), SimTime::max);
-        let (unit, is_logarithmic) = (series.quantity().unit, series == Series::Produce && most > LINEAR_UP_TO);
-        let least = if matches!(unit, Unit::Time | Unit::Rate) { 1_000 } else { 1 };
-        let top = if is_logarithmic { most } else { 2 * round_up(most.div_ceil(2).max(least)) };
-        Self { series, end, top, is_logarithmic }
+        let (unit, is_logarithmic) = (series.quantity().unit, series == Series::Produce && max_sample > MAX_LINEAR_LATENCY);
+        let min_step = if matches!(unit, Unit::Time | Unit::Rate) { 1_000 } else { 1 };
+        let top = if is_logarithmic { max_sample } else { 2 * round_up(max_sample.div_ceil(2).max(min_step)) };
+        Self { series, end, max_value: top, is_logarithmic }
     }
 
     /// Returns the series' name with its unit, unless the axis labels have the unit.
@@ -60,8 +60,8 @@ impl Axes {
     }
 
     fn height_of(&self, value: u64) -> f64 {
-        let log = |value: u64| libm::log(value.max(FLOOR) as f64 / FLOOR as f64);
-        if self.is_logarithmic { log(value) / log(self.top) } else { value as f64 / self.top as f64 }
+        let log = |value: u64| libm::log(value.max(MIN_LOG_LATENCY) as f64 / MIN_LOG_LATENCY as f64);
+        if self.is_logarithmic { log(value) / log(self.max_value) } else { value as f64 / self.max_value as f64 }
     }
 }
 
@@ -79,7 +79,7 @@ pub struct Chart<'a> {
     /// The run to draw as a line.
     pub run: Option<&'a RunMetrics>,
     /// The runs whose range is shaded.
-    pub all: &'a [&'a RunMetrics],
+    pub all_runs: &'a [&'a RunMetrics],
     pub color: Color,
 }
 
@@ -114,11 +114,11 @@ impl Chart<'_> {
         let markers: Vec<_> = faults.iter().map(|fault| (x(fault.at.0), &*fault.command)).collect();
         for (label, left, width) in marker_labels(&markers, area) {
             // A label can extend over the vertical axis, so keep it above the top value.
-            ops.push(text(&label, Rect::new(left, top - 18.0, width, 14.0), 11.0, Align::Left, "bad"));
+            ops.push(text_op(&label, Rect::new(left, top - 18.0, width, 14.0), 11.0, Align::Left, "bad"));
         }
         let values: Vec<u64> = match axes.is_logarithmic {
-            true => (0..6).map(|n| FLOOR * 10u64.pow(n)).take_while(|value| *value <= axes.top).collect(),
-            false => vec![0, axes.top / 2, axes.top],
+            true => (0..6).map(|n| MIN_LOG_LATENCY * 10u64.pow(n)).take_while(|value| *value <= axes.max_value).collect(),
+            false => vec![0, axes.max_value / 2, axes.max_value],
         };
         let mut below = f64::MAX;
         for value in values {
@@ -126,7 +126,7 @@ impl Chart<'_> {
             if below - y(value) > 12.0 {
                 below = y(value);
                 let label = Rect::new(area.x, below - 7.0, MARGINS[0] - 5.0, 14.0);
-                ops.push(text(&short(unit, value), label, 11.0, Align::Right, "ink-3"));
+                ops.push(text_op(&format_axis_label(unit, value), label, 11.0, Align::Right, "ink-3"));
             }
         }
         // The last interval is for runs of many days.
@@ -141,7 +141,7 @@ impl Chart<'_> {
             };
             let center = x(at).min(area.right() - 3.0 * label.len() as f64);
             ops.push(stroked(vec![(x(at), bottom), (x(at), bottom + 3.0)], "line-3", 1.0));
-            ops.push(text(&label, Rect::new(center - 30.0, bottom + 4.0, 60.0, 14.0), 11.0, Align::Center, "ink-3"));
+            ops.push(text_op(&label, Rect::new(center - 30.0, bottom + 4.0, 60.0, 14.0), 11.0, Align::Center, "ink-3"));
         }
         let Some(run) = self.run else { return };
         let (mut line, mut band) = (Vec::new(), Vec::new());
@@ -152,13 +152,13 @@ impl Chart<'_> {
                     run.faults.first().zip(other.faults.first()).map_or((0, 0), |(a, b)| (a.at.0, b.at.0));
                 other.value_at(axes.series, SimTime((at + theirs).checked_sub(ours)?))
             };
-            let values = || self.all.iter().filter_map(|run| value(run));
+            let values = || self.all_runs.iter().filter_map(|run| value(run));
             line.extend(value(run).map(|value| (x(at), y(value))));
             band.extend(values().min().zip(values().max()).map(|(low, high)| (x(at), y(low), y(high))));
         }
         // A latency has no value while there are no records.
-        let gap = x(GAP.max(run.step.0 * 5 / 2)) - x(0);
-        for part in band.chunk_by(|a, b| b.0 - a.0 <= gap).filter(|_| self.all.len() > 1) {
+        let gap = x(MAX_GAP.max(run.step.0 * 5 / 2)) - x(0);
+        for part in band.chunk_by(|a, b| b.0 - a.0 <= gap).filter(|_| self.all_runs.len() > 1) {
             let outline = part.iter().map(|it| (it.0, it.2)).chain(part.iter().rev().map(|it| (it.0, it.1)));
             ops.push(filled(Shape::Line(outline.collect()), self.color, 0.25));
         }
@@ -176,7 +176,7 @@ fn marker_labels(markers: &[(f64, &str)], area: Rect) -> Vec<(String, f64, f64)>
     const SPACE: f64 = 7.0;
     let width = |label: &str| 5.6 * label.chars().count() as f64;
     let total = |n: usize| crate::text::count(n as i64, "fault");
-    let (mut labels, mut first, mut free) = (Vec::new(), 0, area.x);
+    let (mut labels, mut first, mut free_from) = (Vec::new(), 0, area.x);
     for (last, (x, _)) in markers.iter().enumerate() {
         let (next, (start, command)) = (markers.get(last + 1), markers[first]);
         let end = next.map_or(area.right(), |(x, _)| x - SPACE);
@@ -186,11 +186,11 @@ fn marker_labels(markers: &[(f64, &str)], area: Rect) -> Vec<(String, f64, f64)>
         let placed = choices.into_iter().find_map(|label| {
             let width = width(&label);
             let after = Some(x + SPACE).filter(|left| left + width <= end);
-            let before = Some(start - SPACE - width).filter(|left| next.is_none() && *left >= free);
+            let before = Some(start - SPACE - width).filter(|left| next.is_none() && *left >= free_from);
             Some((label, after.or(before)?, width))
         });
         if let Some((label, left, width)) = placed {
-            (first, free) = (last + 1, left + width + SPACE);
+            (first, free_from) = (last + 1, left + width + SPACE);
             labels.push((label, left, width));
         }
     }
@@ -198,8 +198,7 @@ fn marker_labels(markers: &[(f64, &str)], area: Rect) -> Vec<(String, f64, f64)>
     if first < markers.len() { vec![(total(markers.len()), area.x, MARGINS[0] - 4.0)] } else { labels }
 }
 
-/// Formats an axis label.
-fn short(unit: Unit, value: u64) -> String {
+fn format_axis_label(unit: Unit, value: u64) -> String {
     let count = if unit == Unit::Rate { value / 1_000 } else { value };
     match count {
         0 if value == 0 => "0".into(),
@@ -218,7 +217,7 @@ fn stroked(points: Vec<Point>, color: Color, width: f64) -> Op {
 }
 
 /// Returns one line of text. Large text is in the font for headings.
-pub(crate) fn text(text: &str, area: Rect, size: f64, align: Align, color: Color) -> Op {
+pub(crate) fn text_op(text: &str, area: Rect, size: f64, align: Align, color: Color) -> Op {
     let font = Font { family: if size > 20.0 { "font-text" } else { "font-ui" }, size, bold: false };
     filled(Shape::Text { text: text.into(), area, font, align }, color, 1.0)
 }

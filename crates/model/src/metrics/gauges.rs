@@ -3,12 +3,12 @@
 //! Every metric is computed from the scene, so anything that isn't in the scene has no gauge.
 
 use super::lags::Lags;
-use super::series::{Coverage, INTERVAL, Stretch, tick};
+use super::series::{Coverage, SAMPLE_INTERVAL, Stretch, last_sample_time};
 use crate::base::{SortedMap, TopicPartition};
 use crate::scene::{Health, PartitionView, Scene};
 
 /// The window for computing rates, in microseconds.
-const RATE_OVER: f64 = 2e6;
+const RATE_WINDOW: f64 = 2e6;
 
 /// A metric over time.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -47,25 +47,25 @@ type Key = (String, &'static str, String);
 
 #[derive(Clone, Debug, Default)]
 pub struct Gauges {
-    all: SortedMap<Key, (Gauge, Coverage)>,
+    series: SortedMap<Key, (Gauge, Coverage)>,
     /// The recent values of each counter that a rate is computed from.
-    counts: SortedMap<Key, Vec<(f64, f64)>>,
+    counter_values: SortedMap<Key, Vec<(f64, f64)>>,
     lags: Lags,
     /// How far the scene has been watched, in microseconds.
-    watched: Option<f64>,
+    observed_until: Option<f64>,
     /// When the last sample was taken, unless time was skipped since.
-    sampled: Option<f64>,
+    last_sampled_at: Option<f64>,
 }
 
 impl Gauges {
     /// Takes the samples that are due by `now`, in microseconds. The scene must not have changed since the previous call.
-    pub fn look(&mut self, scene: &Scene, now: f64) {
-        let last = tick(now);
-        let first = self.watched.map_or(last, |watched| tick(watched) + INTERVAL);
+    pub fn observe(&mut self, scene: &Scene, now: f64) {
+        let last = last_sample_time(now);
+        let first = self.observed_until.map_or(last, |watched| last_sample_time(watched) + SAMPLE_INTERVAL);
         if first > last {
             return;
         }
-        self.watched = Some(now);
+        self.observed_until = Some(now);
         // The scene is the same at every sampling time in between.
         if first < last {
             self.sample(scene, first);
@@ -74,10 +74,10 @@ impl Gauges {
     }
 
     /// Continues at `now` without sampling the time in between.
-    pub(crate) fn jump(&mut self, now: f64) {
-        if self.watched.replace(now).map(tick) != Some(tick(now)) {
-            self.sampled = None;
-            self.counts.clear();
+    pub(crate) fn skip_to(&mut self, now: f64) {
+        if self.observed_until.replace(now).map(last_sample_time) != Some(last_sample_time(now)) {
+            self.last_sampled_at = None;
+            self.counter_values.clear();
         }
     }
 
@@ -88,56 +88,59 @@ impl Gauges {
 
     /// Discards the samples after `now`, because the history has diverged there.
     pub fn cut(&mut self, now: f64) {
-        self.all.values_mut().for_each(|(gauge, coverage)| coverage.cut(&mut gauge.samples, now));
-        self.all.retain(|_, (gauge, _)| !gauge.samples.is_empty());
-        self.lags.cut(now);
-        self.jump(now);
+        self.series.values_mut().for_each(|(gauge, coverage)| coverage.truncate_after(&mut gauge.samples, now));
+        self.series.retain(|_, (gauge, _)| !gauge.samples.is_empty());
+        self.lags.truncate_after(now);
+        self.skip_to(now);
     }
 
     /// Returns all gauges, sorted by name and owner.
     pub fn all(&self) -> impl Iterator<Item = &Gauge> {
-        self.all.values().map(|(gauge, _)| gauge)
+        self.series.values().map(|(gauge, _)| gauge)
     }
 
     /// Returns every metric that `scene` has or that was sampled earlier, with its value at `now`.
     pub fn metrics(&self, scene: &Scene, now: f64) -> Vec<Metric<'_>> {
-        let mut current: SortedMap<Key, Option<f64>> = self.all.keys().map(|key| (key.clone(), None)).collect();
+        let mut current: SortedMap<Key, Option<f64>> = self.series.keys().map(|key| (key.clone(), None)).collect();
         for Reading { key, value, is_counter } in Readings::of(scene).0 {
             let rate = || {
-                let samples = &self.all.get(&key)?.0.samples;
-                let sampled = samples.iter().rfind(|(at, _)| *at == tick(now)).map(|(_, rate)| *rate);
-                sampled.or_else(|| rate(self.counts.get(&key)?))
+                let samples = &self.series.get(&key)?.0.samples;
+                let sampled = samples.iter().rfind(|(at, _)| *at == last_sample_time(now)).map(|(_, rate)| *rate);
+                sampled.or_else(|| rate(self.counter_values.get(&key)?))
             };
             let value = if is_counter { rate() } else { Some(value) };
             current.insert(key, value);
         }
         let metric = |(key, now): (Key, Option<f64>)| {
-            let history = self.all.get(&key).map(|(gauge, coverage)| coverage.stretches(&gauge.samples));
+            let history = self.series.get(&key).map(|(gauge, coverage)| coverage.stretches(&gauge.samples));
             Metric { name: (key.0, key.2, key.1), now, history: history.unwrap_or_default() }
         };
         current.into_iter().map(metric).collect()
     }
 
     fn sample(&mut self, scene: &Scene, at: f64) {
-        let previous = self.sampled.replace(at);
+        let previous = self.last_sampled_at.replace(at);
         for Reading { key, value, is_counter } in Readings::of(scene).0 {
-            let Some(value) = (if is_counter { self.count(&key, at, value) } else { Some(value) }) else { continue };
-            let (gauge, coverage) = self.all.entry(key.clone()).or_insert_with(|| {
-                let (bean, attribute, of) = key;
-                (Gauge { bean, of, attribute, samples: Vec::new() }, Coverage::default())
+            let Some(value) = (if is_counter { self.record_counter(&key, at, value) } else { Some(value) }) else { continue };
+            let (gauge, coverage) = self.series.entry(key.clone()).or_insert_with(|| {
+                let (bean, attribute, owner) = key;
+                (Gauge { bean, of: owner, attribute, samples: Vec::new() }, Coverage::default())
             });
             coverage.insert(&mut gauge.samples, (at, value), previous);
         }
-        self.lags.look(scene, at, previous);
+        self.lags.sample(scene, at, previous);
     }
 
     /// Records a counter's value and returns its rate.
-    fn count(&mut self, key: &Key, at: f64, value: f64) -> Option<f64> {
-        let counts = self.counts.entry(key.clone()).or_default();
-        counts.retain(|(then, _)| *then >= at - RATE_OVER);
+    fn record_counter(&mut self, key: &Key, at: f64, value: f64) -> Option<f64> {
+        let counts = self.counter_values.entry(key.clone()).or_default();
+        counts.retain(|(then, _)| *then >= at - RATE_WINDOW);
         counts.push((at, value));
         rate(counts)
     }
+
+    #[deprecated(note = "renamed to `observe`")]
+    pub fn look(&mut self, scene: &Scene, now: f64) { self.observe(scene, now) }
 }
 
 /// Returns a counter's growth per second, which needs at least two values.
@@ -160,41 +163,41 @@ struct Readings(Vec<Reading>);
 impl Readings {
     fn of(scene: &Scene) -> Self {
         let mut readings = Self(Vec::new());
-        readings.brokers(scene);
-        readings.controllers(scene);
-        readings.clients(scene);
+        readings.read_brokers(scene);
+        readings.read_controllers(scene);
+        readings.read_clients(scene);
         readings
     }
 
-    fn brokers(&mut self, scene: &Scene) {
+    fn read_brokers(&mut self, scene: &Scene) {
         #[derive(Default)]
-        struct Held {
-            leads: u32,
-            holds: u32,
+        struct ReplicaCounts {
+            leaders: u32,
+            replicas: u32,
             under_replicated: u32,
             under_min_isr: u32,
         }
-        let mut held: SortedMap<i32, Held> = scene.brokers.keys().map(|id| (*id, Held::default())).collect();
+        let mut counts_by_broker: SortedMap<i32, ReplicaCounts> = scene.brokers.keys().map(|id| (*id, ReplicaCounts::default())).collect();
         for (tp, view) in &scene.partitions {
             for id in &view.replicas {
-                held.entry(*id).or_default().holds += 1;
+                counts_by_broker.entry(*id).or_default().replicas += 1;
             }
-            let Some(leader) = view.leader.and_then(|id| held.get_mut(&id)) else { continue };
-            leader.leads += 1;
-            leader.under_replicated += u32::from(view.isr.len() < view.copies());
+            let Some(leader) = view.leader.and_then(|id| counts_by_broker.get_mut(&id)) else { continue };
+            leader.leaders += 1;
+            leader.under_replicated += u32::from(view.isr.len() < view.replication_factor());
             leader.under_min_isr += u32::from(scene.health(tp) == Health::BelowMinIsr);
         }
-        for (id, held) in &held {
+        for (id, counts) in &counts_by_broker {
             // A process that is down has no metrics.
             if !scene.broker_process(*id).is_up() {
                 continue;
             }
-            let of = format!("broker {id}");
+            let owner = format!("broker {id}");
             let bean = |name: &str| format!("kafka.server:type=ReplicaManager,name={name}");
-            self.put(&bean("LeaderCount"), &of, f64::from(held.leads));
-            self.put(&bean("PartitionCount"), &of, f64::from(held.holds));
-            self.put(&bean("UnderReplicatedPartitions"), &of, f64::from(held.under_replicated));
-            self.put(&bean("UnderMinIsrPartitionCount"), &of, f64::from(held.under_min_isr));
+            self.add_value(&bean("LeaderCount"), &owner, f64::from(counts.leaders));
+            self.add_value(&bean("PartitionCount"), &owner, f64::from(counts.replicas));
+            self.add_value(&bean("UnderReplicatedPartitions"), &owner, f64::from(counts.under_replicated));
+            self.add_value(&bean("UnderMinIsrPartitionCount"), &owner, f64::from(counts.under_min_isr));
         }
         // Counting only leaders would make a whole log look new after an election.
         let longest = |(tp, view): (&TopicPartition, &PartitionView)| {
@@ -202,10 +205,10 @@ impl Readings {
         };
         let written: i64 = scene.partitions.iter().filter_map(longest).sum();
         let bean = "kafka.server:type=BrokerTopicMetrics,name=MessagesInPerSec";
-        self.counter(bean, "all leaders", "Count per second", written as f64);
+        self.add_counter(bean, "all leaders", "Count per second", written as f64);
     }
 
-    fn controllers(&mut self, scene: &Scene) {
+    fn read_controllers(&mut self, scene: &Scene) {
         let bean = |name: &str| format!("kafka.controller:type=KafkaController,name={name}");
         let is_active =
             |id: &&i32| scene.quorum_of(**id).active == Some(**id) && scene.controller_process(**id).is_up();
@@ -214,7 +217,7 @@ impl Readings {
             || scene.brokers.keys().filter(|id| scene.ensemble.is_some() && scene.broker_process(**id).is_up());
         for id in eligible() {
             let active = f64::from(u8::from(scene.is_controller(*id)));
-            self.put(&bean("ActiveControllerCount"), &format!("broker {id}"), active);
+            self.add_value(&bean("ActiveControllerCount"), &format!("broker {id}"), active);
         }
         for active in
             scene.controllers.keys().filter(is_active).chain(eligible().filter(|id| scene.is_controller(**id)))
@@ -224,53 +227,53 @@ impl Readings {
             let partitions =
                 || scene.partitions.iter().filter(|(tp, _)| scene.side_of_name(&tp.topic) == side).map(|(_, p)| p);
             let topics = scene.topics.keys().filter(|name| scene.side_of_name(name) == side);
-            let of = format!("{} {active}", if scene.ensemble.is_some() { "broker" } else { "controller" });
+            let owner = format!("{} {active}", if scene.ensemble.is_some() { "broker" } else { "controller" });
             let fenced = brokers().filter(|b| b.epoch.is_some() && b.fenced).count();
             let serving = brokers().filter(|b| b.epoch.is_some() && !b.fenced).count();
             let offline = partitions().filter(|p| p.leader.is_none()).count();
-            let preferred = partitions().filter(|p| p.leader != p.replicas.first().copied()).count();
-            self.put(&bean("ActiveBrokerCount"), &of, serving as f64);
-            self.put(&bean("FencedBrokerCount"), &of, fenced as f64);
-            self.put(&bean("GlobalTopicCount"), &of, topics.count() as f64);
-            self.put(&bean("GlobalPartitionCount"), &of, partitions().count() as f64);
-            self.put(&bean("OfflinePartitionsCount"), &of, offline as f64);
-            self.put(&bean("PreferredReplicaImbalanceCount"), &of, preferred as f64);
+            let imbalanced = partitions().filter(|p| p.leader != p.replicas.first().copied()).count();
+            self.add_value(&bean("ActiveBrokerCount"), &owner, serving as f64);
+            self.add_value(&bean("FencedBrokerCount"), &owner, fenced as f64);
+            self.add_value(&bean("GlobalTopicCount"), &owner, topics.count() as f64);
+            self.add_value(&bean("GlobalPartitionCount"), &owner, partitions().count() as f64);
+            self.add_value(&bean("OfflinePartitionsCount"), &owner, offline as f64);
+            self.add_value(&bean("PreferredReplicaImbalanceCount"), &owner, imbalanced as f64);
         }
         for (id, view) in &scene.controllers {
             if scene.controller_process(*id).is_up() {
-                let of = format!("controller {id}");
+                let owner = format!("controller {id}");
                 let active = f64::from(u8::from(scene.quorum_of(*id).active == Some(*id)));
-                self.put(&bean("ActiveControllerCount"), &of, active);
-                self.attribute("kafka.server:type=raft-metrics", &of, "current-epoch", f64::from(view.epoch));
-                self.attribute("kafka.server:type=raft-metrics", &of, "log-end-offset", view.leo as f64);
+                self.add_value(&bean("ActiveControllerCount"), &owner, active);
+                self.add_attribute("kafka.server:type=raft-metrics", &owner, "current-epoch", f64::from(view.epoch));
+                self.add_attribute("kafka.server:type=raft-metrics", &owner, "log-end-offset", view.leo as f64);
             }
         }
     }
 
-    fn clients(&mut self, scene: &Scene) {
+    fn read_clients(&mut self, scene: &Scene) {
         for (name, producer) in &scene.producers {
             let bean = format!("kafka.producer:type=producer-metrics,client-id={name}");
-            self.counter(&bean, name, "record-send-rate", producer.acked as f64);
+            self.add_counter(&bean, name, "record-send-rate", producer.acked as f64);
         }
         for (name, consumer) in &scene.consumers {
             let bean = format!("kafka.consumer:type=consumer-fetch-manager-metrics,client-id={name}");
-            self.counter(&bean, name, "records-consumed-rate", consumer.delivered as f64);
-            let lag = |(tp, at): &(_, i64)| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - at).max(0));
-            let most = consumer.positions.iter().map(lag).max().unwrap_or(0);
-            self.attribute(&bean, name, "records-lag-max", most as f64);
+            self.add_counter(&bean, name, "records-consumed-rate", consumer.delivered as f64);
+            let lag = |(tp, position): &(_, i64)| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - position).max(0));
+            let max_lag = consumer.positions.iter().map(lag).max().unwrap_or(0);
+            self.add_attribute(&bean, name, "records-lag-max", max_lag as f64);
         }
     }
 
-    fn put(&mut self, bean: &str, of: &str, value: f64) {
-        self.attribute(bean, of, "Value", value);
+    fn add_value(&mut self, bean: &str, owner: &str, value: f64) {
+        self.add_attribute(bean, owner, "Value", value);
     }
 
-    fn counter(&mut self, bean: &str, of: &str, attribute: &'static str, value: f64) {
-        self.0.push(Reading { key: (bean.to_owned(), attribute, of.to_owned()), value, is_counter: true });
+    fn add_counter(&mut self, bean: &str, owner: &str, attribute: &'static str, value: f64) {
+        self.0.push(Reading { key: (bean.to_owned(), attribute, owner.to_owned()), value, is_counter: true });
     }
 
-    fn attribute(&mut self, bean: &str, of: &str, attribute: &'static str, value: f64) {
-        self.0.push(Reading { key: (bean.to_owned(), attribute, of.to_owned()), value, is_counter: false });
+    fn add_attribute(&mut self, bean: &str, owner: &str, attribute: &'static str, value: f64) {
+        self.0.push(Reading { key: (bean.to_owned(), attribute, owner.to_owned()), value, is_counter: false });
     }
 }
 
@@ -283,15 +286,15 @@ mod tests {
     fn gauges_match_the_scene() {
         let mut scene = fixture::two_faults();
         let mut gauges = Gauges::default();
-        gauges.look(&scene, 10e6);
-        gauges.look(&scene, 10.1e6);
+        gauges.observe(&scene, 10e6);
+        gauges.observe(&scene, 10.1e6);
         assert!(gauges.all().all(|gauge| gauge.samples.len() == 1), "too soon is no sample");
         for producer in scene.producers.values_mut() {
             producer.acked += 10;
         }
-        gauges.look(&scene, 11e6);
-        let value = |gauges: &Gauges, name: &str, of: &str| {
-            let gauge = gauges.all().find(|g| (g.bean.contains(name) || g.attribute == name) && g.of == of);
+        gauges.observe(&scene, 11e6);
+        let value = |gauges: &Gauges, name: &str, owner: &str| {
+            let gauge = gauges.all().find(|g| (g.bean.contains(name) || g.attribute == name) && g.of == owner);
             gauge.and_then(|g| g.at(11e6))
         };
         assert_eq!(value(&gauges, "LeaderCount", "broker 1"), Some(1.0));

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The window for estimating whether a group is catching up, in microseconds.
-const JUDGED: f64 = 5e6;
+const ESTIMATE_WINDOW: f64 = 5e6;
 
 /// A partition's high watermark and a group's committed offset at one point in time.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -29,7 +29,7 @@ impl Timed for LagSample {
 /// The lag history of every group.
 #[derive(Clone, Debug, Default)]
 pub struct Lags {
-    all: SortedMap<(Arc<str>, TopicPartition), (Vec<LagSample>, Coverage)>,
+    series: SortedMap<(Arc<str>, TopicPartition), (Vec<LagSample>, Coverage)>,
 }
 
 /// A group's offsets in the worker's snapshots.
@@ -44,7 +44,7 @@ impl LagHistory {
     /// Returns a partition's samples in order, together with the finer ones that were taken while it was `played`.
     pub fn merged(&self, tp: &TopicPartition, played: &[LagSample]) -> Vec<LagSample> {
         let mut samples = played.to_vec();
-        for &(_, at, end, committed) in self.points.iter().filter(|(of, ..)| of == tp) {
+        for &(_, at, end, committed) in self.points.iter().filter(|(partition, ..)| partition == tp) {
             samples.push(LagSample { at: at.0 as f64, end, committed });
         }
         samples.order_by(|a, b| a.at.total_cmp(&b.at));
@@ -67,11 +67,11 @@ pub enum Drain {
 
 impl Lags {
     /// Samples a scene at `now`. `previous` is when the last sample was taken, unless time was skipped since.
-    pub(crate) fn look(&mut self, scene: &Scene, now: f64, previous: Option<f64>) {
+    pub(crate) fn sample(&mut self, scene: &Scene, now: f64, previous: Option<f64>) {
         for (group, view) in &scene.groups {
             for (tp, committed) in &view.committed {
                 let Some((_, leader)) = scene.leader_replica(tp) else { continue };
-                let (samples, coverage) = self.all.entry((group.clone(), tp.clone())).or_default();
+                let (samples, coverage) = self.series.entry((group.clone(), tp.clone())).or_default();
                 let committed = committed + view.share(tp).map_or(0, |it| it.finished);
                 coverage.insert(samples, LagSample { at: now, end: leader.hw, committed }, previous);
             }
@@ -79,18 +79,18 @@ impl Lags {
     }
 
     /// Discards the samples after `now`, because the history has diverged there.
-    pub(crate) fn cut(&mut self, now: f64) {
-        self.all.values_mut().for_each(|(samples, coverage)| coverage.cut(samples, now));
+    pub(crate) fn truncate_after(&mut self, now: f64) {
+        self.series.values_mut().for_each(|(samples, coverage)| coverage.truncate_after(samples, now));
     }
 
     /// Returns the samples for a group and partition, in order.
     pub fn of(&self, group: &str, tp: &TopicPartition) -> &[LagSample] {
-        self.all.get(&(Arc::from(group), tp.clone())).map_or(&[], |(samples, _)| samples)
+        self.series.get(&(Arc::from(group), tp.clone())).map_or(&[], |(samples, _)| samples)
     }
 
     /// Returns the same samples as `of`, split where time wasn't sampled.
     pub fn history(&self, group: &str, tp: &TopicPartition) -> Vec<Stretch<'_, LagSample>> {
-        let series = self.all.get(&(Arc::from(group), tp.clone()));
+        let series = self.series.get(&(Arc::from(group), tp.clone()));
         series.map(|(samples, coverage)| coverage.stretches(samples)).unwrap_or_default()
     }
 
@@ -101,9 +101,9 @@ impl Lags {
             return Drain::Drained;
         }
         let (mut written, mut committed, mut long_enough) = (0.0, 0.0, false);
-        for (_, (samples, _)) in self.all.iter().filter(|((of, _), _)| &**of == group) {
+        for (_, (samples, _)) in self.series.iter().filter(|((series_group, _), _)| &**series_group == group) {
             let until = samples.partition_point(|sample| sample.at <= now);
-            let from = samples[..until].partition_point(|sample| sample.at < now - JUDGED);
+            let from = samples[..until].partition_point(|sample| sample.at < now - ESTIMATE_WINDOW);
             let [first, .., last] = &samples[from..until] else { continue };
             let seconds = (last.at - first.at) / 1e6;
             long_enough |= seconds >= 1.0;
@@ -140,12 +140,12 @@ mod tests {
                 scene.replicas.get_mut(&(tp.clone(), leader)).expect("it is there").hw = hw;
                 let committed = vec![(tp.clone(), start + (2 + gain) * second)];
                 scene.groups.insert("g".into(), GroupView { committed, ..GroupView::unknown(None) });
-                lags.look(&scene, second as f64 * 1e6, None);
+                lags.sample(&scene, second as f64 * 1e6, None);
             }
             lags.drain("g", &scene, 5e6)
         };
         assert_eq!(play(4, &mut lags), Drain::In(5.0), "the lag is 20 and shrinks by 4 per second");
-        lags.cut(-1.0);
+        lags.truncate_after(-1.0);
         assert_eq!(lags.of("g", &tp), []);
         assert_eq!(play(-1, &mut lags), Drain::Never { written: 2.0, committed: 1.0 });
         assert_eq!(lags.of("g", &tp).len(), 6);

@@ -5,7 +5,7 @@ mod gauges;
 mod lags;
 mod series;
 
-pub(crate) use chart::text;
+pub(crate) use chart::text_op;
 pub use chart::{Axes, Chart};
 pub use gauges::{Gauge, Gauges, Metric};
 pub use lags::{Drain, LagHistory, LagSample, Lags};

@@ -4,10 +4,10 @@
 //! Charts must not draw across them.
 
 /// The sampling interval, in microseconds of simulated time. Samples are taken at its multiples.
-pub(super) const INTERVAL: f64 = 250_000.0;
+pub(super) const SAMPLE_INTERVAL: f64 = 250_000.0;
 
 /// The most samples that a series keeps. Past that, it drops every other one.
-const MOST: usize = 480;
+const MAX_SAMPLES: usize = 480;
 
 /// A sample that knows when it was taken.
 pub(super) trait Timed {
@@ -35,27 +35,27 @@ pub struct Stretch<'a, T> {
 pub(super) struct Coverage(Vec<(f64, f64)>);
 
 impl Coverage {
-    /// Inserts `sample` into `samples`, unless its time is already covered. `continues` means that no time was skipped
+    /// Inserts `sample` into `samples`, unless its time is already covered. `previous_at` means that no time was skipped
     /// since the previous sample.
-    pub(crate) fn insert<T: Timed>(&mut self, samples: &mut Vec<T>, sample: T, continues: Option<f64>) {
+    pub(crate) fn insert<T: Timed>(&mut self, samples: &mut Vec<T>, sample: T, previous_at: Option<f64>) {
         let at = sample.at();
         if !self.contains(at) {
             samples.insert(samples.partition_point(|other| other.at() < at), sample);
-            thin(samples);
+            downsample(samples);
         }
-        let (from, to) = (continues.filter(|previous| self.contains(*previous)).unwrap_or(at), at);
-        let first = self.0.partition_point(|(_, end)| end + INTERVAL < from);
-        let past = self.0.partition_point(|(start, _)| start - INTERVAL <= to);
-        let merged = self.0[first..past].iter().fold((from, to), |all, one| (all.0.min(one.0), all.1.max(one.1)));
-        self.0.splice(first..past, [merged]);
+        let (from, to) = (previous_at.filter(|previous| self.contains(*previous)).unwrap_or(at), at);
+        let first = self.0.partition_point(|(_, end)| end + SAMPLE_INTERVAL < from);
+        let end_index = self.0.partition_point(|(start, _)| start - SAMPLE_INTERVAL <= to);
+        let merged = self.0[first..end_index].iter().fold((from, to), |total, range| (total.0.min(range.0), total.1.max(range.1)));
+        self.0.splice(first..end_index, [merged]);
     }
 
     /// Drops the samples and the coverage after `now`.
-    pub(crate) fn cut<T: Timed>(&mut self, samples: &mut Vec<T>, now: f64) {
+    pub(crate) fn truncate_after<T: Timed>(&mut self, samples: &mut Vec<T>, now: f64) {
         samples.retain(|sample| sample.at() <= now);
         self.0.retain(|(start, _)| *start <= now);
         if let Some((_, end)) = self.0.last_mut() {
-            *end = end.min(tick(now));
+            *end = end.min(last_sample_time(now));
         }
     }
 
@@ -63,8 +63,8 @@ impl Coverage {
     pub(crate) fn stretches<'a, T: Timed>(&self, samples: &'a [T]) -> Vec<Stretch<'a, T>> {
         let stretch = |(start, until): &(f64, f64)| {
             let first = samples.partition_point(|sample| sample.at() < *start);
-            let past = samples.partition_point(|sample| sample.at() <= *until);
-            (first < past).then(|| Stretch { samples: &samples[first..past], until: *until })
+            let end_index = samples.partition_point(|sample| sample.at() <= *until);
+            (first < end_index).then(|| Stretch { samples: &samples[first..end_index], until: *until })
         };
         self.0.iter().filter_map(stretch).collect()
     }
@@ -75,12 +75,12 @@ impl Coverage {
 }
 
 /// The last sampling time at or before `now`.
-pub(super) fn tick(now: f64) -> f64 {
-    (now / INTERVAL).floor() * INTERVAL
+pub(super) fn last_sample_time(now: f64) -> f64 {
+    (now / SAMPLE_INTERVAL).floor() * SAMPLE_INTERVAL
 }
 
-fn thin<T>(samples: &mut Vec<T>) {
-    if samples.len() > MOST {
+fn downsample<T>(samples: &mut Vec<T>) {
+    if samples.len() > MAX_SAMPLES {
         let mut nth = 0;
         samples.retain(|_| {
             nth += 1;
@@ -94,16 +94,16 @@ mod tests {
     use super::*;
 
     /// Samples each range of seconds without a break, and returns each stretch's first and last second.
-    fn covered(ranges: &[(u32, u32)], cut: f64) -> Vec<(f64, f64)> {
+    fn covered(ranges: &[(u32, u32)], truncate_at: f64) -> Vec<(f64, f64)> {
         let (mut coverage, mut samples) = (Coverage::default(), Vec::new());
         for (from, to) in ranges {
             let mut previous = None;
-            for at in (from * 4..=to * 4).map(|n| f64::from(n) * INTERVAL) {
+            for at in (from * 4..=to * 4).map(|n| f64::from(n) * SAMPLE_INTERVAL) {
                 coverage.insert(&mut samples, (at, 1.0), previous.replace(at));
             }
         }
-        coverage.cut(&mut samples, cut * 1e6);
-        assert!(samples.is_sorted_by(|a, b| a.0 < b.0) && samples.len() <= MOST);
+        coverage.truncate_after(&mut samples, truncate_at * 1e6);
+        assert!(samples.is_sorted_by(|a, b| a.0 < b.0) && samples.len() <= MAX_SAMPLES);
         coverage.stretches(&samples).iter().map(|it| (it.samples[0].0 / 1e6, it.until / 1e6)).collect()
     }
 

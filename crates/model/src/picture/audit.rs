@@ -8,66 +8,66 @@ use crate::base::SortedSet;
 use crate::stage::{Rect, Selection};
 
 /// Describes each flaw of a picture that was drawn from this moment and setup.
-pub fn flaws(picture: &Picture, moment: Moment<'_>, setup: &Setup) -> Vec<String> {
-    let mut found = unreadable_text(picture);
-    found.extend(wrong_counts(picture, &View::new(moment, setup)));
-    found
+pub fn find_flaws(picture: &Picture, moment: Moment<'_>, setup: &Setup) -> Vec<String> {
+    let mut flaws = unreadable_text(picture);
+    flaws.extend(wrong_counts(picture, &View::new(moment, setup)));
+    flaws
 }
 
 fn unreadable_text(picture: &Picture) -> Vec<String> {
-    let mut found: Vec<String> = picture.dropped.iter().map(|text| format!("there's no room for \"{text}\"")).collect();
-    found.extend(picture.labels.iter().filter(|label| label.is_cut).map(|it| format!("\"{}\" is cut off", it.text)));
+    let mut flaws: Vec<String> = picture.dropped.iter().map(|text| format!("there's no room for \"{text}\"")).collect();
+    flaws.extend(picture.labels.iter().filter(|label| label.is_cut).map(|it| format!("\"{}\" is cut off", it.text)));
     // Text doesn't fill its line, so areas may touch.
-    let touches = |one: &Rect, other: &Rect| one.grown(-1.0).overlaps(&other.grown(-1.0));
+    let touches = |area: &Rect, other: &Rect| area.grown(-1.0).overlaps(&other.grown(-1.0));
     let texts: Vec<(&str, Rect)> = picture.texts().collect();
     for (n, (text, area)) in texts.iter().enumerate() {
         if let Some((other, _)) = texts[..n].iter().find(|(_, other)| touches(area, other)) {
-            found.push(format!("\"{text}\" overlaps \"{other}\""));
+            flaws.push(format!("\"{text}\" overlaps \"{other}\""));
         }
     }
     let messages = || picture.actors.iter().filter(|(it, _)| matches!(it, Selection::Packet(_))).map(|(_, area)| area);
     for label in &picture.labels {
         if messages().any(|area| touches(area, &label.area)) {
-            found.push(format!("a message covers \"{}\"", label.text));
+            flaws.push(format!("a message covers \"{}\"", label.text));
         }
         // A badge may sit on a tile's edge, but not on its key.
         if picture.records.iter().any(|(_, tile)| touches(&tile.grown(-tile.w / 4.0), &label.area)) {
-            found.push(format!("\"{}\" covers a record", label.text));
+            flaws.push(format!("\"{}\" covers a record", label.text));
         }
     }
     if picture.records.iter().any(|(_, tile)| messages().any(|area| touches(area, tile))) {
-        found.push("a message covers a record".into());
+        flaws.push("a message covers a record".into());
     }
-    found
+    flaws
 }
 
-fn wrong_counts(picture: &Picture, v: &View) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut compare = |what: &str, expected: usize, drawn: usize| {
+fn wrong_counts(picture: &Picture, view: &View) -> Vec<String> {
+    let mut flaws = Vec::new();
+    let mut compare = |subject: &str, expected: usize, drawn: usize| {
         let omitted = picture.readings.iter().map(|reading| match reading {
-            Reading::Omitted(kind, count) if kind == what => *count,
+            Reading::Omitted(kind, count) if kind == subject => *count,
             _ => 0,
         });
         let shown = drawn + omitted.sum::<usize>();
         if shown != expected {
-            found.push(format!("there are {expected} {what}, but the stage shows {shown}"));
+            flaws.push(format!("there are {expected} {subject}, but the stage shows {shown}"));
         }
     };
     let actors = || picture.actors.iter().map(|(actor, _)| actor);
-    let clients = || v.writers.iter().chain(v.readers());
+    let clients = || view.producers.iter().chain(view.consumers());
     let is_drawn = |client: &&super::view::Client| match client.host {
         Some(host) => picture.area_of(&Selection::Client(host)).is_some(),
         None => picture.names.iter().any(|name| **name == *client.name),
     };
     compare("clients", clients().count(), clients().filter(is_drawn).count());
-    let own = |tp: &&_| v.shown(tp).is_some_and(|it| !it.is_internal);
-    let partitions: SortedSet<_> = actors().filter_map(Selection::partition).filter(own).collect();
-    let placed = v.partitions.iter().filter(|it| !it.is_internal && v.scene.brokers.contains_key(&it.home));
+    let is_user_partition = |tp: &&_| view.shown_partition(tp).is_some_and(|it| !it.is_internal);
+    let partitions: SortedSet<_> = actors().filter_map(Selection::partition).filter(is_user_partition).collect();
+    let placed = view.partitions.iter().filter(|it| !it.is_internal && view.scene.brokers.contains_key(&it.primary_broker));
     compare("partitions", placed.count(), partitions.len());
-    for (id, group) in &v.scene.groups {
-        let shelf = group.coordinator.and_then(|id| picture.area_of(&Selection::Broker(id))).unwrap_or_default();
+    for (id, group) in &view.scene.groups {
+        let broker_panel = group.coordinator.and_then(|id| picture.area_of(&Selection::Broker(id))).unwrap_or_default();
         let is_panel =
-            |(actor, area): &&(Selection, Rect)| *actor == Selection::Group(id.clone()) && shelf.overlaps(area);
+            |(actor, area): &&(Selection, Rect)| *actor == Selection::Group(id.clone()) && broker_panel.overlaps(area);
         let Some((_, panel)) = picture.actors.iter().find(is_panel) else { continue };
         // A member's ring is filled and outlined. A message's outline is thinner.
         let rings = picture.ops.iter().filter(|op| {
@@ -77,5 +77,5 @@ fn wrong_counts(picture: &Picture, v: &View) -> Vec<String> {
         });
         compare(&format!("members of {id}"), group.members.len(), rings.count());
     }
-    found
+    flaws
 }

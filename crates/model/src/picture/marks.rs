@@ -2,7 +2,7 @@
 
 use super::legend::Mark;
 use super::shapes::{Align, Color, Fill, Point, Shape};
-use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, smoothstep, square};
+use super::sketch::{Rank, Sketch, Text, glyph, lerp, rounded, smoothstep, square};
 use super::view::View;
 use crate::scene::{self, Cell, Signal, Token};
 use crate::stage::Rect;
@@ -58,198 +58,198 @@ pub(super) fn key_path(token: Token) -> &'static str {
 }
 
 /// A record. It's outlined until the high watermark passes it, and solid afterward.
-pub(super) fn tile(s: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
+pub(super) fn draw_tile(sketch: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
     let (color, path) = (key_color(token), key_path(token));
-    s.picture.tiles += 1;
-    s.mark(if token.shape() == scene::Shape::Bar { Mark::NoKey } else { Mark::Record });
+    sketch.picture.tiles += 1;
+    sketch.add_to_legend(if token.shape() == scene::Shape::Bar { Mark::NoKey } else { Mark::Record });
     if !solid {
-        s.mark(Mark::Pending);
+        sketch.add_to_legend(Mark::Pending);
     }
     if size < SMALL_TILE {
         return if solid {
-            s.fill(glyph(path, at, size * 0.44), color);
+            sketch.fill(glyph(path, at, size * 0.44), color);
         } else {
-            s.stroke(glyph(path, at, size * 0.38), color, 1.6);
+            sketch.stroke(glyph(path, at, size * 0.38), color, 1.6);
         };
     }
     if solid {
-        s.fill(rounded(square(at, size), size * 0.24), color);
+        sketch.fill(rounded(square(at, size), size * 0.24), color);
     } else {
         let line = (size * 0.05).max(1.8);
-        s.paint(rounded(square(at, size - line), size * 0.24), "shelf", color, line);
+        sketch.paint(rounded(square(at, size - line), size * 0.24), "shelf", color, line);
     }
-    s.fill(glyph(path, at, size * 0.24), if solid { "on-key" } else { color });
+    sketch.fill(glyph(path, at, size * 0.24), if solid { "on-key" } else { color });
 }
 
 /// A record outside its log, where its transaction's outcome doesn't show.
-pub(super) fn handled_tile(s: &mut Sketch, v: &View, cell: Option<&Cell>, at: Point, size: f64, solid: bool) {
+pub(super) fn draw_handled_tile(sketch: &mut Sketch, view: &View, cell: Option<&Cell>, at: Point, size: f64, solid: bool) {
     match cell {
-        Some(cell) if cell.is_tombstone => tombstone(s, v.token(cell.key.as_ref()), at, size),
-        Some(cell) => tile(s, v.token(cell.key.as_ref()), at, size, solid),
-        None => old_tile(s, at, size),
+        Some(cell) if cell.is_tombstone => draw_tombstone(sketch, view.token(cell.key.as_ref()), at, size),
+        Some(cell) => draw_tile(sketch, view.token(cell.key.as_ref()), at, size, solid),
+        None => draw_old_tile(sketch, at, size),
     }
 }
 
-pub(super) fn old_tile(s: &mut Sketch, at: Point, size: f64) {
-    s.mark(Mark::Old);
-    s.fill(rounded(square(at, size), size * 0.24), "line-3");
+pub(super) fn draw_old_tile(sketch: &mut Sketch, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Old);
+    sketch.fill(rounded(square(at, size), size * 0.24), "line-3");
 }
 
-pub(super) fn tombstone(s: &mut Sketch, token: Token, at: Point, size: f64) {
-    s.mark(Mark::Tombstone);
-    s.fill(Shape::Box(square(at, size), [size / 2.0, size / 2.0, 2.0, 2.0]), "ink-2");
-    s.fill(glyph(key_path(token), (at.0, at.1 + size * 0.06), size * 0.22), "shelf");
+pub(super) fn draw_tombstone(sketch: &mut Sketch, token: Token, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Tombstone);
+    sketch.fill(Shape::Box(square(at, size), [size / 2.0, size / 2.0, 2.0, 2.0]), "ink-2");
+    sketch.fill(glyph(key_path(token), (at.0, at.1 + size * 0.06), size * 0.22), "shelf");
 }
 
 /// A record that couldn't be sent or processed.
-pub(super) fn failed_tile(s: &mut Sketch, token: Option<Token>, at: Point, size: f64) {
-    s.mark(Mark::Failed);
-    s.paint(rounded(square(at, size - 2.0), size * 0.24), "bad-soft", "bad", 2.0);
+pub(super) fn draw_failed_tile(sketch: &mut Sketch, token: Option<Token>, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Failed);
+    sketch.paint(rounded(square(at, size - 2.0), size * 0.24), "bad-soft", "bad", 2.0);
     if let Some(token) = token {
-        s.fill(glyph(key_path(token), at, size * 0.26), key_color(token));
+        sketch.fill(glyph(key_path(token), at, size * 0.26), key_color(token));
     }
-    s.stroke(glyph(CROSS, at, size * 0.5), "bad", 2.0);
+    sketch.stroke(glyph(CROSS, at, size * 0.5), "bad", 2.0);
 }
 
 /// The unused offset of a record that retention or compaction removed.
-pub(super) fn removed(s: &mut Sketch, at: Point, size: f64) {
-    s.mark(Mark::Removed);
-    s.stroke(Shape::Circle(at, size * 0.22), "line-3", 1.4);
+pub(super) fn draw_removed(sketch: &mut Sketch, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Removed);
+    sketch.stroke(Shape::Circle(at, size * 0.22), "line-3", 1.4);
 }
 
 /// The frame around a record that was processed more than once.
-pub(super) fn duplicate(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::Duplicate);
-    s.paint(rounded(area, area.w * 0.28), "bad-soft", "bad", 2.0);
+pub(super) fn draw_duplicate(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Duplicate);
+    sketch.paint(rounded(area, area.w * 0.28), "bad-soft", "bad", 2.0);
 }
 
-pub(super) fn replayed(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::Replayed);
-    s.stroke(rounded(area, area.w * 0.28), "ink-2", 2.0);
+pub(super) fn draw_replayed(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Replayed);
+    sketch.stroke(rounded(area, area.w * 0.28), "ink-2", 2.0);
 }
 
 /// The frame of a record that was processed before an earlier one with the same key.
-pub(super) fn out_of_order(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::OutOfOrder);
-    s.dash(rounded(area, 2.0), "bad", 2.6, [4.0, 5.0]);
+pub(super) fn draw_out_of_order(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::OutOfOrder);
+    sketch.dash(rounded(area, 2.0), "bad", 2.6, [4.0, 5.0]);
 }
 
 /// The gap of a record that was never processed.
-pub(super) fn skipped(s: &mut Sketch, at: Point, size: f64, is_old: bool) {
+pub(super) fn draw_skipped(sketch: &mut Sketch, at: Point, size: f64, is_old: bool) {
     let (mark, color) = if is_old { (Mark::SkippedEarlier, "ink-3") } else { (Mark::Skipped, "bad") };
-    s.mark(mark);
-    s.dash(Shape::Circle(at, size * 0.46), color, 1.8, [3.0, 4.0]);
-    s.stroke(glyph(ARROW, at, size * 0.32), color, 1.8);
+    sketch.add_to_legend(mark);
+    sketch.dash(Shape::Circle(at, size * 0.46), color, 1.8, [3.0, 4.0]);
+    sketch.stroke(glyph(ARROW, at, size * 0.32), color, 1.8);
 }
 
-pub(super) fn not_processed(s: &mut Sketch, at: Point) {
-    s.mark(Mark::NotProcessed);
-    s.fill(Shape::Circle(at, 2.0), "line-3");
+pub(super) fn draw_not_processed(sketch: &mut Sketch, at: Point) {
+    sketch.add_to_legend(Mark::NotProcessed);
+    sketch.fill(Shape::Circle(at, 2.0), "line-3");
 }
 
 /// The wire of a producer that has yet to learn about a new leader.
-pub(super) fn stale_wire(s: &mut Sketch, points: Vec<Point>) {
-    s.mark(Mark::StaleMetadata);
-    s.dash(Shape::Line(points), "warn", 1.8, [3.0, 5.0]);
+pub(super) fn draw_stale_wire(sketch: &mut Sketch, points: Vec<Point>) {
+    sketch.add_to_legend(Mark::StaleMetadata);
+    sketch.dash(Shape::Line(points), "warn", 1.8, [3.0, 5.0]);
 }
 
 /// The part of a log between the last stable offset and the high watermark.
-pub(super) fn unstable(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::Unstable);
-    s.fill(Shape::Box(area, [0.0; 4]), "line");
+pub(super) fn draw_unstable(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Unstable);
+    sketch.fill(Shape::Box(area, [0.0; 4]), "line");
 }
 
 /// The frame around a record that the leader doesn't have.
-pub(super) fn diverged(s: &mut Sketch, at: Point, size: f64) {
-    s.mark(Mark::Diverged);
-    s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
+pub(super) fn draw_diverged(sketch: &mut Sketch, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Diverged);
+    sketch.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
 }
 
 /// An acknowledgment that is waiting for the ISR.
-pub(super) fn held_ack(s: &mut Sketch, at: Point, r: f64) {
-    s.mark(Mark::HeldAck);
-    s.fill(Shape::Circle(at, r), "shelf");
-    s.dash(Shape::Circle(at, r), "accent", 1.8, [3.0, 3.5]);
-    s.stroke(glyph(CHECK, at, r * 0.55), "accent", 1.8);
+pub(super) fn draw_held_ack(sketch: &mut Sketch, at: Point, r: f64) {
+    sketch.add_to_legend(Mark::HeldAck);
+    sketch.fill(Shape::Circle(at, r), "shelf");
+    sketch.dash(Shape::Circle(at, r), "accent", 1.8, [3.0, 3.5]);
+    sketch.stroke(glyph(CHECK, at, r * 0.55), "accent", 1.8);
 }
 
 /// The part of a log that is below the high watermark.
-pub(super) fn water(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::Readable);
-    s.put(Shape::Box(area, [0.0; 4]), Some(Fill::Across("water-1", "water-2")), None);
+pub(super) fn draw_readable_fill(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Readable);
+    sketch.push_op(Shape::Box(area, [0.0; 4]), Some(Fill::Across("water-1", "water-2")), None);
 }
 
-pub(super) fn backlog(s: &mut Sketch, area: Rect) {
-    s.mark(Mark::Backlog);
-    s.fill(Shape::Box(area, [0.0; 4]), "warn-soft");
-    s.faded(0.28, |s| s.fill(Shape::Box(area, [0.0; 4]), "amber"));
+pub(super) fn draw_backlog(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Backlog);
+    sketch.fill(Shape::Box(area, [0.0; 4]), "warn-soft");
+    sketch.faded(0.28, |sketch| sketch.fill(Shape::Box(area, [0.0; 4]), "amber"));
 }
 
 /// An arc from a record to the next one with the same key.
-pub(super) fn arc(s: &mut Sketch, token: Token, (from, to): (f64, f64), y: f64, height: f64) {
+pub(super) fn draw_arc(sketch: &mut Sketch, token: Token, (from, to): (f64, f64), y: f64, height: f64) {
     let point = |n: i32| {
-        let part = f64::from(n) / 16.0;
-        (mix(from, to, smoothstep(part)), y - height * 4.0 * part * (1.0 - part))
+        let fraction = f64::from(n) / 16.0;
+        (lerp(from, to, smoothstep(fraction)), y - height * 4.0 * fraction * (1.0 - fraction))
     };
-    s.mark(Mark::NewerValue);
-    s.dash(Shape::Line((0..=16).map(point).collect()), key_color(token), 1.8, [3.0, 4.0]);
-    s.fill(Shape::Circle((to, y), 3.5), key_color(token));
+    sketch.add_to_legend(Mark::NewerValue);
+    sketch.dash(Shape::Line((0..=16).map(point).collect()), key_color(token), 1.8, [3.0, 4.0]);
+    sketch.fill(Shape::Circle((to, y), 3.5), key_color(token));
 }
 
 /// How far a follower has fetched, as its leader knows it.
-pub(super) fn follower(s: &mut Sketch, broker: i32, at: Point) {
-    s.mark(Mark::Follower);
-    s.label(Text::new(format!("B{broker}"), Rank::Status).bold("brk-ink").on(broker_color(broker)), at, Align::Center);
+pub(super) fn draw_follower(sketch: &mut Sketch, broker: i32, at: Point) {
+    sketch.add_to_legend(Mark::Follower);
+    sketch.label(Text::new(format!("B{broker}"), Rank::Status).bold("brk-ink").with_background(broker_color(broker)), at, Align::Center);
 }
 
 /// Crosses out a message that can't get through.
-pub(super) fn blocked(s: &mut Sketch, at: Point, r: f64) {
-    s.mark(Mark::Blocked);
-    s.faded(0.6, |s| s.fill(Shape::Circle(at, r), "bad-soft"));
-    s.stroke(Shape::Circle(at, r), "bad", 2.4);
-    s.stroke(glyph(SLASH, at, r * 0.7), "bad", 2.4);
+pub(super) fn draw_blocked(sketch: &mut Sketch, at: Point, r: f64) {
+    sketch.add_to_legend(Mark::Blocked);
+    sketch.faded(0.6, |sketch| sketch.fill(Shape::Circle(at, r), "bad-soft"));
+    sketch.stroke(Shape::Circle(at, r), "bad", 2.4);
+    sketch.stroke(glyph(SLASH, at, r * 0.7), "bad", 2.4);
 }
 
 /// A partition that a consumer only believes it has.
-pub(super) fn stale_chip(s: &mut Sketch, partition: i32, at: Point) {
-    s.mark(Mark::Stale);
-    s.fill(rounded(chip_area(at, partition), 6.0), "warn-soft");
-    s.dash(rounded(chip_area(at, partition), 6.0), "warn", 1.5, [3.0, 3.5]);
-    s.write(Text::new(format!("P{partition}"), Rank::Essential).color("warn"), at);
+pub(super) fn draw_stale_chip(sketch: &mut Sketch, partition: i32, at: Point) {
+    sketch.add_to_legend(Mark::Stale);
+    sketch.fill(rounded(chip_area(at, partition), 6.0), "warn-soft");
+    sketch.dash(rounded(chip_area(at, partition), 6.0), "warn", 1.5, [3.0, 3.5]);
+    sketch.write(Text::new(format!("P{partition}"), Rank::Essential).color("warn"), at);
 }
 
 /// A record of an aborted transaction.
-pub(super) fn aborted_tile(s: &mut Sketch, token: Token, at: Point, size: f64) {
-    s.mark(Mark::Aborted);
-    s.fill(rounded(square(at, size), size * 0.24), "dead");
-    s.fill(glyph(key_path(token), at, size * 0.24), "on-key");
-    s.stroke(glyph(SLASH, at, size * 0.46), "ink", 2.0);
+pub(super) fn draw_aborted_tile(sketch: &mut Sketch, token: Token, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Aborted);
+    sketch.fill(rounded(square(at, size), size * 0.24), "dead");
+    sketch.fill(glyph(key_path(token), at, size * 0.24), "on-key");
+    sketch.stroke(glyph(SLASH, at, size * 0.46), "ink", 2.0);
 }
 
 /// A truncated record that has tipped out of its tube.
-pub(super) fn lost_tile(s: &mut Sketch, token: Option<Token>, at: Point, size: f64, turn: f64) {
-    s.mark(Mark::Truncated);
-    let turned = |path, scale| Shape::Glyph { path, at, scale, turn };
-    s.paint(turned(TILE, size / 2.0), "bad-soft", "bad", 2.2);
+pub(super) fn draw_lost_tile(sketch: &mut Sketch, token: Option<Token>, at: Point, size: f64, rotation: f64) {
+    sketch.add_to_legend(Mark::Truncated);
+    let rotated = |path, scale| Shape::Glyph { path, at, scale, rotation };
+    sketch.paint(rotated(TILE, size / 2.0), "bad-soft", "bad", 2.2);
     if let Some(token) = token {
-        s.fill(turned(key_path(token), size * 0.26), key_color(token));
+        sketch.fill(rotated(key_path(token), size * 0.26), key_color(token));
     }
-    s.stroke(turned(SLASH, size * 0.4), "bad", 2.0);
+    sketch.stroke(rotated(SLASH, size * 0.4), "bad", 2.0);
 }
 
 /// A transaction marker, which takes an offset.
-pub(super) fn marker(s: &mut Sketch, commits: bool, (x, y): Point, size: f64) {
-    s.mark(Mark::Message(Signal::Marker(commits)));
+pub(super) fn draw_marker(sketch: &mut Sketch, commits: bool, (x, y): Point, size: f64) {
+    sketch.add_to_legend(Mark::Message(Signal::Marker(commits)));
     let capsule = rounded(Rect::new(x - size * 0.3, y - size / 2.0, size * 0.6, size), size);
-    s.fill(capsule, if commits { "accent" } else { "ink-2" });
-    s.stroke(glyph(if commits { CHECK } else { CROSS }, (x, y), size * 0.22), "shelf", (size * 0.07).max(1.5));
+    sketch.fill(capsule, if commits { "accent" } else { "ink-2" });
+    sketch.stroke(glyph(if commits { CHECK } else { CROSS }, (x, y), size * 0.22), "shelf", (size * 0.07).max(1.5));
 }
 
 /// The dashed slot that a fetch is waiting in.
-pub(super) fn slot(s: &mut Sketch, at: Point, size: f64) {
-    s.mark(Mark::Message(Signal::Fetch));
+pub(super) fn draw_fetch_slot(sketch: &mut Sketch, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Message(Signal::Fetch));
     let (width, dash) = if size > 30.0 { (2.0, [5.0, 5.0]) } else { (1.4, [3.0, 3.5]) };
-    s.dash(rounded(square(at, size), size * 0.25), "ink-2", width, dash);
+    sketch.dash(rounded(square(at, size), size * 0.25), "ink-2", width, dash);
 }
 
 pub(super) fn chip_area((x, y): Point, partition: i32) -> Rect {
@@ -257,30 +257,30 @@ pub(super) fn chip_area((x, y): Point, partition: i32) -> Rect {
     Rect::new(x - width / 2.0, y - 10.0, width, 20.0)
 }
 
-pub(super) fn chip(s: &mut Sketch, partition: i32, at: Point) {
-    s.mark(Mark::Assigned);
-    s.paint(rounded(chip_area(at, partition), 6.0), partition_color(partition), "shelf", 1.5);
-    s.write(Text::new(format!("P{partition}"), Rank::Essential).bold("part-ink"), at);
+pub(super) fn draw_chip(sketch: &mut Sketch, partition: i32, at: Point) {
+    sketch.add_to_legend(Mark::Assigned);
+    sketch.paint(rounded(chip_area(at, partition), 6.0), partition_color(partition), "shelf", 1.5);
+    sketch.write(Text::new(format!("P{partition}"), Rank::Essential).bold("part-ink"), at);
 }
 
 /// A disc with a line icon in it.
-pub(super) fn badge(s: &mut Sketch, path: &'static str, at: Point, r: f64, color: Color) {
-    s.paint(Shape::Circle(at, r), color, "shelf", 1.5);
-    s.stroke(glyph(path, at, r * 0.58), if color == "amber" { "on-amber" } else { "shelf" }, (r * 0.19).max(1.6));
+pub(super) fn draw_badge(sketch: &mut Sketch, path: &'static str, at: Point, r: f64, color: Color) {
+    sketch.paint(Shape::Circle(at, r), color, "shelf", 1.5);
+    sketch.stroke(glyph(path, at, r * 0.58), if color == "amber" { "on-amber" } else { "shelf" }, (r * 0.19).max(1.6));
 }
 
 /// Where a wire is broken.
-pub(super) fn broken(s: &mut Sketch, at: Point, r: f64) {
-    s.mark(Mark::Broken);
-    s.badges.push(square(at, 2.0 * r));
-    badge(s, CROSS, at, r, "bad");
+pub(super) fn draw_broken_badge(sketch: &mut Sketch, at: Point, r: f64) {
+    sketch.add_to_legend(Mark::Broken);
+    sketch.badges.push(square(at, 2.0 * r));
+    draw_badge(sketch, CROSS, at, r, "bad");
 }
 
 /// A partition that no consumer is reading.
-pub(super) fn unread(s: &mut Sketch, at: Point, r: f64) {
-    s.mark(Mark::Unread);
-    s.badges.push(square(at, 2.0 * r));
-    badge(s, PAUSE, at, r, "amber");
+pub(super) fn draw_unread_badge(sketch: &mut Sketch, at: Point, r: f64) {
+    sketch.add_to_legend(Mark::Unread);
+    sketch.badges.push(square(at, 2.0 * r));
+    draw_badge(sketch, PAUSE, at, r, "amber");
 }
 
 /// The state of a timer.
@@ -298,59 +298,59 @@ pub(super) enum Ring {
     Expired,
 }
 
-pub(super) fn ring(s: &mut Sketch, state: Ring, at: Point, r: f64, name: &str) {
+pub(super) fn draw_ring(sketch: &mut Sketch, state: Ring, at: Point, r: f64, name: &str) {
     let (circle, width) = (Shape::Circle(at, r), (r * 0.24).max(3.0));
     let ink = match state {
         Ring::Empty => {
-            s.mark(Mark::NoTimer);
-            s.fill(circle.clone(), "shelf");
-            s.dash(circle, "line-3", 1.5, [2.0, 4.0]);
+            sketch.add_to_legend(Mark::NoTimer);
+            sketch.fill(circle.clone(), "shelf");
+            sketch.dash(circle, "line-3", 1.5, [2.0, 4.0]);
             "ink-3"
         }
         Ring::Expired => {
-            s.fill(circle.clone(), "bad-soft");
-            s.dash(circle, "bad", 2.0, [3.0, 4.0]);
-            broken(s, (at.0 + r * 0.85, at.1 - r * 0.8), (r * 0.4).max(5.0));
+            sketch.fill(circle.clone(), "bad-soft");
+            sketch.dash(circle, "bad", 2.0, [3.0, 4.0]);
+            draw_broken_badge(sketch, (at.0 + r * 0.85, at.1 - r * 0.8), (r * 0.4).max(5.0));
             "bad"
         }
         Ring::Joined => {
-            s.mark(Mark::Joined);
-            s.paint(circle, "ink", "ink", width);
+            sketch.add_to_legend(Mark::Joined);
+            sketch.paint(circle, "ink", "ink", width);
             "shelf"
         }
         Ring::Running(left) | Ring::Late(left) => {
-            s.mark(Mark::Timer);
+            sketch.add_to_legend(Mark::Timer);
             let is_late = matches!(state, Ring::Late(_));
-            s.paint(circle, if is_late { "warn-soft" } else { "shelf" }, "line", width);
+            sketch.paint(circle, if is_late { "warn-soft" } else { "shelf" }, "line", width);
             // Whole degrees keep a ring that drains slowly from being repainted in every frame.
             let sweep = (left.clamp(0.005, 1.0) * 360.0).ceil() / 360.0 * TAU;
             let point = |n: i32| {
                 let angle = sweep * f64::from(n) / 24.0;
                 (at.0 + r * libm::sin(angle), at.1 - r * libm::cos(angle))
             };
-            s.stroke(Shape::Line((0..=24).map(point).collect()), if is_late { "amber" } else { "beat" }, width);
+            sketch.stroke(Shape::Line((0..=24).map(point).collect()), if is_late { "amber" } else { "beat" }, width);
             "ink"
         }
     };
-    s.label(Text::new(name, Rank::Status).bold(ink).size((r * 0.8).floor()), at, Align::Center);
+    sketch.label(Text::new(name, Rank::Status).bold(ink).size((r * 0.8).floor()), at, Align::Center);
 }
 
 /// A ring that spreads and fades. `age` goes from 0 to 1.
-pub(super) fn ripple(s: &mut Sketch, at: Point, r: f64, age: f64, color: Color) {
+pub(super) fn draw_ripple(sketch: &mut Sketch, at: Point, r: f64, age: f64, color: Color) {
     if (0.0..1.0).contains(&age) {
-        s.faded((1.0 - age) * 0.7, |s| s.stroke(Shape::Circle(at, r * (1.0 + age * 0.9)), color, 3.5 - 3.0 * age));
+        sketch.faded((1.0 - age) * 0.7, |sketch| sketch.stroke(Shape::Circle(at, r * (1.0 + age * 0.9)), color, 3.5 - 3.0 * age));
     }
 }
 
 /// The gold outline of a new leader.
-pub(super) fn glow(s: &mut Sketch, rect: Rect, radius: f64, strength: f64) {
-    s.faded(strength * 0.3, |s| s.fill(rounded(rect.grown(7.0), radius + 7.0), "gold"));
-    s.faded(strength, |s| s.fill(rounded(rect.grown(3.0), radius + 3.0), "gold"));
+pub(super) fn draw_glow(sketch: &mut Sketch, rect: Rect, radius: f64, strength: f64) {
+    sketch.faded(strength * 0.3, |sketch| sketch.fill(rounded(rect.grown(7.0), radius + 7.0), "gold"));
+    sketch.faded(strength, |sketch| sketch.fill(rounded(rect.grown(3.0), radius + 3.0), "gold"));
 }
 
 /// Covers something that is down. A crash is hatched and gets a red outline.
-pub(super) fn wreck(s: &mut Sketch, rect: Rect, radius: f64, crashed: bool) {
-    s.faded(0.3, |s| s.fill(rounded(rect, radius), "bg"));
+pub(super) fn draw_down_overlay(sketch: &mut Sketch, rect: Rect, radius: f64, crashed: bool) {
+    sketch.faded(0.3, |sketch| sketch.fill(rounded(rect, radius), "bg"));
     if crashed {
         let inner = rect.grown(-radius.min(rect.h / 2.0) * 0.3);
         let stripe = |n: usize| {
@@ -359,22 +359,22 @@ pub(super) fn wreck(s: &mut Sketch, rect: Rect, radius: f64, crashed: bool) {
             [(inner.x + top, inner.y + along - top), (inner.x + along - side, inner.y + side)]
         };
         let stripes = (1..((inner.w + inner.h) / 11.0) as usize).map(stripe).collect();
-        s.faded(0.25, |s| s.stroke(Shape::Segments(stripes), "dead", 1.2));
+        sketch.faded(0.25, |sketch| sketch.stroke(Shape::Segments(stripes), "dead", 1.2));
     }
-    s.dash(rounded(rect, radius), if crashed { "bad" } else { "dead" }, 2.0, [8.0, 6.0]);
+    sketch.dash(rounded(rect, radius), if crashed { "bad" } else { "dead" }, 2.0, [8.0, 6.0]);
 }
 
-pub(super) fn fern(s: &mut Sketch, (x, y): Point, height: f64, lean: f64) {
-    let along = |part: f64| (x + lean * part * part, y - height * part * (1.7 - 0.75 * part));
+pub(super) fn draw_fern(sketch: &mut Sketch, (x, y): Point, height: f64, lean: f64) {
+    let along = |fraction: f64| (x + lean * fraction * fraction, y - height * fraction * (1.7 - 0.75 * fraction));
     let leaves = (2..11).flat_map(|n| {
-        let part = f64::from(n) / 11.0;
-        let (at, next) = (along(part), along(part + 0.05));
+        let fraction = f64::from(n) / 11.0;
+        let (at, next) = (along(fraction), along(fraction + 0.05));
         let (dx, dy) = (next.0 - at.0, next.1 - at.1);
-        let length = height * 0.17 * (1.1 - part) / (dx * dx + dy * dy).sqrt();
+        let length = height * 0.17 * (1.1 - fraction) / (dx * dx + dy * dy).sqrt();
         [1.0, -1.0].map(|side| [at, (at.0 + (dx * 0.5 - dy * side) * length, at.1 + (dy * 0.5 + dx * side) * length)])
     });
     let stem = (0..10).map(|n| [along(f64::from(n) / 10.0), along(f64::from(n + 1) / 10.0)]);
-    s.stroke(Shape::Segments(leaves.chain(stem).collect()), "fern", (height * 0.04).max(1.6));
+    sketch.stroke(Shape::Segments(leaves.chain(stem).collect()), "fern", (height * 0.04).max(1.6));
 }
 
 pub(super) fn signal_color(signal: Signal) -> Color {
@@ -391,38 +391,38 @@ pub(super) fn signal_color(signal: Signal) -> Color {
 }
 
 /// The mark of a message that carries no records and no partitions.
-pub(super) fn token(s: &mut Sketch, signal: Signal, at: Point, r: f64) {
-    s.mark(Mark::Message(if signal == Signal::Assignment { Signal::Sync } else { signal }));
+pub(super) fn draw_message_icon(sketch: &mut Sketch, signal: Signal, at: Point, r: f64) {
+    sketch.add_to_legend(Mark::Message(if signal == Signal::Assignment { Signal::Sync } else { signal }));
     let color = signal_color(signal);
     let mut solid = |path, r: f64, ink| {
-        s.paint(Shape::Circle(at, r), color, "shelf", 1.5);
-        s.fill(glyph(path, at, r * 0.58), ink);
+        sketch.paint(Shape::Circle(at, r), color, "shelf", 1.5);
+        sketch.fill(glyph(path, at, r * 0.58), ink);
     };
     match signal {
         Signal::Leaders => solid(CROWN, r * 1.12, "gold-ink"),
         Signal::Join => solid(PERSON, r, "shelf"),
         Signal::Offsets => solid(FLAG, r, "shelf"),
-        Signal::Routine | Signal::Records => s.paint(Shape::Circle(at, r * 0.35), color, "shelf", 1.0),
+        Signal::Routine | Signal::Records => sketch.paint(Shape::Circle(at, r * 0.35), color, "shelf", 1.0),
         Signal::Heartbeat | Signal::Rebalancing => {
-            s.paint(glyph(HEART, at, r), color, "shelf", 1.5);
+            sketch.paint(glyph(HEART, at, r), color, "shelf", 1.5);
             if signal == Signal::Rebalancing {
-                s.stroke(glyph(BANG, (at.0, at.1 + r * 0.1), r * 0.72), "on-amber", r * 0.2);
+                sketch.stroke(glyph(BANG, (at.0, at.1 + r * 0.1), r * 0.72), "on-amber", r * 0.2);
             }
         }
         Signal::Fetch => {
-            s.fill(rounded(square(at, r * 1.7), r * 0.42), "shelf");
-            slot(s, at, r * 1.7);
+            sketch.fill(rounded(square(at, r * 1.7), r * 0.42), "shelf");
+            draw_fetch_slot(sketch, at, r * 1.7);
         }
-        Signal::Marker(commits) => marker(s, commits, at, r * 2.2),
-        Signal::Ack | Signal::Granted | Signal::Accept => badge(s, CHECK, at, r, color),
-        Signal::Renew => badge(s, CLOCK, at, r, color),
-        Signal::Release => badge(s, BACK, at, r, color),
-        Signal::Reject => badge(s, CROSS, at, r, color),
-        Signal::Diverged => badge(s, SCISSORS, at, r, color),
-        Signal::Sync | Signal::Assignment | Signal::IsrChange => badge(s, LIST, at, r, color),
-        Signal::Question | Signal::Vote => badge(s, QUESTION, at, r, color),
-        Signal::Leave => badge(s, ARROW, at, r, color),
-        Signal::Call => badge(s, ENVELOPE, at, r, color),
-        Signal::Error => badge(s, BANG, at, r, color),
+        Signal::Marker(commits) => draw_marker(sketch, commits, at, r * 2.2),
+        Signal::Ack | Signal::Granted | Signal::Accept => draw_badge(sketch, CHECK, at, r, color),
+        Signal::Renew => draw_badge(sketch, CLOCK, at, r, color),
+        Signal::Release => draw_badge(sketch, BACK, at, r, color),
+        Signal::Reject => draw_badge(sketch, CROSS, at, r, color),
+        Signal::Diverged => draw_badge(sketch, SCISSORS, at, r, color),
+        Signal::Sync | Signal::Assignment | Signal::IsrChange => draw_badge(sketch, LIST, at, r, color),
+        Signal::Question | Signal::Vote => draw_badge(sketch, QUESTION, at, r, color),
+        Signal::Leave => draw_badge(sketch, ARROW, at, r, color),
+        Signal::Call => draw_badge(sketch, ENVELOPE, at, r, color),
+        Signal::Error => draw_badge(sketch, BANG, at, r, color),
     }
 }

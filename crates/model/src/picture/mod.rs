@@ -8,9 +8,9 @@ mod audit;
 mod clients;
 mod cluster;
 mod coordinators;
-mod dome;
+mod quorum_panel;
 mod layout;
-mod ledger;
+mod processing_history;
 mod legend;
 mod marks;
 mod messages;
@@ -18,15 +18,15 @@ mod offsets;
 mod readouts;
 mod shapes;
 mod shares;
-mod shelving;
+mod panel_contents;
 mod sketch;
 mod status;
 mod svg;
-mod tubes;
+mod log_bars;
 mod view;
 mod wires;
 
-pub use audit::flaws;
+pub use audit::find_flaws;
 pub use legend::Mark;
 pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
@@ -36,7 +36,7 @@ use crate::playback::Player;
 use crate::scene::{PacketView, Scene};
 use crate::stage::{Rect, Selection};
 use crate::tour::Cast;
-use dome::Dome;
+use quorum_panel::QuorumPanel;
 use layout::Layout;
 use serde::{Deserialize, Serialize};
 use sketch::{Sketch, rounded};
@@ -44,10 +44,10 @@ use view::View;
 use wires::Wires;
 
 /// The size of the smallest text, in the picture's units. A view that wants 18 px text scales the picture by 18/13.
-pub const TEXT: f64 = 13.0;
+pub const MIN_FONT_SIZE: f64 = 13.0;
 
 /// The minimum width and height of a picture.
-const SMALLEST: (f64, f64) = (260.0, 200.0);
+const MIN_SIZE: (f64, f64) = (260.0, 200.0);
 
 /// How much detail the stage shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ pub struct Moment<'a> {
     /// The state of every actor.
     pub scene: &'a Scene,
     /// The messages in flight.
-    pub flights: &'a [PacketView],
+    pub in_flight: &'a [PacketView],
     /// The time in microseconds.
     pub now: f64,
     /// A typical network hop. Animations take a fraction of it.
@@ -77,7 +77,7 @@ pub struct Moment<'a> {
 impl<'a> Moment<'a> {
     /// Returns the moment that a player is showing.
     pub fn of(player: &'a Player) -> Self {
-        Self { scene: player.scene(), flights: player.flights(), now: player.now(), hop: player.hop() }
+        Self { scene: player.scene(), in_flight: player.flights(), now: player.now(), hop: player.hop() }
     }
 }
 
@@ -94,11 +94,11 @@ pub struct Setup {
     /// What the user has selected. It gets an outline, and a selected partition is never folded.
     pub selected: Option<Selection>,
     /// Reduced motion: nothing eases, and messages sit halfway along a highlighted wire.
-    pub still: bool,
+    pub has_reduced_motion: bool,
     /// Whether time is passing too fast to follow single messages, so that busy wires become streams.
-    pub blurred: bool,
+    pub is_blurred: bool,
     /// Whether time is passing. In a paused picture, a message slides along its wire until it covers nothing.
-    pub moving: bool,
+    pub is_moving: bool,
 }
 
 /// A piece of text in a picture.
@@ -111,7 +111,7 @@ pub struct Label {
     /// Whether it was shortened to fit.
     pub is_cut: bool,
     pub is_error: bool,
-    /// Whether it counts toward [`Detail::most_words`].
+    /// Whether it counts toward [`Detail::max_labels`].
     pub is_prose: bool,
 }
 
@@ -171,7 +171,7 @@ impl Picture {
     }
 
     /// Makes a caption call each partition what the picture calls it.
-    pub fn rename(&self, caption: &str) -> String {
+    pub fn apply_aliases(&self, caption: &str) -> String {
         let replace =
             |text: String, (name, alias): &(String, String)| text.replace(&format!("`{name}`"), &format!("`{alias}`"));
         self.aliases.iter().fold(caption.to_owned(), replace)
@@ -190,7 +190,7 @@ impl Picture {
 
 impl Detail {
     /// Returns the maximum number of different labels with words in one picture, besides those of records and offsets.
-    pub fn most_words(self) -> usize {
+    pub fn max_labels(self) -> usize {
         match self {
             Self::Simple => 25,
             Self::Standard => 35,
@@ -201,28 +201,28 @@ impl Detail {
 
 /// Draws one moment.
 pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
-    let setup = &Setup { width: setup.width.max(SMALLEST.0), height: setup.height.max(SMALLEST.1), ..setup.clone() };
-    let v = &View::new(moment, setup);
-    let l = &Layout::new(v);
-    let domes: Vec<Option<Dome>> = l.glasses.iter().map(|glass| Dome::new(v, glass)).collect();
-    let wires = Wires { v, l, domes: &domes };
-    let mut sketch = Sketch::new(setup.width, l.height);
+    let setup = &Setup { width: setup.width.max(MIN_SIZE.0), height: setup.height.max(MIN_SIZE.1), ..setup.clone() };
+    let view = &View::new(moment, setup);
+    let layout = &Layout::new(view);
+    let quorum_panels: Vec<Option<QuorumPanel>> = layout.cluster_boxes.iter().map(|cluster_box| QuorumPanel::new(view, cluster_box)).collect();
+    let wires = Wires { view, layout, quorum_panels: &quorum_panels };
+    let mut sketch = Sketch::new(setup.width, layout.height);
     let s = &mut sketch;
-    l.glasses.iter().for_each(|glass| cluster::glass(s, v, l, glass));
-    clients::frames(s, v, l);
-    l.shelves.iter().for_each(|shelf| cluster::shelf_back(s, v, l, shelf));
-    l.shelves.iter().for_each(|shelf| cluster::panels(s, v, shelf));
+    layout.cluster_boxes.iter().for_each(|cluster_box| cluster::draw_cluster_box(s, view, layout, cluster_box));
+    clients::draw_group_frames(s, view, layout);
+    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_broker_background(s, view, layout, broker_panel));
+    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_coordinator_panels(s, view, broker_panel));
     let breaks = wires.draw(s);
     let background = s.picture.ops.len();
-    l.shelves.iter().for_each(|shelf| cluster::shelf(s, v, l, shelf));
-    domes.iter().flatten().for_each(|dome| dome.draw(s, v));
-    l.cards.iter().for_each(|card| clients::card(s, v, card));
-    l.database.into_iter().for_each(|area| clients::database(s, v, l, area));
-    l.ledger.into_iter().for_each(|area| ledger::ledger(s, v, area));
-    readouts::draw(s, v, l.readouts);
-    breaks.into_iter().for_each(|at| marks::broken(s, at, if v.phone { 7.0 } else { 9.0 }));
-    wires.faults(s);
-    messages::messages(s, &wires);
+    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_broker_panel(s, view, layout, broker_panel));
+    quorum_panels.iter().flatten().for_each(|quorum_panel| quorum_panel.draw(s, view));
+    layout.cards.iter().for_each(|card| clients::draw_card(s, view, card));
+    layout.database.into_iter().for_each(|area| clients::draw_database(s, view, layout, area));
+    layout.history_area.into_iter().for_each(|area| processing_history::draw(s, view, area));
+    readouts::draw(s, view, layout.readouts_top);
+    breaks.into_iter().for_each(|at| marks::draw_broken_badge(s, at, if view.is_phone { 7.0 } else { 9.0 }));
+    wires.draw_link_faults(s);
+    messages::draw_messages(s, &wires);
     if let Some(area) = setup.selected.as_ref().and_then(|selected| s.picture.area_of(selected)) {
         // Badges and flags sit on an actor's edge, so its outline goes behind them, unless another actor would cover it.
         let is_on_top =
@@ -230,38 +230,38 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
         let outline = |s: &mut Sketch| s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5);
         if is_on_top { s.behind_labels(outline) } else { s.insert(background, outline) }
     }
-    s.picture.rows = rows(v, l, &domes, &s.picture);
-    sketch.finish(setup.detail.most_words())
+    s.picture.rows = navigation_rows(view, layout, &quorum_panels, &s.picture);
+    sketch.finish(setup.detail.max_labels())
 }
 
 /// Returns what the arrow keys reach: the voters, and then each broker with its partitions and the clients next to it.
-fn rows(v: &View, l: &Layout, domes: &[Option<Dome>], picture: &Picture) -> Vec<Vec<Selection>> {
-    let mut rows: Vec<Vec<Selection>> = domes.iter().flatten().map(|dome| dome::selections(v, dome)).collect();
+fn navigation_rows(view: &View, layout: &Layout, quorum_panels: &[Option<QuorumPanel>], picture: &Picture) -> Vec<Vec<Selection>> {
+    let mut rows: Vec<Vec<Selection>> = quorum_panels.iter().flatten().map(|quorum_panel| quorum_panel::voter_selections(view, quorum_panel)).collect();
     let first = rows.len();
     // After an election, a stale leader and the new one can both represent the same partition.
     let is_first = |(actor, area): &&(Selection, Rect)| picture.area_of(actor) == Some(*area);
-    for line in l.shelves.chunk_by(|a, b| a.area.y == b.area.y) {
-        let is_on_shelf = |(actor, area): &&(Selection, Rect)| {
-            actor.partition().is_some() && line[0].spine > 0.0 && line[0].area.holds(area.center(), area.middle())
+    for line in layout.broker_panels.chunk_by(|a, b| a.area.y == b.area.y) {
+        let is_in_broker_panel = |(actor, area): &&(Selection, Rect)| {
+            actor.partition().is_some() && line[0].id_strip_width > 0.0 && line[0].area.holds(area.center(), area.middle())
         };
-        let partitions = picture.actors.iter().filter(is_on_shelf).filter(is_first).map(|(actor, _)| actor.clone());
-        rows.push(line.iter().map(|shelf| Selection::Broker(shelf.broker)).chain(partitions).collect());
+        let partitions = picture.actors.iter().filter(is_in_broker_panel).filter(is_first).map(|(actor, _)| actor.clone());
+        rows.push(line.iter().map(|broker_panel| Selection::Broker(broker_panel.broker)).chain(partitions).collect());
     }
     rows.resize(rows.len().max(first + 1), Vec::new());
     let lines = rows.len() - first;
     let client = |card: &layout::Card| card.client.host.map(Selection::Client);
-    let writers: Vec<Selection> = l.cards.iter().filter(|card| card.team.is_none()).filter_map(client).collect();
-    for (n, writer) in writers.iter().enumerate().rev() {
-        rows[first + n * lines / writers.len()].insert(0, writer.clone());
+    let producers: Vec<Selection> = layout.cards.iter().filter(|card| card.client_group.is_none()).filter_map(client).collect();
+    for (n, producer) in producers.iter().enumerate().rev() {
+        rows[first + n * lines / producers.len()].insert(0, producer.clone());
     }
-    let mut readers = Vec::new();
-    for (n, team) in v.teams.iter().enumerate() {
-        let id = team.id.clone().filter(|id| v.scene.groups.contains_key(id) && !v.cast.from_outside);
-        readers.extend(id.map(Selection::Group));
-        readers.extend(l.cards.iter().filter(|card| card.team == Some(n)).filter_map(client));
+    let mut consumers = Vec::new();
+    for (n, client_group) in view.client_groups.iter().enumerate() {
+        let id = client_group.id.clone().filter(|id| view.scene.groups.contains_key(id) && !view.cast.from_outside);
+        consumers.extend(id.map(Selection::Group));
+        consumers.extend(layout.cards.iter().filter(|card| card.client_group == Some(n)).filter_map(client));
     }
-    for (n, reader) in readers.iter().enumerate() {
-        rows[first + n * lines / readers.len()].push(reader.clone());
+    for (n, consumer) in consumers.iter().enumerate() {
+        rows[first + n * lines / consumers.len()].push(consumer.clone());
     }
     rows.retain(|row| !row.is_empty());
     rows

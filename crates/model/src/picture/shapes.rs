@@ -29,7 +29,7 @@ pub enum Shape {
         /// How many units one unit of the path takes.
         scale: f64,
         /// Its clockwise rotation.
-        turn: f64,
+        rotation: f64,
     },
     /// One line of text, centered vertically in `area`. It must be squeezed if it's wider than `area`.
     Text {
@@ -112,8 +112,8 @@ impl Op {
             Shape::Box(rect, _) => *rect,
             Shape::Circle(at, r) => around(*at, *r),
             Shape::Line(points) => hull(&mut points.iter()),
-            Shape::Segments(all) => hull(&mut all.iter().flatten()),
-            Shape::Glyph { at, scale, turn, .. } => around(*at, scale * if *turn == 0.0 { 1.25 } else { 1.8 }),
+            Shape::Segments(segments) => hull(&mut segments.iter().flatten()),
+            Shape::Glyph { at, scale, rotation: turn, .. } => around(*at, scale * if *turn == 0.0 { 1.25 } else { 1.8 }),
             Shape::Text { area, font, .. } => area.grown(font.size * 0.25),
         };
         inner.grown(self.stroke.map_or(0.0, |stroke| stroke.width / 2.0))

@@ -1,12 +1,12 @@
 //! Collects shapes and labels, and places the labels so that none of them overlap.
 
 use super::shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
-use super::{Label, Mark, Picture, Reading, TEXT};
+use super::{Label, Mark, Picture, Reading, MIN_FONT_SIZE};
 use crate::base::Sort;
 use crate::stage::{Rect, Selection};
 
 /// The abbreviations to try, in order, before truncating a label.
-const SHORTER: &[(&str, &str)] = &[
+const ABBREVIATIONS: &[(&str, &str)] = &[
     ("acknowledged", "acked"),
     ("Poll due in", "Poll due:"),
     ("Poll due:", "Due in"),
@@ -64,30 +64,30 @@ pub(super) struct Text {
     fallback: Option<String>,
     font: Font,
     color: Color,
-    back: Option<Color>,
+    background: Option<Color>,
     padding: f64,
     rank: Rank,
     term: Option<&'static str>,
     is_cut: bool,
-    is_of_record: bool,
+    is_exempt_from_limit: bool,
     /// What it says, once it has been placed.
     readings: Vec<Reading>,
 }
 
 impl Text {
     pub(super) fn new(text: impl ToString, rank: Rank) -> Self {
-        let font = Font { family: "font-ui", size: TEXT, bold: false };
+        let font = Font { family: "font-ui", size: MIN_FONT_SIZE, bold: false };
         Self {
             text: text.to_string(),
             fallback: None,
             font,
             color: "ink-2",
-            back: None,
+            background: None,
             padding: 0.0,
             rank,
             term: None,
             is_cut: false,
-            is_of_record: false,
+            is_exempt_from_limit: false,
             readings: Vec::new(),
         }
     }
@@ -102,7 +102,7 @@ impl Text {
     }
 
     pub(super) fn size(mut self, size: f64) -> Self {
-        self.font.size = size.max(TEXT);
+        self.font.size = size.max(MIN_FONT_SIZE);
         self
     }
 
@@ -112,18 +112,18 @@ impl Text {
     }
 
     /// Bold text on a rounded background.
-    pub(super) fn pill(self, color: Color, back: Color) -> Self {
-        Self { back: Some(back), padding: 7.0, ..self.bold(color) }
+    pub(super) fn pill(self, color: Color, background: Color) -> Self {
+        Self { background: Some(background), padding: 7.0, ..self.bold(color) }
     }
 
     /// Text that hides the wire behind it.
-    pub(super) fn on(self, back: Color) -> Self {
-        Self { back: Some(back), padding: 2.0, ..self }
+    pub(super) fn with_background(self, background: Color) -> Self {
+        Self { background: Some(background), padding: 2.0, ..self }
     }
 
     /// The same without a margin, for lines of text that are close together.
-    pub(super) fn over(self, back: Color) -> Self {
-        Self { back: Some(back), ..self }
+    pub(super) fn with_tight_background(self, background: Color) -> Self {
+        Self { background: Some(background), ..self }
     }
 
     pub(super) fn term(self, term: &'static str) -> Self {
@@ -131,19 +131,19 @@ impl Text {
     }
 
     /// Notes that it gives the value of a script function.
-    pub(super) fn reads(mut self, call: String, value: impl ToString) -> Self {
+    pub(super) fn with_reading(mut self, call: String, value: impl ToString) -> Self {
         self.readings.push(Reading::Value(call, value.to_string()));
         self
     }
 
     /// Gives it a version with fewer details, for when there's no room.
-    pub(super) fn or(self, fallback: impl ToString) -> Self {
+    pub(super) fn with_fallback(self, fallback: impl ToString) -> Self {
         Self { fallback: Some(fallback.to_string()), ..self }
     }
 
     /// Exempts a record's name or an offset from the limit on words.
-    pub(super) fn of_record(self) -> Self {
-        Self { is_of_record: true, ..self }
+    pub(super) fn exempt_from_limit(self) -> Self {
+        Self { is_exempt_from_limit: true, ..self }
     }
 
     /// Breaks it into lines that fit a width.
@@ -153,7 +153,7 @@ impl Text {
             let longer = lines.last().map(|line| Self { text: format!("{} {word}", line.text), ..self.clone() });
             match longer.filter(|line| line.width() <= width).zip(lines.last_mut()) {
                 Some((longer, last)) => *last = longer,
-                None => lines.push(Self { text: word.into(), ..self.clone() }.within(width)),
+                None => lines.push(Self { text: word.into(), ..self.clone() }.fit_width(width)),
             }
         }
         lines
@@ -166,19 +166,19 @@ impl Text {
     }
 
     /// Notes that it counts things that aren't drawn.
-    pub(super) fn omits(mut self, what: &str, count: usize) -> Self {
-        self.readings.push(Reading::Omitted(what.into(), count));
+    pub(super) fn omits(mut self, subject: &str, count: usize) -> Self {
+        self.readings.push(Reading::Omitted(subject.into(), count));
         self
     }
 
     /// Makes the text fit: first by going down to the smallest size, then with its fallback or shorter words, and then by
     /// cutting out its middle.
-    pub(super) fn within(mut self, width: f64) -> Self {
-        self.font.size = (self.font.size * width / self.width()).floor().clamp(TEXT, self.font.size);
+    pub(super) fn fit_width(mut self, width: f64) -> Self {
+        self.font.size = (self.font.size * width / self.width()).floor().clamp(MIN_FONT_SIZE, self.font.size);
         if let Some(fallback) = self.fallback.take().filter(|_| self.width() > width) {
             self.text = fallback;
         }
-        let mut shorter = SHORTER.iter();
+        let mut shorter = ABBREVIATIONS.iter();
         while self.width() > width
             && let Some((long, short)) = shorter.next()
         {
@@ -235,7 +235,7 @@ pub fn has_words(text: &str) -> bool {
 }
 
 /// A label with the places where it may go, best first.
-struct Request {
+struct LabelRequest {
     text: Text,
     places: Vec<(Rect, Align)>,
     is_placed: bool,
@@ -245,11 +245,11 @@ struct Request {
 pub(super) struct Sketch {
     pub(super) picture: Picture,
     alpha: f64,
-    requests: Vec<Request>,
+    label_requests: Vec<LabelRequest>,
     /// The marks that labels and paused messages avoid, besides records and text.
     pub(super) badges: Vec<Rect>,
     /// How many ops go behind the labels. The rest are messages, which pass over them.
-    behind: Option<usize>,
+    background_op_count: Option<usize>,
 }
 
 pub(super) fn rounded(rect: Rect, radius: f64) -> Shape {
@@ -261,16 +261,16 @@ pub(super) fn square((x, y): Point, size: f64) -> Rect {
 }
 
 pub(super) fn glyph(path: &'static str, at: Point, scale: f64) -> Shape {
-    Shape::Glyph { path, at, scale, turn: 0.0 }
+    Shape::Glyph { path, at, scale, rotation: 0.0 }
 }
 
-pub(super) fn mix(from: f64, to: f64, part: f64) -> f64 {
-    from + (to - from) * part
+pub(super) fn lerp(from: f64, to: f64, fraction: f64) -> f64 {
+    from + (to - from) * fraction
 }
 
-pub(super) fn smoothstep(part: f64) -> f64 {
-    let part = part.clamp(0.0, 1.0);
-    part * part * (3.0 - 2.0 * part)
+pub(super) fn smoothstep(fraction: f64) -> f64 {
+    let fraction = fraction.clamp(0.0, 1.0);
+    fraction * fraction * (3.0 - 2.0 * fraction)
 }
 
 impl Sketch {
@@ -278,33 +278,33 @@ impl Sketch {
         Self {
             picture: Picture { width, height, ..Picture::default() },
             alpha: 1.0,
-            requests: Vec::new(),
+            label_requests: Vec::new(),
             badges: Vec::new(),
-            behind: None,
+            background_op_count: None,
         }
     }
 
-    pub(super) fn put(&mut self, shape: Shape, fill: Option<Fill>, stroke: Option<Stroke>) {
+    pub(super) fn push_op(&mut self, shape: Shape, fill: Option<Fill>, stroke: Option<Stroke>) {
         if self.alpha > 0.0 {
             self.picture.ops.push(Op { shape, fill, stroke, alpha: self.alpha });
         }
     }
 
     pub(super) fn fill(&mut self, shape: Shape, color: Color) {
-        self.put(shape, Some(Fill::Solid(color)), None);
+        self.push_op(shape, Some(Fill::Solid(color)), None);
     }
 
     pub(super) fn stroke(&mut self, shape: Shape, color: Color, width: f64) {
-        self.put(shape, None, Some(Stroke { color, width, dash: None }));
+        self.push_op(shape, None, Some(Stroke { color, width, dash: None }));
     }
 
     pub(super) fn dash(&mut self, shape: Shape, color: Color, width: f64, dash: [f64; 2]) {
-        self.put(shape, None, Some(Stroke { color, width, dash: Some(dash) }));
+        self.push_op(shape, None, Some(Stroke { color, width, dash: Some(dash) }));
     }
 
     /// Fills a shape and outlines it.
     pub(super) fn paint(&mut self, shape: Shape, fill: Color, color: Color, width: f64) {
-        self.put(shape, Some(Fill::Solid(fill)), Some(Stroke { color, width, dash: None }));
+        self.push_op(shape, Some(Fill::Solid(fill)), Some(Stroke { color, width, dash: None }));
     }
 
     pub(super) fn faded(&mut self, alpha: f64, draw: impl FnOnce(&mut Self)) {
@@ -316,7 +316,7 @@ impl Sketch {
 
     /// A raised surface. Its shadow is a shifted copy, because blurs are too slow without a GPU.
     pub(super) fn card(&mut self, rect: Rect, radius: f64, fill: Color, line: Color) {
-        self.faded(0.07, |s| s.fill(rounded(Rect { y: rect.y + 3.0, ..rect }.grown(1.0), radius + 1.0), "shadow"));
+        self.faded(0.07, |sketch| sketch.fill(rounded(Rect { y: rect.y + 3.0, ..rect }.grown(1.0), radius + 1.0), "shadow"));
         self.paint(rounded(rect, radius), fill, line, 1.2);
     }
 
@@ -328,15 +328,15 @@ impl Sketch {
     fn emit(&mut self, area: Rect, align: Align, text: Text) {
         let padding = text.padding;
         for reading in text.readings {
-            self.read(reading);
+            self.add_reading(reading);
         }
         if text.text.strip_prefix('+').is_some_and(|count| count.parse::<u64>().is_ok()) {
-            self.mark(Mark::More);
+            self.add_to_legend(Mark::More);
         }
-        if let Some(back) = text.back {
-            self.fill(rounded(area, area.h), back);
+        if let Some(background) = text.background {
+            self.fill(rounded(area, area.h), background);
         }
-        let align = if text.back.is_some() { Align::Center } else { align };
+        let align = if text.background.is_some() { Align::Center } else { align };
         let area = Rect::new(area.x + padding, area.y, area.w - 2.0 * padding, area.h);
         self.fill(Shape::Text { text: text.text, area, font: text.font, align }, text.color);
     }
@@ -357,24 +357,24 @@ impl Sketch {
         };
         if !text.text.is_empty() {
             let places = places.iter().map(inside).collect();
-            self.requests.push(Request { text, places, is_placed: false });
+            self.label_requests.push(LabelRequest { text, places, is_placed: false });
         }
     }
 
-    pub(super) fn actor(&mut self, selection: Selection, area: Rect) {
+    pub(super) fn add_actor(&mut self, selection: Selection, area: Rect) {
         self.picture.actors.push((selection, area));
     }
 
-    pub(super) fn name(&mut self, name: impl ToString) {
+    pub(super) fn add_name(&mut self, name: impl ToString) {
         self.picture.names.push(name.to_string());
     }
 
     /// Notes that these script functions can be read from the picture.
-    pub(super) fn shows(&mut self, functions: &[&str], argument: &dyn std::fmt::Display) {
+    pub(super) fn add_readable(&mut self, functions: &[&str], argument: &dyn std::fmt::Display) {
         self.picture.readable.extend(functions.iter().map(|function| format!("{function}({argument})")));
     }
 
-    pub(super) fn read(&mut self, reading: Reading) {
+    pub(super) fn add_reading(&mut self, reading: Reading) {
         if let Reading::Value(call, _) = &reading {
             self.picture.readable.push(call.clone());
         }
@@ -383,11 +383,11 @@ impl Sketch {
 
     /// Everything drawn from now on goes in front of the labels.
     pub(super) fn begin_foreground(&mut self) {
-        self.behind = Some(self.picture.ops.len());
+        self.background_op_count = Some(self.picture.ops.len());
     }
 
     pub(super) fn behind_labels(&mut self, draw: impl FnOnce(&mut Self)) {
-        let mut front = self.picture.ops.split_off(self.behind.unwrap_or(self.picture.ops.len()));
+        let mut front = self.picture.ops.split_off(self.background_op_count.unwrap_or(self.picture.ops.len()));
         draw(self);
         self.begin_foreground();
         self.picture.ops.append(&mut front);
@@ -397,12 +397,11 @@ impl Sketch {
     pub(super) fn insert(&mut self, index: usize, draw: impl FnOnce(&mut Self)) {
         let mut front = self.picture.ops.split_off(index);
         draw(self);
-        self.behind = self.behind.map(|behind| behind + self.picture.ops.len() - index);
+        self.background_op_count = self.background_op_count.map(|behind| behind + self.picture.ops.len() - index);
         self.picture.ops.append(&mut front);
     }
 
-    /// Adds a symbol to the legend.
-    pub(super) fn mark(&mut self, mark: Mark) {
+    pub(super) fn add_to_legend(&mut self, mark: Mark) {
         if let Err(index) = self.picture.legend.binary_search(&mark) {
             self.picture.legend.insert(index, mark);
         }
@@ -410,9 +409,9 @@ impl Sketch {
 
     /// Gives each label so far its first free place, by rank, and returns those places. They don't change afterward.
     pub(super) fn place_labels(&mut self) -> Vec<Rect> {
-        self.requests.order_by_key(|request| (!request.is_placed, request.text.rank, request.places.len() > 1));
+        self.label_requests.order_by_key(|request| (!request.is_placed, request.text.rank, request.places.len() > 1));
         let mut taken: Vec<Rect> = Vec::new();
-        for request in &mut self.requests {
+        for request in &mut self.label_requests {
             if !std::mem::replace(&mut request.is_placed, true) {
                 let mut free = request.places.iter().filter(|(area, _)| !taken.iter().any(|it| it.overlaps(area)));
                 let is_clear = |(area, _): &&(Rect, Align)| {
@@ -426,25 +425,25 @@ impl Sketch {
         taken
     }
 
-    /// Draws the labels. Optional ones stop once `most_words` different labels have words.
-    pub(super) fn finish(mut self, most_words: usize) -> Picture {
+    /// Draws the labels. Optional ones stop once `max_labels` different labels have words.
+    pub(super) fn finish(mut self, max_labels: usize) -> Picture {
         self.place_labels();
-        let mut requests = std::mem::take(&mut self.requests);
+        let mut requests = std::mem::take(&mut self.label_requests);
         requests.order_by_key(|request| request.text.rank);
-        let mut words = 0;
-        self.behind_labels(|s| {
-            for Request { text, places, .. } in requests {
+        let mut prose_count = 0;
+        self.behind_labels(|sketch| {
+            for LabelRequest { text, places, .. } in requests {
                 let is_optional = text.rank > Rank::Status;
-                let is_prose = !text.is_of_record
+                let is_prose = !text.is_exempt_from_limit
                     && has_words(&text.text)
-                    && s.picture.labels.iter().all(|it| it.text != text.text);
+                    && sketch.picture.labels.iter().all(|it| it.text != text.text);
                 match places.first() {
-                    Some(_) if is_optional && is_prose && words >= most_words => {}
+                    Some(_) if is_optional && is_prose && prose_count >= max_labels => {}
                     Some(&(area, align)) => {
-                        words += usize::from(is_prose);
-                        let is_error = text.color == "bad" || text.back == Some("bad");
+                        prose_count += usize::from(is_prose);
+                        let is_error = text.color == "bad" || text.background == Some("bad");
                         let Text { term, is_cut, .. } = text;
-                        s.picture.labels.push(Label {
+                        sketch.picture.labels.push(Label {
                             text: text.text.clone(),
                             area,
                             term,
@@ -452,10 +451,10 @@ impl Sketch {
                             is_error,
                             is_prose,
                         });
-                        s.emit(area, align, text);
+                        sketch.emit(area, align, text);
                     }
                     None if is_optional => {}
-                    None => s.picture.dropped.push(text.text),
+                    None => sketch.picture.dropped.push(text.text),
                 }
             }
         });

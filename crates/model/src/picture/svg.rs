@@ -96,9 +96,9 @@ impl Writer {
     }
 
     /// Joins the segments that continue each other, because the static pages have a size budget.
-    fn segments(&self, all: &[[Point; 2]]) -> String {
+    fn segments(&self, segments: &[[Point; 2]]) -> String {
         let (mut path, mut pen) = (String::new(), None);
-        for &[from, to] in all {
+        for &[from, to] in segments {
             if pen != Some(from) {
                 path += &format!("M{}", self.point(from));
             }
@@ -136,10 +136,10 @@ impl Writer {
             Shape::Box(r, radii) => format!("path d='{}'", self.outline(*r, *radii)),
             Shape::Circle((x, y), r) => format!("circle cx='{}' cy='{}' r='{}'", n(*x), n(*y), n(*r)),
             Shape::Line(points) => format!("path d='{}'", line(points)),
-            Shape::Segments(all) => format!("path d='{}'", self.segments(all)),
-            Shape::Glyph { path, at, turn, .. } => {
-                let turn = if *turn == 0.0 { String::new() } else { format!("rotate({})", n(turn.to_degrees())) };
-                format!("path d='{path}' transform='translate({}){turn}scale({})'", self.point(*at), n(scale))
+            Shape::Segments(segments) => format!("path d='{}'", self.segments(segments)),
+            Shape::Glyph { path, at, rotation, .. } => {
+                let rotation = if *rotation == 0.0 { String::new() } else { format!("rotate({})", n(rotation.to_degrees())) };
+                format!("path d='{path}' transform='translate({}){rotation}scale({})'", self.point(*at), n(scale))
             }
             Shape::Text { text, area, font, align } => {
                 let (x, anchor) = match align {

@@ -5,7 +5,7 @@ use super::{Detail, Moment, Setup};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
     Cell, ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene,
-    StageDetails, Token, is_real, is_system_topic,
+    StageDetails, Token, is_real_client, is_system_topic,
 };
 use crate::stage::Selection;
 use crate::tour::Cast;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 const MANY_PARTITIONS: usize = 12;
 
 /// Pictures narrower than this get the phone arrangement. So do slightly wider ones, if they are tall enough for it.
-const NARROW: f64 = 620.0;
+const PHONE_MAX_WIDTH: f64 = 620.0;
 
 /// A client on the stage.
 #[derive(Clone, Debug)]
@@ -28,18 +28,18 @@ pub(super) struct Client {
 
 /// The consumers of one group, the processes of one application, or a consumer on its own.
 #[derive(Clone, Debug)]
-pub(super) struct Team {
+pub(super) struct ClientGroup {
     pub(super) id: Option<Arc<str>>,
     pub(super) members: Vec<Client>,
 }
 
 /// A partition on the stage.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Shown<'a> {
+pub(super) struct ShownPartition<'a> {
     pub(super) tp: &'a TopicPartition,
     pub(super) replicas: &'a [i32],
     /// Its leader, or while it has none, its last one or its preferred replica.
-    pub(super) home: i32,
+    pub(super) primary_broker: i32,
     pub(super) health: Health,
     /// Whether it belongs to an internal topic that only Expert shows. Those are always folded.
     pub(super) is_internal: bool,
@@ -48,25 +48,25 @@ pub(super) struct Shown<'a> {
 /// One moment, and everyone who is in its picture.
 pub(super) struct View<'a> {
     pub(super) scene: &'a Scene,
-    pub(super) flights: &'a [PacketView],
+    pub(super) in_flight: &'a [PacketView],
     pub(super) now: f64,
     pub(super) setup: &'a Setup,
     /// The setup's cast, plus what the level of detail adds.
     pub(super) cast: Cast,
-    pub(super) phone: bool,
+    pub(super) is_phone: bool,
     /// Whether the picture is so short that its frame has to give way, as on a slide.
-    pub(super) dense: bool,
+    pub(super) is_dense: bool,
     pub(super) details: Option<&'a StageDetails>,
-    pub(super) partitions: Vec<Shown<'a>>,
+    pub(super) partitions: Vec<ShownPartition<'a>>,
     /// The partition that keeps its tubes when the others are folded.
     pub(super) focus: Option<&'a TopicPartition>,
     /// Whether there is only one partition, which leaves room to explain it.
-    pub(super) single: bool,
+    pub(super) is_single_partition: bool,
     /// Producers, the registry, and tools.
-    pub(super) writers: Vec<Client>,
-    pub(super) teams: Vec<Team>,
+    pub(super) producers: Vec<Client>,
+    pub(super) client_groups: Vec<ClientGroup>,
     /// One second of animation, in simulated microseconds.
-    second: f64,
+    animation_second: f64,
 }
 
 impl<'a> View<'a> {
@@ -80,40 +80,40 @@ impl<'a> View<'a> {
         cast.coordinator &= !cast.from_outside;
         let scene = moment.scene;
         let partitions = partitions(scene, &cast, setup);
-        let own = || partitions.iter().filter(|it| !it.is_internal);
+        let user_partitions = || partitions.iter().filter(|it| !it.is_internal);
         let selected = setup.selected.as_ref().and_then(Selection::partition);
         // Records without keys go to one partition at a time, so the first of many may be empty.
-        let is_large = own().count() > MANY_PARTITIONS;
-        let has_records = |it: &&Shown| is_large && scene.foremost_replica(it.tp).is_some_and(|log| log.leo > 0);
+        let is_large = user_partitions().count() > MANY_PARTITIONS;
+        let has_records = |partition: &&ShownPartition| is_large && scene.foremost_replica(partition.tp).is_some_and(|log| log.leo > 0);
         let busy_topics = busy_topics(scene);
-        let busy = || own().filter(|it| busy_topics.contains(&&*it.tp.topic));
+        let busy = || user_partitions().filter(|it| busy_topics.contains(&&*it.tp.topic));
         let written = || busy().find(has_records).or_else(|| busy().next());
-        let troubled = || own().find(|it| matches!(it.health, Health::Offline | Health::BelowMinIsr));
-        let focus = own().find(|it| Some(it.tp) == selected).or_else(written).or_else(troubled);
-        let focus = focus.or_else(|| own().next()).map(|it| it.tp);
-        let (writers, teams) = clients(scene, &cast);
+        let troubled = || user_partitions().find(|it| matches!(it.health, Health::Offline | Health::BelowMinIsr));
+        let focus = user_partitions().find(|it| Some(it.tp) == selected).or_else(written).or_else(troubled);
+        let focus = focus.or_else(|| user_partitions().next()).map(|it| it.tp);
+        let (producers, client_groups) = clients(scene, &cast);
         Self {
             scene,
-            flights: moment.flights,
+            in_flight: moment.in_flight,
             now: moment.now,
             setup,
-            phone: setup.width < NARROW + if setup.height < 420.0 { 0.0 } else { 125.0 }
+            is_phone: setup.width < PHONE_MAX_WIDTH + if setup.height < 420.0 { 0.0 } else { 125.0 }
                 || setup.width < setup.height * 0.9,
-            dense: setup.height < 400.0,
+            is_dense: setup.height < 400.0,
             details: StageDetails::of(scene),
-            single: own().count() == 1,
+            is_single_partition: user_partitions().count() == 1,
             focus,
             partitions,
-            writers,
-            teams,
+            producers,
+            client_groups,
             cast,
-            second: moment.hop.0.max(1) as f64,
+            animation_second: moment.hop.0.max(1) as f64,
         }
     }
 
     /// The seconds of animation since an event. With reduced motion, every animation is already over.
     pub(super) fn age(&self, at: SimTime) -> f64 {
-        if self.setup.still { f64::MAX } else { (self.now - at.0 as f64) / self.second }
+        if self.setup.has_reduced_motion { f64::MAX } else { (self.now - at.0 as f64) / self.animation_second }
     }
 
     /// An animation's progress, from 0 to 1.
@@ -123,7 +123,7 @@ impl<'a> View<'a> {
 
     /// How strong the glow of an election is. It holds, and then fades.
     pub(super) fn glow(&self, at: SimTime) -> f64 {
-        1.0 - (((self.now - at.0 as f64) / self.second - 4.0) / 3.0).clamp(0.0, 1.0)
+        1.0 - (((self.now - at.0 as f64) / self.animation_second - 4.0) / 3.0).clamp(0.0, 1.0)
     }
 
     /// The simulated seconds until a deadline.
@@ -132,7 +132,7 @@ impl<'a> View<'a> {
     }
 
     /// A partition, if it's on the stage.
-    pub(super) fn shown(&self, tp: &TopicPartition) -> Option<&Shown<'a>> {
+    pub(super) fn shown_partition(&self, tp: &TopicPartition) -> Option<&ShownPartition<'a>> {
         self.partitions.binary_search_by(|it| it.tp.cmp(tp)).ok().map(|at| &self.partitions[at])
     }
 
@@ -142,18 +142,18 @@ impl<'a> View<'a> {
 
     /// Whether the cluster has little width, and so gets narrow spines, caps, and gutters.
     pub(super) fn is_small(&self) -> bool {
-        self.phone || self.setup.width < 800.0 && !self.teams.is_empty()
+        self.is_phone || self.setup.width < 800.0 && !self.client_groups.is_empty()
     }
 
     /// A record, if the scene still has it.
     pub(super) fn cell(&self, tp: &TopicPartition, offset: i64) -> Option<&'a Cell> {
-        let older = super::shares::shown(self, tp).into_iter().flat_map(|(_, share)| &share.cells);
+        let older = super::shares::shown_share_group(self, tp).into_iter().flat_map(|(_, share)| &share.cells);
         let removed = self.details.into_iter().flat_map(|it| &it.removed).filter(|it| it.0 == *tp).map(|it| &it.1);
         removed.chain(older).chain(&self.scene.foremost_replica(tp)?.tail).rfind(|cell| cell.offset == offset)
     }
 
     /// What a record is called. That depends only on the cast, so it never changes during a lesson.
-    pub(super) fn words<'c>(&self, cell: &'c Cell) -> Option<&'c str> {
+    pub(super) fn record_name<'c>(&self, cell: &'c Cell) -> Option<&'c str> {
         match () {
             () if self.cast.keys => cell.key.as_deref(),
             () if cell.is_tombstone => Some("null"),
@@ -163,8 +163,8 @@ impl<'a> View<'a> {
 
     /// The value that a call had when the challenge started, or 0 outside a challenge.
     pub(super) fn baseline(&self, call: &str) -> u64 {
-        let own = self.cast.baselines.iter().find(|(own, _)| own == call && self.cast.judged_from.is_some());
-        own.map_or(0, |(_, count)| *count)
+        let entry = self.cast.baselines.iter().find(|(entry, _)| entry == call && self.cast.judged_from.is_some());
+        entry.map_or(0, |(_, count)| *count)
     }
 
     /// Whether a producer's failures are all from before the challenge, and it has had an acknowledgment since.
@@ -236,7 +236,7 @@ impl<'a> View<'a> {
         let elected = || self.scene.partitions.get(tp).is_some_and(|it| it.leader == Some(broker));
         match self.scene.replicas.get(&(tp.clone(), broker)) {
             _ if self.cast.from_outside => false,
-            Some(replica) if self.is_broker_up(broker) && !self.scene.starts(broker) => replica.leads,
+            Some(replica) if self.is_broker_up(broker) && !self.scene.is_starting(broker) => replica.leads,
             _ => elected(),
         }
     }
@@ -253,8 +253,8 @@ impl<'a> View<'a> {
         self.scene.clients.get(&client.host?)
     }
 
-    pub(super) fn is_share(&self, team: &Team) -> bool {
-        team.id.as_ref().is_some_and(|id| self.scene.is_share(id))
+    pub(super) fn is_share(&self, client_group: &ClientGroup) -> bool {
+        client_group.id.as_ref().is_some_and(|id| self.scene.is_share(id))
     }
 
     /// A consumer's group, if that's a share group.
@@ -262,8 +262,8 @@ impl<'a> View<'a> {
         self.scene.groups.get(self.consumer(client)?.group.as_ref()?).filter(|group| group.is_share())
     }
 
-    pub(super) fn readers(&self) -> impl Iterator<Item = &Client> {
-        self.teams.iter().flat_map(|team| &team.members)
+    pub(super) fn consumers(&self) -> impl Iterator<Item = &Client> {
+        self.client_groups.iter().flat_map(|client_group| &client_group.members)
     }
 
     /// The partitions that a client is reading, as far as it knows.
@@ -282,8 +282,8 @@ impl<'a> View<'a> {
         // A restarted instance has no tasks yet, although its old member still owns partitions.
         let is_running = is_running && !(matches!(client.role, Role::Application(_)) && tasks.is_empty());
         let is_sink = |id: &str| tasks.iter().any(|task| id.strip_prefix("connector-consumer-") == Some(&task.label));
-        let own = members.filter(|it| is_running && (is_same_client(&it.client, &client.name) || is_sink(&it.client)));
-        own.flat_map(|member| &member.assigned).collect()
+        let client_members = members.filter(|it| is_running && (is_same_client(&it.client, &client.name) || is_sink(&it.client)));
+        client_members.flat_map(|member| &member.assigned).collect()
     }
 
     /// The broker that a client believes is a partition's leader.
@@ -300,8 +300,8 @@ pub(super) fn is_written(scene: &Scene, topic: &str) -> bool {
 /// The topics that get a fair share of the traffic. Picking the busiest one would flip between similar topics.
 fn busy_topics(scene: &Scene) -> Vec<&str> {
     let sent = |producer: &ProducerView| producer.acked + producer.pending + producer.failed;
-    let most = scene.producers.values().map(sent).max().unwrap_or(0);
-    scene.producers.values().filter(|producer| sent(producer) >= most / 10).map(|producer| &*producer.topic).collect()
+    let max_sent = scene.producers.values().map(sent).max().unwrap_or(0);
+    scene.producers.values().filter(|producer| sent(producer) >= max_sent / 10).map(|producer| &*producer.topic).collect()
 }
 
 /// Whether a `client.id` belongs to a process. Streams and Connect add suffixes to the process's name.
@@ -309,7 +309,7 @@ pub(super) fn is_same_client(id: &str, process: &str) -> bool {
     id.strip_prefix(process).is_some_and(|rest| rest.is_empty() || rest.starts_with("-Stream") || rest == "-consumer")
 }
 
-fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<Shown<'a>> {
+fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<ShownPartition<'a>> {
     let selected = setup.selected.as_ref().and_then(Selection::partition);
     let mut shown = Vec::new();
     // The partitions are sorted, so what depends on the topic is looked up once for each.
@@ -319,7 +319,7 @@ fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<Shown<'a>
             Some(known) if known.0 == &*tp.topic => known,
             other => {
                 let min_isr = scene.topics.get(&tp.topic).map_or(1, |it| it.min_isr);
-                other.insert((&tp.topic, is_system_topic(&tp.topic) || scene.hides(&tp.topic), min_isr))
+                other.insert((&tp.topic, is_system_topic(&tp.topic) || scene.is_application_topic(&tp.topic), min_isr))
             }
         };
         let is_wanted = cast.partitions.contains(tp) || selected == Some(tp) && cast.expected.is_empty();
@@ -329,10 +329,10 @@ fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<Shown<'a>
         }
         if is_wanted || !is_hidden && (!is_internal || setup.detail == Detail::Expert) {
             let health = view.health(min_isr.min(view.replicas.len() as i32));
-            shown.push(Shown {
+            shown.push(ShownPartition {
                 tp,
                 replicas: &view.replicas,
-                home: view.leader.or(view.last_known_elr.first().or(view.replicas.first()).copied()).unwrap_or(-1),
+                primary_broker: view.leader.or(view.last_known_elr.first().or(view.replicas.first()).copied()).unwrap_or(-1),
                 health: if cast.from_outside { Health::Whole } else { health },
                 is_internal: is_internal && !is_wanted,
             });
@@ -341,14 +341,14 @@ fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<Shown<'a>
     shown
 }
 
-fn clients(scene: &Scene, cast: &Cast) -> (Vec<Client>, Vec<Team>) {
-    let mut all: Vec<(Client, Option<Arc<str>>)> = Vec::new();
+fn clients(scene: &Scene, cast: &Cast) -> (Vec<Client>, Vec<ClientGroup>) {
+    let mut clients: Vec<(Client, Option<Arc<str>>)> = Vec::new();
     for actor in &cast.expected {
         let role = if actor.reads { Role::Consumer } else { Role::Producer };
-        all.push((Client { name: actor.name.clone(), host: None, role }, actor.group.clone()));
+        clients.push((Client { name: actor.name.clone(), host: None, role }, actor.group.clone()));
     }
     for (host, view) in &scene.hosts {
-        let is_gone = view.role == Role::Tool && (!view.process.is_up() || &*view.name == OUTSIDE && !is_real(*host));
+        let is_gone = view.role == Role::Tool && (!view.process.is_up() || &*view.name == OUTSIDE && !is_real_client(*host));
         if view.role.is_server() || is_gone || cast.hidden.contains(&view.name) {
             continue;
         }
@@ -357,18 +357,18 @@ fn clients(scene: &Scene, cast: &Cast) -> (Vec<Client>, Vec<Team>) {
         let remembered = || scene.clients.get(host).and_then(|it| it.group.clone());
         let group = application.or_else(|| consumer.unwrap_or_else(remembered));
         let client = Client { name: view.name.clone(), host: Some(*host), role: view.role };
-        match all.iter_mut().find(|(known, _)| known.name == view.name && view.role != Role::Tool) {
+        match clients.iter_mut().find(|(known, _)| known.name == view.name && view.role != Role::Tool) {
             Some(known) => *known = (client, group.or(known.1.take().filter(|_| !view.process.is_up()))),
-            None => all.push((client, group)),
+            None => clients.push((client, group)),
         }
     }
-    let (mut writers, mut teams) = (Vec::new(), Vec::<Team>::new());
-    for (client, id) in all {
-        match teams.iter_mut().find(|team| id.is_some() && team.id == id) {
-            _ if !client.role.reads() => writers.push(client),
-            Some(team) => team.members.push(client),
-            None => teams.push(Team { id, members: vec![client] }),
+    let (mut producers, mut client_groups) = (Vec::new(), Vec::<ClientGroup>::new());
+    for (client, id) in clients {
+        match client_groups.iter_mut().find(|client_group| id.is_some() && client_group.id == id) {
+            _ if !client.role.reads() => producers.push(client),
+            Some(client_group) => client_group.members.push(client),
+            None => client_groups.push(ClientGroup { id, members: vec![client] }),
         }
     }
-    (writers, teams)
+    (producers, client_groups)
 }

@@ -3,12 +3,12 @@
 use super::frame::Position;
 use super::time::SimInstant;
 use crate::base::{EventId, SimTime};
-use crate::scene::{Delta, PacketView, Scene, Wait, is_real, waits};
+use crate::scene::{Delta, PacketView, Scene, Wait, is_real_client, waits};
 use crate::timeline::Line;
 use std::collections::VecDeque;
 
 /// The number of messages and log lines retained for the lists.
-const RETAINED: usize = 200;
+const MAX_RETAINED: usize = 200;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Display {
@@ -82,9 +82,9 @@ impl Traffic {
                 self.in_flight.push(packet.clone());
             }
             // The cluster's own messages make room first, until real clients have most of the list.
-            if self.recent.len() == RETAINED {
-                let mut oldest = self.recent.iter().take(RETAINED * 3 / 4);
-                let index = oldest.position(|it| !is_real(it.from) && !is_real(it.to)).unwrap_or(0);
+            if self.recent.len() == MAX_RETAINED {
+                let mut oldest = self.recent.iter().take(MAX_RETAINED * 3 / 4);
+                let index = oldest.position(|it| !is_real_client(it.from) && !is_real_client(it.to)).unwrap_or(0);
                 self.recent.remove(index);
             }
             self.recent.push_back(packet);
@@ -106,7 +106,7 @@ impl EventLog {
     pub(super) fn extend(&mut self, lines: Vec<Line>) {
         for line in lines {
             self.count += 1;
-            if self.lines.len() == RETAINED {
+            if self.lines.len() == MAX_RETAINED {
                 self.lines.pop_front();
             }
             self.lines.push_back((self.count, line));

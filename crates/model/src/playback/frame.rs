@@ -4,7 +4,7 @@ use super::tempo::NotableEvent;
 use crate::base::reports::Hit;
 use crate::base::{EventId, SimTime};
 use crate::scene::{Delta, PacketView};
-use crate::timeline::{Chapter, Line};
+use crate::timeline::{TimelineDelta, Line};
 use serde::{Deserialize, Serialize};
 
 /// The changes made by one simulation step.
@@ -23,7 +23,7 @@ pub struct Frame {
     /// New lines for the event log.
     pub lines: Vec<Line>,
     /// What this step adds to the timeline.
-    pub chapter: Chapter,
+    pub chapter: TimelineDelta,
     /// The most notable event in this step, if any.
     pub news: Option<NotableEvent>,
     /// Output from tools that the user ran, by command ID.

@@ -4,23 +4,23 @@ use super::frame::Position;
 use super::ribbon::Ribbon;
 use super::time::SimInstant;
 use crate::metrics::Gauges;
-use crate::timeline::{Chapter, Chronicle};
+use crate::timeline::{TimelineDelta, TimelineLog};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    pub(super) timeline: Chronicle,
+    pub(super) timeline: TimelineLog,
     pub(super) gauges: Gauges,
     pub(super) ribbon: Ribbon,
     /// The end of history, if the worker has reported one beyond its own position.
     pub(super) tip: Option<Position>,
     /// The parts of the timeline that redo can restore.
-    undone: Vec<Chapter>,
+    undone: Vec<TimelineDelta>,
 }
 
 impl History {
-    pub(super) fn of_branch(timeline: Chapter, undone: Vec<Chapter>) -> Self {
+    pub(super) fn of_branch(timeline: TimelineDelta, undone: Vec<TimelineDelta>) -> Self {
         let mut history = Self { undone, ..Self::default() };
-        history.timeline.hear(timeline);
+        history.timeline.apply(timeline);
         history
     }
 
@@ -28,12 +28,12 @@ impl History {
     pub(super) fn undo(&mut self, events: u64, at: SimInstant) {
         self.undone.push(self.timeline.cut(events));
         self.gauges.cut(at.as_micros());
-        self.ribbon.cut(at);
+        self.ribbon.truncate_after(at);
     }
 
     pub(super) fn redo(&mut self) {
         if let Some(part) = self.undone.pop() {
-            self.timeline.hear(part);
+            self.timeline.apply(part);
         }
     }
 

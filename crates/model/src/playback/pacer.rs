@@ -16,7 +16,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 /// How far the worker stays ahead of playback.
-const LEAD: RealSpan = RealSpan::from_millis(160.0);
+const WORKER_LEAD: RealSpan = RealSpan::from_millis(160.0);
 
 /// The worker's minimum lead with auto-tempo on. Auto-tempo has to know about notable events before they're shown.
 const MIN_AUTO_LEAD: SimSpan = SimSpan::from_micros(50_000.0);
@@ -25,12 +25,12 @@ const MIN_AUTO_LEAD: SimSpan = SimSpan::from_micros(50_000.0);
 const WAIT_LEAD: SimSpan = SimSpan::from_micros(20e6);
 
 /// How much to request at a time.
-const REQUEST: SimSpan = SimSpan::from_micros(2.5e6);
+const REQUEST_SPAN: SimSpan = SimSpan::from_micros(2.5e6);
 
-/// Above this rate, individual messages aren't visible, so the player requests `LONG_REQUEST` at a time.
+/// Above this rate, individual messages aren't visible, so the player requests `LONG_REQUEST_SPAN` at a time.
 const LONG_REQUEST_RATE: Rate = Rate::times_real_time(10.0);
 
-const LONG_REQUEST: SimSpan = SimSpan::from_micros(10e6);
+const LONG_REQUEST_SPAN: SimSpan = SimSpan::from_micros(10e6);
 
 /// A message sent within this many hops counts as part of the activity on screen.
 const NEAR_HOPS: f64 = 20.0;
@@ -112,7 +112,7 @@ impl Pacer {
         }
         for packet in &frame.sent {
             if !packet.is_idle() && self.seen.insert(kind_of(packet)) {
-                self.tempo.saw_new_message();
+                self.tempo.on_new_message();
             }
         }
     }
@@ -132,15 +132,15 @@ impl Pacer {
     ) -> SimInstant {
         let now = display.now;
         // A lesson lists its own pauses, and a user who chose a low speed wants to watch every message.
-        let may_skip = self.pauses.is_none() && (self.tempo.leads() || self.speed > Speed::ONE);
+        let may_skip = self.pauses.is_none() && (self.tempo.controls_speed() || self.speed > Speed::ONE);
         let next_command = if may_skip { history.next_script_command(now) } else { None };
         if next_command.is_some() && self.new_message_is_near(now, buffer) {
-            self.tempo.saw_new_message();
+            self.tempo.on_new_message();
         }
         let chosen = self.rate_at(self.speed);
         let lookahead = Lookahead {
             now,
-            chosen: if self.tempo.leads() { chosen.max(self.min_rate) } else { chosen },
+            chosen: if self.tempo.controls_speed() { chosen.max(self.min_rate) } else { chosen },
             idle_for: self.idle_for(display, buffer),
             next_command,
             events: buffer.notable_events(),
@@ -163,10 +163,10 @@ impl Pacer {
         if computed - now > lead * 0.5 {
             return None;
         }
-        let request = if self.tempo.rate() > LONG_REQUEST_RATE { LONG_REQUEST } else { REQUEST };
+        let request = if self.tempo.rate() > LONG_REQUEST_RATE { LONG_REQUEST_SPAN } else { REQUEST_SPAN };
         let until = (now + lead).min(computed.max(now) + lead.min(request));
         // Playback slows down after a command, so don't compute past it in fast-forward strides.
-        let command = self.tempo.skips_to().filter(|command| *command > now);
+        let command = self.tempo.skip_target().filter(|command| *command > now);
         Some(self.limit_to_tour_start(now, command.map_or(until, |command| until.min(command))))
     }
 
@@ -178,19 +178,19 @@ impl Pacer {
     fn lead(&self, display: &Display) -> SimSpan {
         let chosen = self.rate_at(self.speed);
         if !self.tempo.is_auto() {
-            return chosen * LEAD;
+            return chosen * WORKER_LEAD;
         }
         let rush = self.rush.filter(|(until, _)| display.now < *until).map_or(Rate::ZERO, |(_, rate)| rate);
         let fastest = self.tempo.rate().max(chosen * tempo::IDLE_SPEEDUP).max(rush);
-        let is_waiting = self.tempo.expects(&self.waits_and_pause(display), display.now);
-        (fastest * LEAD).max(if is_waiting { WAIT_LEAD } else { MIN_AUTO_LEAD })
+        let is_waiting = self.tempo.expects_fast_forward(&self.waits_and_pause(display), display.now);
+        (fastest * WORKER_LEAD).max(if is_waiting { WAIT_LEAD } else { MIN_AUTO_LEAD })
     }
 
     /// Returns the current waits, plus the script's current pause if it's in one.
     fn waits_and_pause<'a>(&self, display: &'a Display) -> Cow<'a, [Wait]> {
         let now = display.now;
-        let is_now = |pause: &&Wait| now >= pause.since.into() && pause.until.is_some_and(|until| now < until.into());
-        match self.pauses.iter().flatten().find(is_now) {
+        let is_current = |pause: &&Wait| now >= pause.since.into() && pause.until.is_some_and(|until| now < until.into());
+        match self.pauses.iter().flatten().find(is_current) {
             Some(pause) => display.waits.iter().chain([pause]).cloned().collect(),
             None => Cow::Borrowed(&display.waits),
         }
@@ -205,7 +205,7 @@ impl Pacer {
 
     /// Returns the time until the next known non-idle message is sent, or `None` if one is already in flight.
     fn idle_for(&self, display: &Display, buffer: &FrameBuffer) -> Option<SimSpan> {
-        let is_idle = |packet: &PacketView| packet.is_idle() || self.only_records && !packet.is_of_records();
+        let is_idle = |packet: &PacketView| packet.is_idle() || self.only_records && !packet.is_record_traffic();
         if !display.traffic.in_flight.iter().all(is_idle) {
             return None;
         }

@@ -7,7 +7,7 @@ use crate::base::reports::Hit;
 use crate::base::{SimDuration, SimTime};
 use crate::metrics::Gauges;
 use crate::scene::{PacketView, Scene, Wait};
-use crate::timeline::{Chapter, Chronicle, Line};
+use crate::timeline::{TimelineDelta, TimelineLog, Line};
 use crate::tour::Tour;
 use std::collections::VecDeque;
 
@@ -22,7 +22,7 @@ impl Player {
     }
 
     /// Loads the messages and log lines from before the scene, and the full history so far.
-    pub fn recall(&mut self, recent: Frame, history: Chapter) {
+    pub fn load_history(&mut self, recent: Frame, history: TimelineDelta) {
         self.0.load_past(recent, history);
     }
 
@@ -68,12 +68,12 @@ impl Player {
     }
 
     /// Restores the most recently undone part of the timeline.
-    pub fn redone(&mut self) {
+    pub fn redo(&mut self) {
         self.0.history.redo();
     }
 
     /// Sets the idle periods to fast-forward through.
-    pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) {
+    pub fn set_pauses(&mut self, pauses: &[(SimTime, SimTime)]) {
         self.0.pacer.set_pauses(pauses);
     }
 
@@ -104,7 +104,7 @@ impl Player {
 
     /// Sets the minimum rate in simulated seconds per real second, for when the user is interacting with a running
     /// tool. A speed chosen by the user overrides it.
-    pub fn set_least(&mut self, seconds: f64) {
+    pub fn set_min_rate(&mut self, seconds: f64) {
         self.0.pacer.min_rate = Rate::times_real_time(seconds);
     }
 
@@ -157,12 +157,12 @@ impl Player {
     }
 
     /// Takes the tool output that playback has reached since the last call.
-    pub fn take_said(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
+    pub fn take_tool_output(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
         std::mem::take(&mut self.0.outbox.tool_output)
     }
 
     /// Returns the timeline's history, which includes later events if playback is in the past.
-    pub fn chronicle(&self) -> &Chronicle {
+    pub fn timeline(&self) -> &TimelineLog {
         &self.0.history.timeline
     }
 
@@ -182,7 +182,7 @@ impl Player {
     }
 
     /// Returns the number of the last log line loaded from earlier history. Lines up to that one aren't new.
-    pub fn recalled(&self) -> u64 {
+    pub fn last_loaded_line(&self) -> u64 {
         self.0.display.log.last_old_line
     }
 
@@ -196,7 +196,7 @@ impl Player {
     }
 
     /// Returns a counter that changes whenever the stage's layout may have changed. See [`crate::scene::Delta::reshapes`].
-    pub fn shape(&self) -> u64 {
+    pub fn layout_version(&self) -> u64 {
         self.0.display.layout_version
     }
 
@@ -247,4 +247,28 @@ impl Player {
     pub fn set_tour(&mut self, tour: Option<Tour>) {
         self.0.pacer.tour = tour;
     }
+
+    #[deprecated(note = "renamed to `load_history`")]
+    pub fn recall(&mut self, recent: Frame, history: TimelineDelta) { self.load_history(recent, history) }
+
+    #[deprecated(note = "renamed to `redo`")]
+    pub fn redone(&mut self) { self.redo() }
+
+    #[deprecated(note = "renamed to `set_pauses`")]
+    pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) { self.set_pauses(pauses) }
+
+    #[deprecated(note = "renamed to `set_min_rate`")]
+    pub fn set_least(&mut self, seconds: f64) { self.set_min_rate(seconds) }
+
+    #[deprecated(note = "renamed to `take_tool_output`")]
+    pub fn take_said(&mut self) -> Vec<(u32, ToolOutputUpdate)> { self.take_tool_output() }
+
+    #[deprecated(note = "renamed to `timeline`")]
+    pub fn chronicle(&self) -> &TimelineLog { self.timeline() }
+
+    #[deprecated(note = "renamed to `last_loaded_line`")]
+    pub fn recalled(&self) -> u64 { self.last_loaded_line() }
+
+    #[deprecated(note = "renamed to `layout_version`")]
+    pub fn shape(&self) -> u64 { self.layout_version() }
 }

@@ -6,10 +6,10 @@ use super::time::SimInstant;
 use crate::base::SortedMap;
 
 /// The size of one bucket, in simulated microseconds.
-const GRAIN_US: f64 = 250_000.0;
+const BUCKET_US: f64 = 250_000.0;
 
 /// The maximum number of buckets. The oldest are dropped first.
-const GRAINS: usize = 20_000;
+const MAX_BUCKETS: usize = 20_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct Ribbon {
@@ -32,26 +32,26 @@ impl Ribbon {
         if to <= from {
             return;
         }
-        for grain in (from.as_micros() / GRAIN_US) as u64..=(to.as_micros() / GRAIN_US) as u64 {
-            self.speeds.insert(grain, speed as f32);
+        for bucket in (from.as_micros() / BUCKET_US) as u64..=(to.as_micros() / BUCKET_US) as u64 {
+            self.speeds.insert(bucket, speed as f32);
         }
-        while self.speeds.len() > GRAINS {
+        while self.speeds.len() > MAX_BUCKETS {
             self.speeds.pop_first();
         }
     }
 
     /// Discards everything after a point where history branches.
-    pub(super) fn cut(&mut self, after: SimInstant) {
-        drop(self.speeds.split_off(&((after.as_micros() / GRAIN_US) as u64 + 1)));
+    pub(super) fn truncate_after(&mut self, after: SimInstant) {
+        drop(self.speeds.split_off(&((after.as_micros() / BUCKET_US) as u64 + 1)));
     }
 
-    /// Returns at most `most` pieces for a timeline that ends at `end` microseconds. Parts that were never played are
+    /// Returns at most `max_pieces` pieces for a timeline that ends at `end` microseconds. Parts that were never played are
     /// gaps.
-    pub fn pieces(&self, end: f64, most: usize) -> Vec<Piece> {
-        let width = (end / most.max(1) as f64).max(GRAIN_US);
+    pub fn pieces(&self, end: f64, max_pieces: usize) -> Vec<Piece> {
+        let width = (end / max_pieces.max(1) as f64).max(BUCKET_US);
         let mut out: Vec<Piece> = Vec::new();
-        let mut place: Option<(u64, f32)> = None;
-        let mut put = |(n, speed): (u64, f32)| {
+        let mut current: Option<(u64, f32)> = None;
+        let mut push_piece = |(n, speed): (u64, f32)| {
             let (from, to) = (n as f64 * width / end, ((n + 1) as f64 * width / end).min(1.0));
             let thickness = thickness(f64::from(speed));
             match out.last_mut().filter(|last| last.thickness == thickness && from - last.to < 1e-9) {
@@ -59,18 +59,18 @@ impl Ribbon {
                 None => out.push(Piece { from, to, thickness }),
             }
         };
-        for (grain, speed) in &self.speeds {
-            let n = (*grain as f64 * GRAIN_US / width) as u64;
-            place = match place {
+        for (bucket, speed) in &self.speeds {
+            let n = (*bucket as f64 * BUCKET_US / width) as u64;
+            current = match current {
                 // Keep the slowest speed, so that a brief slowdown stays visible in a long session.
                 Some((at, slowest)) if at == n => Some((n, slowest.min(*speed))),
                 before => {
-                    before.into_iter().for_each(&mut put);
+                    before.into_iter().for_each(&mut push_piece);
                     Some((n, *speed))
                 }
             };
         }
-        place.into_iter().for_each(&mut put);
+        current.into_iter().for_each(&mut push_piece);
         out
     }
 }
@@ -78,12 +78,12 @@ impl Ribbon {
 /// Converts a speed to a fraction of the ribbon's height. Each doubling adds a sixteenth.
 fn thickness(speed: f64) -> f64 {
     let mut doublings = 0_i32;
-    let mut left = speed.clamp(1.0 / 64.0, 4_096.0);
-    while left >= 1.5 {
-        (left, doublings) = (left / 2.0, doublings + 1);
+    let mut remaining = speed.clamp(1.0 / 64.0, 4_096.0);
+    while remaining >= 1.5 {
+        (remaining, doublings) = (remaining / 2.0, doublings + 1);
     }
-    while left <= 0.75 {
-        (left, doublings) = (left * 2.0, doublings - 1);
+    while remaining <= 0.75 {
+        (remaining, doublings) = (remaining * 2.0, doublings - 1);
     }
     f64::from((doublings + 6).clamp(1, 16)) / 16.0
 }
@@ -99,10 +99,10 @@ mod tests {
         ribbon.record(SimInstant::from_micros(4e6), SimInstant::from_micros(4.9e6), 0.25);
         ribbon.record(SimInstant::from_micros(6e6), SimInstant::from_micros(8e6), 64.0);
         let pieces = ribbon.pieces(10e6, 40);
-        let places: Vec<(f64, f64)> = pieces.iter().map(|p| (p.from, p.to)).collect();
-        assert_eq!(places, [(0.0, 0.4), (0.4, 0.5), (0.6, 0.825)]);
+        let ranges: Vec<(f64, f64)> = pieces.iter().map(|p| (p.from, p.to)).collect();
+        assert_eq!(ranges, [(0.0, 0.4), (0.4, 0.5), (0.6, 0.825)]);
         assert!(pieces[1].thickness < pieces[0].thickness && pieces[0].thickness < pieces[2].thickness, "{pieces:?}");
-        ribbon.cut(SimInstant::from_micros(5e6));
+        ribbon.truncate_after(SimInstant::from_micros(5e6));
         assert_eq!(ribbon.pieces(10e6, 40).len(), 2);
         ribbon.record(SimInstant::from_micros(0.0), SimInstant::from_micros(5e6), 1.0);
         assert_eq!(ribbon.pieces(10e6, 40).len(), 1, "a replayed part shows its latest speed");

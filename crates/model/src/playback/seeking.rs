@@ -2,7 +2,7 @@
 
 use super::frame::{Frame, Position};
 use crate::base::SimTime;
-use crate::timeline::Chapter;
+use crate::timeline::TimelineDelta;
 use crate::tour::Tour;
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +35,7 @@ pub struct SeekResult {
     /// After an undo, the number of events that remain in history.
     pub undone: Option<u64>,
     /// After a switch to another branch, its full history and the parts that redo can restore.
-    pub branch: Option<(Chapter, Vec<Chapter>)>,
+    pub branch: Option<(TimelineDelta, Vec<TimelineDelta>)>,
     /// After a switch to another branch, that branch's tour.
     pub tour: Option<Tour>,
 }

@@ -14,7 +14,7 @@
 
 use super::time::{Rate, RealSpan, SimInstant, SimSpan};
 use crate::scene::{Wait, WaitKind};
-use crate::timeline::{Chapter, MarkKind};
+use crate::timeline::{TimelineDelta, MarkKind};
 use serde::{Deserialize, Serialize};
 
 /// An event that's notable or that ends a wait.
@@ -51,17 +51,17 @@ const WAIT_TIME: RealSpan = RealSpan::from_millis(3_000.0);
 const MIN_WAIT_RATE: Rate = Rate::times_real_time(3.0);
 
 /// The minimum screen time for the rest of a wait whose end has just become known.
-const REST_TIME: RealSpan = RealSpan::from_millis(800.0);
+const MIN_REMAINING_TIME: RealSpan = RealSpan::from_millis(800.0);
 
 /// While a wait's end is unknown, playback accelerates. Every `GROWTH_TIME`, it covers as much as it has since the wait
 /// started.
 const GROWTH_TIME: RealSpan = RealSpan::from_millis(500.0);
 
-/// That acceleration is capped at `MAX_GROWTH_RATE`. After `PATIENCE`, playback
+/// That acceleration is capped at `MAX_GROWTH_RATE`. After `FAST_FORWARD_TIMEOUT`, playback
 /// assumes that the wait won't end and stops fast-forwarding.
 const MAX_GROWTH_RATE: Rate = Rate::times_real_time(3.0);
 
-const PATIENCE: RealSpan = RealSpan::from_millis(6_000.0);
+const FAST_FORWARD_TIMEOUT: RealSpan = RealSpan::from_millis(6_000.0);
 
 /// How long to fast-forward after a fault even if nothing is waiting yet, since the affected hosts haven't noticed it.
 const DETECTION_TIME: RealSpan = RealSpan::from_millis(4_000.0);
@@ -70,7 +70,7 @@ const DETECTION_TIME: RealSpan = RealSpan::from_millis(4_000.0);
 const MAX_RATE: Rate = Rate::times_real_time(100.0);
 
 /// The slow-motion factor for notable events.
-const SLOW: f64 = 0.25;
+const SLOW_MOTION_FACTOR: f64 = 0.25;
 
 /// How long before a notable event the slowdown starts, on screen.
 const LEAD_TIME: RealSpan = RealSpan::from_millis(400.0);
@@ -81,21 +81,21 @@ pub(super) const IDLE_SPEEDUP: f64 = 8.0;
 /// The minimum screen time for the final approach to the next message.
 const APPROACH_TIME: RealSpan = RealSpan::from_millis(120.0);
 
-/// After `FOLLOWED_TIME` of the same traffic at the chosen speed, playback ramps up to `FAMILIAR` times that speed over
-/// `FAMILIAR_TIME`.
-const FOLLOWED_TIME: RealSpan = RealSpan::from_millis(8_000.0);
+/// After `FAMILIAR_DELAY` of the same traffic at the chosen speed, playback ramps up to `FAMILIAR_SPEEDUP` times that speed over
+/// `FAMILIAR_RAMP_TIME`.
+const FAMILIAR_DELAY: RealSpan = RealSpan::from_millis(8_000.0);
 
-const FAMILIAR: f64 = 4.0;
+const FAMILIAR_SPEEDUP: f64 = 4.0;
 
-const FAMILIAR_TIME: RealSpan = RealSpan::from_millis(4_000.0);
+const FAMILIAR_RAMP_TIME: RealSpan = RealSpan::from_millis(4_000.0);
 
 /// In scripted history, after `REPEATED_TIME` without a new kind of message, playback reaches the next command in
-/// `SKIP_TIME`. It only skips if getting there would otherwise take more than `TEDIOUS_TIME`.
+/// `SKIP_TIME`. It only skips if getting there would otherwise take more than `SKIP_THRESHOLD`.
 const REPEATED_TIME: RealSpan = RealSpan::from_millis(1_800.0);
 
 const SKIP_TIME: RealSpan = RealSpan::from_millis(1_500.0);
 
-const TEDIOUS_TIME: RealSpan = RealSpan::from_millis(10_000.0);
+const SKIP_THRESHOLD: RealSpan = RealSpan::from_millis(10_000.0);
 
 /// While a tool is running, playback is at least real time.
 /// Once the time of its output is known, playback gets there within `TOOL_TIME`, and the final approach takes at least
@@ -144,7 +144,7 @@ pub(super) struct Tempo {
     /// The notable events shown since the last command.
     shown: Vec<NotableEvent>,
     /// The time of the last notable event shown.
-    last: Option<SimInstant>,
+    last_event_at: Option<SimInstant>,
     /// Waits that playback stopped fast-forwarding because they didn't end.
     abandoned: Vec<WaitKind>,
 }
@@ -192,7 +192,7 @@ impl Default for Tempo {
             repeating_for: RealSpan::ZERO,
             skip: None,
             shown: Vec::new(),
-            last: None,
+            last_event_at: None,
             abandoned: Vec::new(),
         }
     }
@@ -200,19 +200,19 @@ impl Default for Tempo {
 
 impl NotableEvent {
     /// Returns the most notable event in a chapter.
-    pub fn of(chapter: &Chapter) -> Option<Self> {
-        let marks = chapter.marks.iter().filter(|mark| !mark.is_internal()).map(|mark| Self::Mark(mark.kind));
+    pub fn of(timeline_delta: &TimelineDelta) -> Option<Self> {
+        let marks = timeline_delta.marks.iter().filter(|mark| !mark.is_internal()).map(|mark| Self::Mark(mark.kind));
         Self::greatest(marks)
     }
 
     /// Of several simultaneous events, returns the one that slows playback the most.
-    pub fn greatest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
-        all.into_iter().max_by_key(|event| event.weight())
+    pub fn greatest(events: impl IntoIterator<Item = Self>) -> Option<Self> {
+        events.into_iter().max_by_key(|event| event.weight())
     }
 
     fn weight(self) -> u8 {
-        let (duration, part) = self.slowdown();
-        match part < 1.0 {
+        let (duration, factor) = self.slowdown();
+        match factor < 1.0 {
             _ if self.is_command() => 4,
             true if duration > RealSpan::from_millis(1_000.0) => 3,
             true => 2,
@@ -232,12 +232,12 @@ impl NotableEvent {
             // Show a command's effects at the chosen speed.
             _ if self.is_command() => (RealSpan::from_millis(1_000.0), 1.0),
             Self::Mark(Assigned | Broken | Controller | Cut | Election | Halted | NoLeader) | Self::GivenUp => {
-                (RealSpan::from_millis(2_000.0), SLOW)
+                (RealSpan::from_millis(2_000.0), SLOW_MOTION_FACTOR)
             }
             // The votes follow right away, and the user should see them.
             Self::Candidate => (RealSpan::from_millis(1_000.0), 1.0),
             Self::Ended | Self::Mark(Unfenced) => (RealSpan::ZERO, 1.0),
-            Self::Mark(_) | Self::Acknowledged => (RealSpan::from_millis(1_000.0), SLOW),
+            Self::Mark(_) | Self::Acknowledged => (RealSpan::from_millis(1_000.0), SLOW_MOTION_FACTOR),
         }
     }
 }
@@ -246,7 +246,7 @@ impl NotableEvent {
 /// known.
 fn skippable_until(wait: &Wait, now: SimInstant) -> Option<Option<SimInstant>> {
     let until = wait.until.map(SimInstant::from).filter(|until| *until > now);
-    let old = now > SimInstant::from(wait.since) + SimSpan::from_micros(1e6);
+    let is_old = now > SimInstant::from(wait.since) + SimSpan::from_micros(1e6);
     match &wait.kind {
         // These last until the user intervenes.
         WaitKind::NoLeader { .. } | WaitKind::ZooKeeperLeader { has_majority: false } => None,
@@ -258,8 +258,8 @@ fn skippable_until(wait: &Wait, now: SimInstant) -> Option<Option<SimInstant>> {
         | WaitKind::Election { .. }
         | WaitKind::Pause => Some(until),
         // A slow replica lags constantly, so ignore the first second.
-        WaitKind::ReplicaBehind { .. } => old.then_some(until),
-        WaitKind::AwaitingAck { .. } => old.then_some(None),
+        WaitKind::ReplicaBehind { .. } => is_old.then_some(until),
+        WaitKind::AwaitingAck { .. } => is_old.then_some(None),
         WaitKind::Rebalance { missing, .. } if missing.is_empty() => Some(until),
         WaitKind::Rebalance { .. }
         | WaitKind::ZooKeeperLeader { .. }
@@ -288,7 +288,7 @@ impl Tempo {
     }
 
     /// Returns whether auto-tempo is on and the user hasn't picked a speed.
-    pub(super) fn leads(&self) -> bool {
+    pub(super) fn controls_speed(&self) -> bool {
         self.auto && !self.is_chosen
     }
 
@@ -321,24 +321,24 @@ impl Tempo {
             return to;
         }
         self.detection_left = (self.detection_left - elapsed).max(RealSpan::ZERO);
-        let (duration, part) = self.slowdown;
+        let (duration, factor) = self.slowdown;
         if duration > RealSpan::ZERO {
             self.slowdown.0 = duration - elapsed;
-            self.rate = chosen * part;
-            self.pace = if part < 1.0 { Pace::Slow } else { Pace::Chosen };
+            self.rate = chosen * factor;
+            self.pace = if factor < 1.0 { Pace::Slow } else { Pace::Chosen };
             return now + self.rate * elapsed;
         }
-        let next = self.next(lookahead);
-        let goal = self.goal(elapsed, lookahead, next.map(|(at, _)| at));
+        let next = self.next_event(lookahead);
+        let target = self.target_rate(elapsed, lookahead, next.map(|(at, _)| at));
         self.rate = if self.rate > Rate::ZERO { self.rate } else { chosen };
-        let span = if goal < self.rate { BRAKING_TIME } else { ACCELERATION_TIME };
-        self.rate += (goal - self.rate) * (elapsed / span).min(1.0);
-        let hurries = self.fast_forward.is_some() || self.skip.is_some();
-        self.pace = if hurries && self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
+        let span = if target < self.rate { BRAKING_TIME } else { ACCELERATION_TIME };
+        self.rate += (target - self.rate) * (elapsed / span).min(1.0);
+        let is_fast_forwarding = self.fast_forward.is_some() || self.skip.is_some();
+        self.pace = if is_fast_forwarding && self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
         let to = now + self.rate * elapsed;
         let Some((at, event)) = next else { return to };
-        let (duration, part) = event.slowdown();
-        let lead = if duration > RealSpan::ZERO { chosen * part * LEAD_TIME } else { SimSpan::ZERO };
+        let (duration, factor) = event.slowdown();
+        let lead = if duration > RealSpan::ZERO { chosen * factor * LEAD_TIME } else { SimSpan::ZERO };
         if at - lead > to {
             return to;
         }
@@ -376,27 +376,27 @@ impl Tempo {
         self.tool_wait = Some(fast_forward);
         // Until the output is in sight, accelerate: every half second covers as much as the wait has so far.
         let rate = fast_forward.end.map_or((now - fast_forward.from) / GROWTH_TIME, |(_, rate)| rate);
-        let least = chosen.max(MIN_TOOL_RATE);
-        self.rate = rate.clamp(least, least.max(MAX_RATE));
+        let min_rate = chosen.max(MIN_TOOL_RATE);
+        self.rate = rate.clamp(min_rate, min_rate.max(MAX_RATE));
         self.pace = if self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
         Some(now + self.rate * elapsed)
     }
 
     /// Returns the next notable event and its time. If several coincide, returns the most notable.
-    fn next<N: Iterator<Item = (SimInstant, NotableEvent)> + Clone>(
+    fn next_event<N: Iterator<Item = (SimInstant, NotableEvent)> + Clone>(
         &self,
         lookahead: &Lookahead<'_, N>,
     ) -> Option<(SimInstant, NotableEvent)> {
-        let from = self.last.map_or(lookahead.now, |last| last.max(lookahead.now));
+        let from = self.last_event_at.map_or(lookahead.now, |last| last.max(lookahead.now));
         let mut ahead = lookahead.events.clone().filter(|(at, event)| *at > from && !self.shown.contains(event));
         let (at, first) = ahead.next()?;
-        let then = ahead.take_while(|(other, _)| *other == at).map(|(_, event)| event);
-        Some((at, NotableEvent::greatest([first].into_iter().chain(then))?))
+        let simultaneous = ahead.take_while(|(other, _)| *other == at).map(|(_, event)| event);
+        Some((at, NotableEvent::greatest([first].into_iter().chain(simultaneous))?))
     }
 
     /// Records that playback reached a notable event.
     fn on_event(&mut self, at: SimInstant, event: NotableEvent) {
-        self.last = Some(at);
+        self.last_event_at = Some(at);
         self.abandoned.clear();
         self.detection_left = RealSpan::ZERO;
         if event.is_command() {
@@ -415,29 +415,29 @@ impl Tempo {
     }
 
     /// Records the first message of its kind since the last command.
-    pub(super) fn saw_new_message(&mut self) {
+    pub(super) fn on_new_message(&mut self) {
         self.repeating_for = RealSpan::ZERO;
     }
 
     /// Returns the time of the script command that playback is skipping to.
-    pub(super) fn skips_to(&self) -> Option<SimInstant> {
+    pub(super) fn skip_target(&self) -> Option<SimInstant> {
         self.skip.map(|(until, _)| until)
     }
 
     /// Records a command run at the current playback time.
     pub(super) fn on_command(&mut self, at: SimInstant, event: NotableEvent) {
-        if self.last.is_none_or(|last| at > last) {
+        if self.last_event_at.is_none_or(|last| at > last) {
             self.on_event(at, event);
         }
     }
 
     /// Returns the target rate. `next` is the time of the next notable event.
-    fn goal<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>, next: Option<SimInstant>) -> Rate {
+    fn target_rate<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>, next: Option<SimInstant>) -> Rate {
         let Lookahead { now, chosen, waits, .. } = *lookahead;
-        let wanted = |wait: &&Wait| !self.abandoned.contains(&wait.kind);
+        let is_active = |wait: &&Wait| !self.abandoned.contains(&wait.kind);
         let skippable: Vec<_> = waits
             .iter()
-            .filter(wanted)
+            .filter(is_active)
             .filter_map(|wait| Some((SimInstant::from(wait.since), skippable_until(wait, now)?)))
             .collect();
         if skippable.is_empty() && self.detection_left == RealSpan::ZERO {
@@ -450,17 +450,17 @@ impl Tempo {
         let mut fast_forward = self.fast_forward.unwrap_or(FastForward { from: now, spent: RealSpan::ZERO, end: None });
         // The wait that ends first sets the speed. Use its full length, so that events along the way don't stretch it.
         let known = skippable.into_iter().filter_map(|(since, until)| Some((since, until?)));
-        if let Some((since, until)) = known.min_by(|(_, one), (_, other)| one.as_micros().total_cmp(&other.as_micros()))
+        if let Some((since, until)) = known.min_by(|(_, a), (_, b)| a.as_micros().total_cmp(&b.as_micros()))
         {
             fast_forward.spent += elapsed;
             self.fast_forward = Some(fast_forward);
             return ((until - since) / WAIT_TIME).clamp(chosen.max(MIN_WAIT_RATE), MAX_RATE.max(chosen));
         }
         if next != fast_forward.end.map(|(end, _)| end) {
-            let remaining = (WAIT_TIME - fast_forward.spent).max(REST_TIME);
+            let remaining = (WAIT_TIME - fast_forward.spent).max(MIN_REMAINING_TIME);
             // There's nothing to watch while a group waits for its members.
-            let idle = waits.iter().all(|wait| matches!(wait.kind, WaitKind::Rebalance { .. }));
-            let slowest = if idle { MIN_WAIT_RATE } else { Rate::ZERO };
+            let is_idle = waits.iter().all(|wait| matches!(wait.kind, WaitKind::Rebalance { .. }));
+            let slowest = if is_idle { MIN_WAIT_RATE } else { Rate::ZERO };
             fast_forward.end = next.map(|end| (end, ((end - now) / remaining).max(slowest)));
         }
         fast_forward.spent += elapsed;
@@ -468,7 +468,7 @@ impl Tempo {
         if let Some((_, rate)) = fast_forward.end {
             return rate.clamp(chosen, MAX_RATE.max(chosen));
         }
-        if fast_forward.spent > PATIENCE {
+        if fast_forward.spent > FAST_FORWARD_TIMEOUT {
             self.abandoned = waits.iter().map(|wait| wait.kind.clone()).collect();
             self.fast_forward = None;
             self.detection_left = RealSpan::ZERO;
@@ -482,31 +482,31 @@ impl Tempo {
         let Lookahead { now, chosen, idle_for, next_command, .. } = *lookahead;
         self.uneventful_for += elapsed;
         self.repeating_for += elapsed;
-        let familiar = ((self.uneventful_for - FOLLOWED_TIME) / FAMILIAR_TIME).clamp(0.0, 1.0);
-        let least = if self.is_chosen { chosen } else { chosen * (1.0 + (FAMILIAR - 1.0) * familiar) };
-        let up_to = |most: Rate| idle_for.map_or(least, |idle_for| (idle_for / APPROACH_TIME).clamp(least, most));
+        let familiarity = ((self.uneventful_for - FAMILIAR_DELAY) / FAMILIAR_RAMP_TIME).clamp(0.0, 1.0);
+        let min_rate = if self.is_chosen { chosen } else { chosen * (1.0 + (FAMILIAR_SPEEDUP - 1.0) * familiarity) };
+        let up_to = |max_rate: Rate| idle_for.map_or(min_rate, |idle_for| (idle_for / APPROACH_TIME).clamp(min_rate, max_rate));
         self.skip = self.skip.filter(|(until, _)| next_command == Some(*until));
         if let Some((_, rate)) = self.skip {
             return rate;
         }
         // Lower the threshold for a chosen speed. Otherwise, a higher speed could avoid the skip and end up slower.
-        let threshold = if self.is_chosen { SKIP_TIME } else { TEDIOUS_TIME * FAMILIAR };
-        let is_tedious = |until: &SimInstant| *until - now > chosen * threshold;
-        let Some(until) = next_command.filter(is_tedious) else { return up_to(chosen * IDLE_SPEEDUP) };
+        let threshold = if self.is_chosen { SKIP_TIME } else { SKIP_THRESHOLD * FAMILIAR_SPEEDUP };
+        let is_worth_skipping = |until: &SimInstant| *until - now > chosen * threshold;
+        let Some(until) = next_command.filter(is_worth_skipping) else { return up_to(chosen * IDLE_SPEEDUP) };
         if self.repeating_for > REPEATED_TIME {
             self.skip = Some((until, ((until - now) / SKIP_TIME).min(MAX_RATE.max(chosen))));
         }
-        let goal = up_to(MIN_WAIT_RATE.max(chosen * IDLE_SPEEDUP));
+        let target = up_to(MIN_WAIT_RATE.max(chosen * IDLE_SPEEDUP));
         // Brake immediately at this speed, or the next message would be over before the user sees it.
-        self.rate = self.rate.min(goal);
-        goal
+        self.rate = self.rate.min(target);
+        target
     }
 
     /// Returns whether playback is fast-forwarding through a wait or is about to.
-    pub(super) fn expects(&self, waits: &[Wait], now: SimInstant) -> bool {
-        let wanted = |wait: &Wait| !self.abandoned.contains(&wait.kind) && skippable_until(wait, now).is_some();
+    pub(super) fn expects_fast_forward(&self, waits: &[Wait], now: SimInstant) -> bool {
+        let is_skippable = |wait: &Wait| !self.abandoned.contains(&wait.kind) && skippable_until(wait, now).is_some();
         self.override_left == RealSpan::ZERO
-            && (self.tool_wait.is_some() || self.detection_left > RealSpan::ZERO || waits.iter().any(wanted))
+            && (self.tool_wait.is_some() || self.detection_left > RealSpan::ZERO || waits.iter().any(is_skippable))
     }
 
     pub(super) fn pace(&self) -> Pace {
@@ -545,11 +545,11 @@ mod tests {
         (tempo.advance(RealSpan::from_millis(16.0), &lookahead) - now).as_micros()
     }
 
-    fn assert_near(is: f64, should_be: f64) {
-        assert!((is / should_be - 1.0).abs() < 1e-6, "expected {should_be}, found {is}");
+    fn assert_near(actual: f64, expected: f64) {
+        assert!((actual / expected - 1.0).abs() < 1e-6, "expected {expected}, found {actual}");
     }
 
-    fn silent(since: u64, until: u64) -> Wait {
+    fn silent_broker_wait(since: u64, until: u64) -> Wait {
         let (kind, setting) = (WaitKind::BrokerSilent { broker: 2 }, Some("broker.session.timeout.ms"));
         Wait { kind, since: SimTime(since), until: Some(SimTime(until)), setting, overdue: false }
     }
@@ -574,9 +574,9 @@ mod tests {
             speeds[939]
         };
         let mut tempo = Tempo::default();
-        assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
+        assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR_SPEEDUP).abs() < 0.01);
         tempo.reset();
-        assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
+        assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR_SPEEDUP).abs() < 0.01);
         tempo.on_speed_chosen(true);
         assert_eq!(after_fifteen_seconds(&mut tempo), 1.0);
     }
@@ -587,7 +587,7 @@ mod tests {
             let (mut tempo, mut now, mut frames) = (Tempo::default(), 0.0, 0);
             let until = seconds * 1e6;
             while now < until {
-                now += frame(&mut tempo, now, None, &[(until + 1e6, ELECTION)], &[silent(0, until as u64)]);
+                now += frame(&mut tempo, now, None, &[(until + 1e6, ELECTION)], &[silent_broker_wait(0, until as u64)]);
                 frames += 1;
             }
             assert!((3_000.0..3_400.0).contains(&(f64::from(frames) * 16.0)), "{seconds} s in {frames} frames");
@@ -600,19 +600,19 @@ mod tests {
         let (mut tempo, events) = (Tempo::default(), [(5e6, ELECTION), (6e6, ELECTION)]);
         let mut now = 0.0;
         while tempo.pace() != Pace::Slow {
-            let wait = [silent(0, 9_000_000)];
+            let wait = [silent_broker_wait(0, 9_000_000)];
             now += frame(&mut tempo, now, None, &events, &wait);
             assert!(now < 5e6, "playback overshot the event");
         }
         assert!(now > 4.99e6, "{now}");
-        assert_near(frame(&mut tempo, now, None, &events, &[]), 16.0 * CHOSEN * SLOW);
+        assert_near(frame(&mut tempo, now, None, &events, &[]), 16.0 * CHOSEN * SLOW_MOTION_FACTOR);
         let slow = (0..200).take_while(|_| {
             now += frame(&mut tempo, now, None, &events, &[]);
             tempo.pace() == Pace::Slow
         });
         assert!((115..130).contains(&slow.count()), "two seconds");
         while now < 7e6 {
-            now += frame(&mut tempo, now, None, &events, &[silent(0, 9_000_000)]);
+            now += frame(&mut tempo, now, None, &events, &[silent_broker_wait(0, 9_000_000)]);
             assert_ne!(tempo.pace(), Pace::Slow, "the second event of a kind is not notable");
         }
         tempo.on_command(SimInstant::from_micros(now), NotableEvent::Mark(MarkKind::Crash));
@@ -621,7 +621,7 @@ mod tests {
 
     #[test]
     fn stops_fast_forwarding_a_wait_that_never_ends() {
-        let wait = open(WaitKind::BrokerStarting { broker: 2 });
+        let wait = open_ended_wait(WaitKind::BrokerStarting { broker: 2 });
         let (mut tempo, mut now) = (Tempo::default(), 0.0);
         let paces: Vec<Pace> = (0..1_000)
             .map(|_| {
@@ -631,17 +631,17 @@ mod tests {
             .collect();
         assert_eq!((paces[300], paces[999]), (Pace::Hurries, Pace::Chosen));
         assert!(now < 20e6, "{now}");
-        assert!(!tempo.expects(&[wait], SimInstant::from_micros(now)));
+        assert!(!tempo.expects_fast_forward(&[wait], SimInstant::from_micros(now)));
     }
 
-    fn open(kind: WaitKind) -> Wait {
+    fn open_ended_wait(kind: WaitKind) -> Wait {
         Wait { kind, since: SimTime(0), until: None, setting: None, overdue: false }
     }
 
     /// Returns the screen time in milliseconds to reach a tool's output at `end`, with an election on the way. The
     /// output is computed `ahead` microseconds in advance.
-    fn answered_after(end: f64, ahead: f64) -> f64 {
-        let wait = open(WaitKind::Tool { name: "kafka-topics".into(), host: 9 });
+    fn screen_time_to_output(end: f64, ahead: f64) -> f64 {
+        let wait = open_ended_wait(WaitKind::Tool { name: "kafka-topics".into(), host: 9 });
         let (mut tempo, mut now, mut frames) = (Tempo::default(), 0.0, 0);
         while now < end {
             let events = [(end / 2.0, ELECTION), (end, NotableEvent::Ended)];
@@ -654,14 +654,14 @@ mod tests {
 
     #[test]
     fn tool_output_takes_under_a_second_and_a_timeout_under_three() {
-        assert!(answered_after(0.3e6, 2.5e6) < 400.0);
-        assert!(answered_after(5e6, 2.5e6) < 2_000.0, "{}", answered_after(5e6, 2.5e6));
-        assert!(answered_after(60e6, 20e6) < 3_000.0, "{}", answered_after(60e6, 20e6));
+        assert!(screen_time_to_output(0.3e6, 2.5e6) < 400.0);
+        assert!(screen_time_to_output(5e6, 2.5e6) < 2_000.0, "{}", screen_time_to_output(5e6, 2.5e6));
+        assert!(screen_time_to_output(60e6, 20e6) < 3_000.0, "{}", screen_time_to_output(60e6, 20e6));
     }
 
     #[test]
     fn stops_fast_forwarding_a_tool_that_never_finishes() {
-        let wait = open(WaitKind::Tool { name: "kafka-topics".into(), host: 9 });
+        let wait = open_ended_wait(WaitKind::Tool { name: "kafka-topics".into(), host: 9 });
         let (mut tempo, mut now) = (Tempo::default(), 0.0);
         for _ in 0..1_000 {
             now += frame(&mut tempo, now, None, &[], std::slice::from_ref(&wait));
@@ -674,7 +674,7 @@ mod tests {
     fn a_chosen_speed_overrides_auto_tempo_for_a_while() {
         let mut tempo = Tempo::default();
         tempo.on_speed_chosen(true);
-        let wait = [silent(0, 9_000_000)];
+        let wait = [silent_broker_wait(0, 9_000_000)];
         let speeds: Vec<f64> = (0..400).map(|_| frame(&mut tempo, 1e6, None, &[], &wait)).collect();
         assert_near(speeds[300], 16.0 * CHOSEN);
         assert!(speeds[399] > 800.0 * CHOSEN, "{}", speeds[399]);
@@ -693,9 +693,9 @@ mod tests {
             detail: crate::timeline::MarkDetail::None,
         };
         let marks = vec![mark(MarkKind::IsrShrinks), mark(MarkKind::Election), mark(MarkKind::Fenced)];
-        assert_eq!(NotableEvent::of(&Chapter { marks, ..Chapter::default() }), Some(ELECTION));
-        let own = Some(Selection::Partition(TopicPartition::new("__consumer_offsets", 0)));
-        let marks = vec![Mark { about: own, ..mark(MarkKind::Election) }];
-        assert_eq!(NotableEvent::of(&Chapter { marks, ..Chapter::default() }), None, "internal topics are not notable");
+        assert_eq!(NotableEvent::of(&TimelineDelta { marks, ..TimelineDelta::default() }), Some(ELECTION));
+        let internal = Some(Selection::Partition(TopicPartition::new("__consumer_offsets", 0)));
+        let marks = vec![Mark { about: internal, ..mark(MarkKind::Election) }];
+        assert_eq!(NotableEvent::of(&TimelineDelta { marks, ..TimelineDelta::default() }), None, "internal topics are not notable");
     }
 }

@@ -16,7 +16,7 @@ use super::time::{Rate, RealSpan, SimInstant};
 use crate::base::reports::Hit;
 use crate::base::{SimDuration, SimTime};
 use crate::scene::Scene;
-use crate::timeline::Chapter;
+use crate::timeline::TimelineDelta;
 
 /// The most that one tick counts for, so that playback doesn't jump ahead after the tab has been suspended.
 const MAX_TICK: RealSpan = RealSpan::from_millis(100.0);
@@ -58,7 +58,7 @@ impl Transport {
     pub(super) fn new(scene: Scene, position: Position, hop: SimDuration) -> Self {
         let now = SimInstant::from(position.at);
         let mut history = History::default();
-        history.gauges.jump(now.as_micros());
+        history.gauges.skip_to(now.as_micros());
         Self {
             display: Display { now, position, scene, ..Display::default() },
             history,
@@ -74,10 +74,10 @@ impl Transport {
     }
 
     /// Loads the messages, log lines, and timeline from before the first scene.
-    pub(super) fn load_past(&mut self, recent: Frame, timeline: Chapter) {
+    pub(super) fn load_past(&mut self, recent: Frame, timeline: TimelineDelta) {
         let position = self.display.position;
         self.show(recent);
-        self.history.timeline.hear(timeline);
+        self.history.timeline.apply(timeline);
         self.display.position = position;
         self.display.log.mark_all_as_old();
     }
@@ -133,7 +133,7 @@ impl Transport {
             self.history.undo(events, now);
         }
         self.history.tip = tip;
-        self.history.gauges.jump(now.as_micros());
+        self.history.gauges.skip_to(now.as_micros());
 
         // The result's changes are relative to the last frame that the worker sent.
         while let Some(skipped) = self.buffer.pop() {
@@ -206,7 +206,7 @@ impl Transport {
     }
 
     fn sample_gauges(&mut self, at: SimInstant) {
-        self.history.gauges.look(&self.display.scene, at.as_micros());
+        self.history.gauges.observe(&self.display.scene, at.as_micros());
     }
 
     fn show(&mut self, frame: Frame) {
@@ -217,6 +217,6 @@ impl Transport {
         self.display.apply(frame.delta);
         self.display.traffic.record(self.display.now, frame.sent, &frame.delayed, &frame.lost);
         self.display.log.extend(frame.lines);
-        self.history.timeline.hear(frame.chapter);
+        self.history.timeline.apply(frame.chapter);
     }
 }

@@ -3,7 +3,7 @@
 use crate::base::SimTime;
 use crate::caption::Caption;
 use crate::playback::Player;
-use crate::timeline::{Chronicle, Mark};
+use crate::timeline::{TimelineLog, Mark};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,10 +19,10 @@ pub struct Cues {
 }
 
 /// The number of upcoming stops to list.
-const AHEAD: usize = 4;
+const MAX_UPCOMING_STOPS: usize = 4;
 
 /// Events within this many microseconds after a stop belong to that stop.
-const AT_ONCE: u64 = 40_000;
+const SAME_STOP_WINDOW: u64 = 40_000;
 
 impl Cues {
     /// Returns the cues for the player's current time and `caption`.
@@ -32,18 +32,18 @@ impl Cues {
             title: title.to_owned(),
             now: SimTime(now as u64 / 100_000 * 100_000),
             said: (caption.headline.clone(), caption.detail.clone()),
-            next: next_cues(player.chronicle(), now),
+            next: next_cues(player.timeline(), now),
         }
     }
 }
 
 /// Returns the moments after `now` that a presenter may want to announce.
-fn next_cues(chronicle: &Chronicle, now: f64) -> Vec<(SimTime, String)> {
-    let gravest = |at: SimTime| {
-        let there = |mark: &&Mark| (at.0..at.0 + AT_ONCE).contains(&mark.at.0) && !mark.is_internal();
-        let mark = chronicle.marks().iter().filter(there).max_by_key(|mark| mark.kind)?;
+fn next_cues(timeline: &TimelineLog, now: f64) -> Vec<(SimTime, String)> {
+    let most_severe = |at: SimTime| {
+        let is_at_stop = |mark: &&Mark| (at.0..at.0 + SAME_STOP_WINDOW).contains(&mark.at.0) && !mark.is_internal();
+        let mark = timeline.marks().iter().filter(is_at_stop).max_by_key(|mark| mark.kind)?;
         // Show a command exactly as it was typed.
         Some((at, if mark.kind.is_command() { format!("`{}`", mark.text) } else { mark.text.clone() }))
     };
-    chronicle.stops().into_iter().filter(|at| at.0 as f64 > now).take(AHEAD).filter_map(gravest).collect()
+    timeline.stops().into_iter().filter(|at| at.0 as f64 > now).take(MAX_UPCOMING_STOPS).filter_map(most_severe).collect()
 }

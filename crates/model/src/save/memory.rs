@@ -21,31 +21,31 @@ impl Store for Memory {
         condition: Option<Condition<'_>>,
         changes: Vec<Change>,
     ) -> Result<Option<Vec<String>>, StoreError> {
-        let mut all = self.0.borrow_mut();
-        if condition.is_some_and(|c| !(c.allows)(all.get(c.key).map(Vec::as_slice))) {
+        let mut entries = self.0.borrow_mut();
+        if condition.is_some_and(|c| !(c.allows)(entries.get(c.key).map(Vec::as_slice))) {
             return Ok(None);
         }
-        let mut chosen = Vec::new();
+        let mut generated_keys = Vec::new();
         for change in changes {
             let (stem, bytes) = match change {
                 Change::Put(key, bytes) => {
-                    all.insert(key, bytes);
+                    entries.insert(key, bytes);
                     continue;
                 }
                 Change::Remove(key) => {
-                    all.remove(&key);
+                    entries.remove(&key);
                     continue;
                 }
                 Change::Add(stem, bytes) => (stem, bytes),
-                Change::Move(key, stem) => match all.remove(&key) {
+                Change::Move(key, stem) => match entries.remove(&key) {
                     Some(bytes) => (stem, bytes),
                     None => continue,
                 },
             };
-            let name = free_name(stem, |name| all.contains_key(name));
-            all.insert(name.clone(), bytes);
-            chosen.push(name);
+            let name = free_name(stem, |name| entries.contains_key(name));
+            entries.insert(name.clone(), bytes);
+            generated_keys.push(name);
         }
-        Ok(Some(chosen))
+        Ok(Some(generated_keys))
     }
 }

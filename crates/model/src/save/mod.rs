@@ -1,16 +1,16 @@
 //! Storage for saved sessions, either in memory or, on the page, in IndexedDB. It's asynchronous because browser
 //! storage is. It's unrelated to the simulated disks, which are part of the simulation.
 //!
-//! A store maps keys to bytes and applies a batch of changes atomically. The worker uses one through [`Shelf`], which
+//! A store maps keys to bytes and applies a batch of changes atomically. The worker uses one through [`SessionStore`], which
 //! has the current session, the user's saves, and saves that couldn't be read. Nothing is ever removed before its
 //! replacement is stored.
 
 mod memory;
-mod shelf;
+mod session_store;
 
 pub use memory::Memory;
-pub use shelf::{
-    CURRENT, FOLLOWED, Mark, ORIGINAL, REPLACED, SaveOutcome, Shelf, StoredSession, UNREADABLE, when_begun,
+pub use session_store::{
+    CURRENT, FOLLOWED, Mark, ORIGINAL, REPLACED, SaveOutcome, SessionStore, StoredSession, UNREADABLE, when_started,
     when_followed, when_opened,
 };
 

@@ -2,7 +2,7 @@
 
 use super::Scene;
 use super::hosts::Role;
-use super::words::Tone;
+use super::status_text::Tone;
 use crate::base::reports::{ApplicationKind, ProcessReport, TaskHealth, TaskReport};
 use crate::inspector::{Sheet, Table};
 use std::sync::Arc;
@@ -28,15 +28,15 @@ impl ApplicationView<'_> {
 impl Scene {
     /// Returns all applications, in the order they were added.
     pub fn applications(&self) -> Vec<ApplicationView<'_>> {
-        let mut all: Vec<ApplicationView<'_>> = Vec::new();
+        let mut applications: Vec<ApplicationView<'_>> = Vec::new();
         for (host, report) in &self.processes {
             let Some(Role::Application(kind)) = self.role(*host) else { continue };
-            match all.iter_mut().find(|it| *it.name == report.application) {
+            match applications.iter_mut().find(|it| *it.name == report.application) {
                 Some(known) => known.processes.push((*host, report)),
-                None => all.push(ApplicationView { name: &report.application, kind, processes: vec![(*host, report)] }),
+                None => applications.push(ApplicationView { name: &report.application, kind, processes: vec![(*host, report)] }),
             }
         }
-        all
+        applications
     }
 
     /// Returns whether a group consists of Connect workers, which share tasks rather than partitions.
@@ -50,9 +50,12 @@ impl Scene {
     }
 
     /// Returns whether a topic is internal to an application.
-    pub fn hides(&self, topic: &str) -> bool {
+    pub fn is_application_topic(&self, topic: &str) -> bool {
         self.processes.values().any(|report| report.hidden_topics.iter().any(|hidden| **hidden == *topic))
     }
+
+    #[deprecated(note = "renamed to `is_application_topic`")]
+    pub fn hides(&self, topic: &str) -> bool { self.is_application_topic(topic) }
 }
 
 fn health_tone(health: TaskHealth) -> Tone {
@@ -65,7 +68,7 @@ fn health_tone(health: TaskHealth) -> Tone {
 }
 
 /// Adds a process's own report to its inspector sheet.
-pub(crate) fn describe(out: &mut Sheet, kind: ApplicationKind, report: &ProcessReport) {
+pub(crate) fn describe_process(out: &mut Sheet, kind: ApplicationKind, report: &ProcessReport) {
     out.lead = format!("A {} process in the application {}.", kind.name(), report.application);
     out.state.get_or_insert((report.state.clone(), health_tone(report.health)));
     let detail = |(name, value): &(String, String)| (vec![name.clone(), value.clone()], Tone::Plain);

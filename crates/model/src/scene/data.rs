@@ -194,7 +194,7 @@ pub enum ReplicaStatus {
 
 impl PartitionView {
     /// Returns the current replication factor, not counting replicas that are being added.
-    pub fn copies(&self) -> usize {
+    pub fn replication_factor(&self) -> usize {
         self.replicas.len() - self.adding.len()
     }
 
@@ -205,16 +205,16 @@ impl PartitionView {
 
     /// Returns the reassignment step that happened since `before`, if any.
     pub fn moved_since(&self, before: &Self) -> Option<ReassignmentStep> {
-        let has_all = |some: &[i32], all: &[i32]| all.iter().all(|id| some.contains(id));
+        let contains_all = |superset: &[i32], subset: &[i32]| subset.iter().all(|id| superset.contains(id));
         if self.partition_epoch == 0 {
             return None;
         }
         if self.is_moving() {
-            let is_new = !has_all(&before.adding, &self.adding) || !has_all(&before.removing, &self.removing);
+            let is_new = !contains_all(&before.adding, &self.adding) || !contains_all(&before.removing, &self.removing);
             return is_new.then_some(ReassignmentStep::Begins);
         }
         let stayed: Vec<i32> = before.replicas.iter().filter(|id| !before.adding.contains(id)).copied().collect();
-        let is_same = has_all(&stayed, &self.replicas) && has_all(&self.replicas, &stayed);
+        let is_same = contains_all(&stayed, &self.replicas) && contains_all(&self.replicas, &stayed);
         match (before.is_moving(), is_same) {
             (true, true) => Some(ReassignmentStep::CalledOff),
             (_, false) => Some(ReassignmentStep::Done),
@@ -227,13 +227,13 @@ impl PartitionView {
         match self.isr.len() {
             _ if self.leader.is_none() => Health::Offline,
             n if (n as i32) < min_isr => Health::BelowMinIsr,
-            n if n < self.copies() => Health::UnderReplicated,
+            n if n < self.replication_factor() => Health::UnderReplicated,
             _ => Health::Whole,
         }
     }
 
     /// Returns a replica's role and status. `leader_leo` is the leader's log end offset, if there is a leader.
-    pub fn standing(
+    pub fn replica_status(
         &self,
         broker: i32,
         process: Process,
@@ -259,9 +259,15 @@ impl PartitionView {
 
     /// Returns whether a leader was elected less than three seconds before `now`, which is in microseconds.
     pub fn just_elected(&self, now: f64) -> bool {
-        let fresh = |e: &Election| (e.at.0 as f64) <= now && now < e.at.0 as f64 + 3e6;
-        self.leader.is_some() && self.election.as_ref().is_some_and(fresh)
+        let is_recent = |e: &Election| (e.at.0 as f64) <= now && now < e.at.0 as f64 + 3e6;
+        self.leader.is_some() && self.election.as_ref().is_some_and(is_recent)
     }
+
+    #[deprecated(note = "renamed to `replication_factor`")]
+    pub fn copies(&self) -> usize { self.replication_factor() }
+
+    #[deprecated(note = "renamed to `replica_status`")]
+    pub fn standing(&self, broker: i32, process: Process, replica: Option<&ReplicaView>, leader_leo: Option<i64>) -> ReplicaStatus { self.replica_status(broker, process, replica, leader_leo) }
 }
 
 impl ReplicaView {
@@ -284,9 +290,17 @@ impl ReplicaView {
 /// Returns whether a topic is internal to Kafka or MirrorMaker. Captions, suggestions, and lists put these topics last
 /// or omit them.
 pub fn is_system_topic(topic: &str) -> bool {
-    let (cluster, own) = crate::base::names::split_topic(topic);
-    let is_mirrors = own.starts_with("mm2-") && own.ends_with(".internal") || own.ends_with(".checkpoints.internal");
+    let (cluster, name) = crate::base::names::split_topic(topic);
+    let is_mirror_maker = name.starts_with("mm2-") && name.ends_with(".internal") || name.ends_with(".checkpoints.internal");
     // In the first cluster, a topic with this name more likely belongs to the user.
-    let is_heartbeats = cluster.is_some() && own.rsplit('.').next() == Some("heartbeats");
-    own.starts_with('_') || is_mirrors || is_heartbeats
+    let is_heartbeats = cluster.is_some() && name.rsplit('.').next() == Some("heartbeats");
+    name.starts_with('_') || is_mirror_maker || is_heartbeats
+}
+
+/// Returns whether a topic is internal to Kafka.
+pub fn is_internal_topic(topic: &str) -> bool {
+    matches!(
+        crate::base::names::split_topic(topic).1,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state" | crate::base::names::SCHEMAS_TOPIC
+    )
 }

@@ -6,9 +6,9 @@ use super::clients::{ConsumerView, ProducerView};
 use super::data::{CutView, PartitionView, ReplicaKey, ReplicaView, TopicView};
 use super::groups::GroupView;
 use super::hosts::{BrokerView, ControllerView, HostView, LinkView, QuorumView};
-use super::knowledge::{ClientKnowledge, HeldKey, ReplicaKnowledge, TransactionView};
+use super::knowledge::{ClientKnowledge, HeldRequestKey, ReplicaKnowledge, TransactionView};
 use super::zookeeper::{EnsembleView, ZnodeView};
-use super::{LawView, Scene};
+use super::{GuaranteeView, Scene};
 use crate::base::{SimTime, SortedMap, SortedSet, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -69,7 +69,7 @@ impl<K: Ord + Clone, V: PartialEq + Clone> MapDelta<K, V> {
     }
 
     /// Returns whether this delta adds entries to `map` or removes any.
-    fn adds(&self, map: &SortedMap<K, V>) -> bool {
+    fn changes_keys(&self, map: &SortedMap<K, V>) -> bool {
         !self.gone.is_empty() || self.set.keys().any(|k| !map.contains_key(k))
     }
 }
@@ -101,7 +101,7 @@ pub struct Delta {
     /// Application processes.
     pub processes: MapDelta<u32, crate::base::reports::ProcessReport>,
     /// All guarantees, if any changed.
-    pub laws: Option<Vec<LawView>>,
+    pub laws: Option<Vec<GuaranteeView>>,
     /// All losses, if any changed.
     pub losses: Option<Vec<crate::base::reports::Loss>>,
     /// Each client's own view of the cluster.
@@ -109,7 +109,7 @@ pub struct Delta {
     /// Each replica's own view of its partition.
     pub beliefs: MapDelta<ReplicaKey, ReplicaKnowledge>,
     /// The requests that brokers are holding.
-    pub held: MapDelta<HeldKey, SimTime>,
+    pub held: MapDelta<HeldRequestKey, SimTime>,
     pub transactions: MapDelta<Arc<str>, TransactionView>,
     /// Each broker's listeners.
     pub listeners: MapDelta<i32, Vec<(Arc<str>, String)>>,
@@ -193,8 +193,8 @@ impl Delta {
         if let Some(clusters) = self.clusters {
             scene.clusters = clusters;
         }
-        if let Some(laws) = self.laws {
-            scene.laws = laws;
+        if let Some(guarantees) = self.laws {
+            scene.laws = guarantees;
         }
         if let Some(losses) = self.losses {
             scene.losses = losses;
@@ -234,17 +234,17 @@ impl Delta {
     /// Returns whether this delta may change the layout, because something was added or removed or a partition's state
     /// changed.
     pub fn reshapes(&self, scene: &Scene) -> bool {
-        self.brokers.adds(&scene.brokers)
-            || self.controllers.adds(&scene.controllers)
+        self.brokers.changes_keys(&scene.brokers)
+            || self.controllers.changes_keys(&scene.controllers)
             || self
                 .clusters
                 .as_ref()
                 .is_some_and(|new| new.as_ref().map(|it| &it.second) != scene.clusters.as_ref().map(|it| &it.second))
             || !self.topics.is_empty()
             || !self.partitions.is_empty()
-            || self.producers.adds(&scene.producers)
-            || self.consumers.adds(&scene.consumers)
-            || self.groups.adds(&scene.groups)
+            || self.producers.changes_keys(&scene.producers)
+            || self.consumers.changes_keys(&scene.consumers)
+            || self.groups.changes_keys(&scene.groups)
             || self
                 .groups
                 .set
@@ -252,7 +252,7 @@ impl Delta {
                 .any(|(id, new)| scene.groups.get(id).is_some_and(|old| old.members.len() != new.members.len()))
             || !self.hosts.is_empty()
             || self.processes.set.iter().any(|(host, new)| {
-                let shape = |it: &crate::base::reports::ProcessReport| (it.tasks.len(), it.hidden_topics.len());
+                let shape = |report: &crate::base::reports::ProcessReport| (report.tasks.len(), report.hidden_topics.len());
                 scene.processes.get(host).is_none_or(|old| shape(old) != shape(new))
             })
     }

@@ -8,15 +8,15 @@ use super::hosts::{BrokerView, ControllerView, HostView, LinkView, Process, Quor
 use super::packet::{MessagePayload, PacketView};
 use crate::base::reports::MemberInfo;
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
-use crate::timeline::{Assignment, Chapter, Leadership, Mark, MarkKind, ProcessChange};
+use crate::timeline::{Assignment, TimelineDelta, Leadership, Mark, MarkKind, ProcessChange};
 use std::sync::Arc;
 
 /// Builds a one-broker scene with the given topics (name and partition count) and clients.
 pub fn scene(topics: &[(&str, i32)], producers: &[&str], consumers: &[&str]) -> Scene {
     let mut scene = Scene::default();
-    brokers(&mut scene, 1, &[]);
+    add_brokers(&mut scene, 1, &[]);
     let topics: Vec<(&str, i32, usize)> = topics.iter().map(|(name, partitions)| (*name, *partitions, 1)).collect();
-    fill(&mut scene, &topics, producers, consumers);
+    add_topics_and_clients(&mut scene, &topics, producers, consumers);
     scene
 }
 
@@ -30,9 +30,9 @@ pub fn cluster(
     clients: [&[&str]; 2],
 ) -> Scene {
     let mut scene = Scene::default();
-    brokers(&mut scene, count, racks);
+    add_brokers(&mut scene, count, racks);
     for id in 101..101 + controllers {
-        let host = host(&mut scene, &format!("controller {id}"), Role::Controller(id));
+        let host = add_host(&mut scene, &format!("controller {id}"), Role::Controller(id));
         let role = if id == 102 || controllers == 1 { RaftRole::Leader } else { RaftRole::Follower };
         let leo = if role == RaftRole::Leader { 320 } else { 421 - i64::from(id) };
         scene.controllers.insert(id, ControllerView { host, role, epoch: 3, leo, hw: Some(318), patience: None });
@@ -42,13 +42,13 @@ pub fn cluster(
         let active = scene.controllers.iter().find(|(_, c)| c.role == RaftRole::Leader).map(|(id, _)| *id);
         scene.quorum = QuorumView { active, epoch: 3, hw: 319, record: Some(record), leaderless_since: None };
     }
-    fill(&mut scene, topics, clients[0], clients[1]);
+    add_topics_and_clients(&mut scene, topics, clients[0], clients[1]);
     scene
 }
 
-fn brokers(scene: &mut Scene, count: i32, racks: &[&str]) {
+fn add_brokers(scene: &mut Scene, count: i32, racks: &[&str]) {
     for id in 1..=count {
-        let host = host(scene, &format!("broker {id}"), Role::Broker(id));
+        let host = add_host(scene, &format!("broker {id}"), Role::Broker(id));
         let rack = (!racks.is_empty()).then(|| racks[(id as usize - 1) % racks.len()].into());
         let listener = format!("localhost:{}", 9091 + id);
         let (epoch, metadata_offset) = (Some(10 + i64::from(id)), 318);
@@ -56,7 +56,7 @@ fn brokers(scene: &mut Scene, count: i32, racks: &[&str]) {
     }
 }
 
-fn fill(scene: &mut Scene, topics: &[(&str, i32, usize)], producers: &[&str], consumers: &[&str]) {
+fn add_topics_and_clients(scene: &mut Scene, topics: &[(&str, i32, usize)], producers: &[&str], consumers: &[&str]) {
     let ids: Vec<i32> = scene.brokers.keys().copied().collect();
     for (topic, partitions, factor) in topics {
         let factor = (*factor).min(ids.len());
@@ -70,15 +70,15 @@ fn fill(scene: &mut Scene, topics: &[(&str, i32, usize)], producers: &[&str], co
         scene.topics.insert((*topic).into(), view);
         for p in 0..*partitions {
             let replicas: Vec<i32> = (0..factor).map(|n| ids[(p as usize + n) % ids.len()]).collect();
-            partition(scene, &TopicPartition::new(*topic, p), replicas);
+            add_partition(scene, &TopicPartition::new(*topic, p), replicas);
         }
     }
     for name in producers {
-        let host = host(scene, name, Role::Producer);
+        let host = add_host(scene, name, Role::Producer);
         scene.producers.insert((*name).into(), producer(host, topics.first().map_or("", |(topic, ..)| topic)));
     }
     for name in consumers {
-        let host = host(scene, name, Role::Consumer);
+        let host = add_host(scene, name, Role::Consumer);
         let positions = scene.partitions.keys().take(12).map(|tp| (tp.clone(), 9)).collect();
         scene
             .consumers
@@ -86,7 +86,7 @@ fn fill(scene: &mut Scene, topics: &[(&str, i32, usize)], producers: &[&str], co
     }
 }
 
-fn partition(scene: &mut Scene, tp: &TopicPartition, replicas: Vec<i32>) {
+fn add_partition(scene: &mut Scene, tp: &TopicPartition, replicas: Vec<i32>) {
     let leader = replicas[0];
     for broker in &replicas {
         let mut view = replica(12, if *broker == leader { 10 } else { 9 });
@@ -126,7 +126,7 @@ pub fn replica(leo: i64, hw: i64) -> ReplicaView {
     ReplicaView { hw, lso: hw, leo, tail: ((leo - 16).max(0)..leo).map(cell).collect(), ..ReplicaView::default() }
 }
 
-fn host(scene: &mut Scene, name: &str, role: Role) -> u32 {
+fn add_host(scene: &mut Scene, name: &str, role: Role) -> u32 {
     let id = scene.hosts.len() as u32;
     scene.hosts.insert(
         id,
@@ -173,20 +173,20 @@ pub fn down(scene: &mut Scene, broker: i32, process: Process, since: SimTime) {
 /// slow.
 pub fn two_faults() -> Scene {
     let clients: [&[&str]; 2] = [&["checkout", "kiosk", "sensor"], &["aud-1", "bill-1", "bill-2", "bill-3"]];
-    let mut s = cluster(3, 3, &["a", "b", "c"], &[("orders", 3, 3)], clients);
-    s.topics.values_mut().for_each(|t| t.min_isr = 2);
-    down(&mut s, 2, Process::Crashed, SimTime(9_000_000));
-    s.quorum.record = Some(QuorumRecord { offset: 315, words: "orders-1: leader 3, epoch 5".into() });
-    s.brokers.values_mut().for_each(|b| b.leads = 0);
-    s.brokers.get_mut(&1).expect("broker 1").leads = 1;
-    s.brokers.get_mut(&3).expect("broker 3").leads = 2;
-    state(&mut s, 0, 1, 7, &[1, 2, 3], &[1]);
-    state(&mut s, 1, 3, 5, &[2, 3, 1], &[3, 1]);
-    state(&mut s, 2, 3, 2, &[3, 1, 2], &[3, 1]);
+    let mut scene = cluster(3, 3, &["a", "b", "c"], &[("orders", 3, 3)], clients);
+    scene.topics.values_mut().for_each(|t| t.min_isr = 2);
+    down(&mut scene, 2, Process::Crashed, SimTime(9_000_000));
+    scene.quorum.record = Some(QuorumRecord { offset: 315, words: "orders-1: leader 3, epoch 5".into() });
+    scene.brokers.values_mut().for_each(|b| b.leads = 0);
+    scene.brokers.get_mut(&1).expect("broker 1").leads = 1;
+    scene.brokers.get_mut(&3).expect("broker 3").leads = 2;
+    set_partition_state(&mut scene, 0, 1, 7, &[1, 2, 3], &[1]);
+    set_partition_state(&mut scene, 1, 3, 5, &[2, 3, 1], &[3, 1]);
+    set_partition_state(&mut scene, 2, 3, 2, &[3, 1, 2], &[3, 1]);
     let orders = |p| TopicPartition::new("orders", p);
-    s.partitions.get_mut(&orders(0)).expect("orders-0").elr = vec![2];
+    scene.partitions.get_mut(&orders(0)).expect("orders-0").elr = vec![2];
     let election = Election { at: SimTime(11_000_000), from: Some(2), from_epoch: 4 };
-    s.partitions.get_mut(&orders(1)).expect("orders-1").election = Some(election);
+    scene.partitions.get_mut(&orders(1)).expect("orders-1").election = Some(election);
     for (p, broker, leads, epoch, hw, leo) in [
         (0, 1, true, 7, 46, 50),
         (0, 2, false, 7, 45, 46),
@@ -198,11 +198,11 @@ pub fn two_faults() -> Scene {
         (2, 2, false, 2, 36, 36),
         (2, 3, true, 2, 40, 41),
     ] {
-        let cells = (leo - 20..leo).map(|offset| cart(p, offset, broker)).collect();
+        let cells = (leo - 20..leo).map(|offset| cart_record(p, offset, broker)).collect();
         let diverges = (broker == 2 && p == 1).then_some(61);
         let view =
             ReplicaView { leads, epoch, start: 0, hw, lso: hw, leo, diverges, tail: cells, ..ReplicaView::default() };
-        s.replicas.insert((orders(p), broker), view);
+        scene.replicas.insert((orders(p), broker), view);
     }
     let cells = vec![Cell {
         offset: 61,
@@ -213,13 +213,13 @@ pub fn two_faults() -> Scene {
         is_tombstone: false,
     }];
     let cut = CutView { at: SimTime(11_400_000), from: 61, to: 62, cells, lost: 0 };
-    s.cuts.insert((orders(1), 1), cut);
+    scene.cuts.insert((orders(1), 1), cut);
     let slow = LinkView { cut: false, latency: Some(SimDuration::from_millis(300)) };
-    let (one, three) = (s.brokers[&1].host, s.brokers[&3].host);
-    s.links.insert((one, three), slow);
-    clients_of_two_faults(&mut s);
-    groups_of_two_faults(&mut s, &orders);
-    s
+    let (one, three) = (scene.brokers[&1].host, scene.brokers[&3].host);
+    scene.links.insert((one, three), slow);
+    set_two_faults_clients(&mut scene);
+    add_two_faults_groups(&mut scene, &orders);
+    scene
 }
 
 /// Puts consumers in a stable group, with partitions assigned round-robin and offset 8 committed.
@@ -249,13 +249,13 @@ pub fn group(scene: &mut Scene, id: &str, consumers: &[&str]) {
 }
 
 /// Adds the groups. `bill-3` has just joined, and the group leader hasn't taken a partition from `bill-1` yet.
-fn groups_of_two_faults(s: &mut Scene, orders: &dyn Fn(i32) -> TopicPartition) {
-    group(s, "audit", &["aud-1"]);
-    group(s, "billing", &["bill-1", "bill-2", "bill-3"]);
+fn add_two_faults_groups(scene: &mut Scene, orders: &dyn Fn(i32) -> TopicPartition) {
+    group(scene, "audit", &["aud-1"]);
+    group(scene, "billing", &["bill-1", "bill-2", "bill-3"]);
     let at = |list: &[(i32, i64)]| list.iter().map(|(p, offset)| (orders(*p), *offset)).collect::<Vec<_>>();
     let committed = [("audit", at(&[(0, 46), (1, 63), (2, 35)])), ("billing", at(&[(0, 43), (1, 60), (2, 37)]))];
     for (id, offsets) in committed {
-        s.groups.get_mut(id).expect("the group exists").committed = offsets;
+        scene.groups.get_mut(id).expect("the group exists").committed = offsets;
     }
     for (name, positions) in [
         ("aud-1", at(&[(0, 46), (1, 63), (2, 37)])),
@@ -263,11 +263,11 @@ fn groups_of_two_faults(s: &mut Scene, orders: &dyn Fn(i32) -> TopicPartition) {
         ("bill-2", at(&[(1, 62)])),
         ("bill-3", vec![]),
     ] {
-        let view = s.consumers.get_mut(name).expect("the consumer exists");
+        let view = scene.consumers.get_mut(name).expect("the consumer exists");
         view.assigned = positions.iter().map(|(tp, _)| tp.clone()).collect();
         (view.positions, view.rebalances) = (positions, name.starts_with("bill"));
     }
-    let billing = s.groups.get_mut("billing").expect("the group exists");
+    let billing = scene.groups.get_mut("billing").expect("the group exists");
     (billing.state, billing.generation, billing.coordinator) = (GroupState::CompletingRebalance, 9, Some(3));
     for member in &mut billing.members {
         member.awaits_sync = true;
@@ -275,14 +275,14 @@ fn groups_of_two_faults(s: &mut Scene, orders: &dyn Fn(i32) -> TopicPartition) {
     billing.members[2].assigned.clear();
 }
 
-fn clients_of_two_faults(s: &mut Scene) {
+fn set_two_faults_clients(scene: &mut Scene) {
     for (name, acks, pending, failed) in [("checkout", -1, 2, 3), ("kiosk", 1, 1, 0), ("sensor", 0, 3, 0)] {
-        let view = s.producers.get_mut(name).expect("the producer exists");
+        let view = scene.producers.get_mut(name).expect("the producer exists");
         (view.acks, view.pending, view.failed, view.acked) = (acks, pending, failed, 61);
     }
 }
 
-fn state(scene: &mut Scene, partition: i32, leader: i32, epoch: i32, replicas: &[i32], isr: &[i32]) {
+fn set_partition_state(scene: &mut Scene, partition: i32, leader: i32, epoch: i32, replicas: &[i32], isr: &[i32]) {
     let view = PartitionView {
         leader: Some(leader),
         leader_epoch: epoch,
@@ -294,7 +294,7 @@ fn state(scene: &mut Scene, partition: i32, leader: i32, epoch: i32, replicas: &
     scene.partitions.insert(TopicPartition::new("orders", partition), view);
 }
 
-fn cart(partition: i32, offset: i64, broker: i32) -> Cell {
+fn cart_record(partition: i32, offset: i64, broker: i32) -> Cell {
     let (keys, epoch): (&[u8], i32) = match partition {
         0 => (&[4, 0, 0], 7),
         1 => (&[6, 3, 1, 3, 1], if offset < 61 || broker == 2 { 4 } else { 5 }),
@@ -307,15 +307,15 @@ fn cart(partition: i32, offset: i64, broker: i32) -> Cell {
 /// Builds a message that carries `records` and is halfway between two hosts at `now`.
 pub fn packet(scene: &Scene, id: u64, ends: [&str; 2], api: &str, now: u64, records: &[(&str, &str)]) -> PacketView {
     let host = |name: &str| scene.hosts.iter().find(|(_, h)| &*h.name == name).map_or(u32::MAX, |(id, _)| *id);
-    let named = |tp: &str| {
+    let parse_partition = |tp: &str| {
         let (topic, p) = tp.rsplit_once('-').unwrap_or((tp, "0"));
         TopicPartition::new(topic, p.parse().unwrap_or(0))
     };
     let response = api.starts_with('<');
-    let cargo = match api.trim_start_matches('<') {
+    let payload = match api.trim_start_matches('<') {
         "Produce" if response => MessagePayload::Ack { acks: -1, partitions: vec![] },
         "Produce" | "Fetch" => MessagePayload::Data {
-            partitions: records.iter().map(|(tp, _)| named(tp)).collect(),
+            partitions: records.iter().map(|(tp, _)| parse_partition(tp)).collect(),
             riders: records.iter().filter(|(_, key)| !key.is_empty()).map(|(_, key)| Some((*key).into())).collect(),
             text: None,
             records: records.iter().filter(|(_, key)| !key.is_empty()).count() as u32,
@@ -335,7 +335,7 @@ pub fn packet(scene: &Scene, id: u64, ends: [&str; 2], api: &str, now: u64, reco
         arrives: SimTime(now - spread + 25_000),
         until: Some(SimTime(now - spread + 25_000)),
         size: 134,
-        cargo,
+        cargo: payload,
         error: None,
         metadata: ends.iter().any(|name| name.starts_with("controller")),
         replication: ends.iter().all(|name| name.starts_with("broker")),
@@ -346,7 +346,7 @@ pub fn packet(scene: &Scene, id: u64, ends: [&str; 2], api: &str, now: u64, reco
 }
 
 /// Builds the timeline that led to [`two_faults`].
-pub fn two_faults_history() -> Chapter {
+pub fn two_faults_history() -> TimelineDelta {
     let mark = |id: u64, at: u64, kind: MarkKind, text: &str| Mark {
         id: EventId(id),
         at: SimTime(at * 1_000),
@@ -359,7 +359,7 @@ pub fn two_faults_history() -> Chapter {
         let leadership = Leadership { id: EventId(id), at: SimTime(at * 1_000), leader: Some(leader), epoch, health };
         (TopicPartition::new("orders", p), leadership)
     };
-    Chapter {
+    TimelineDelta {
         marks: vec![
             mark(10, 3_000, MarkKind::Fault, "slow link broker 3 broker 1 --latency 300ms"),
             mark(20, 6_100, MarkKind::IsrShrinks, "The ISR of orders-0 shrinks from [1, 2, 3] to [1, 2]."),
@@ -382,16 +382,16 @@ pub fn two_faults_history() -> Chapter {
         ],
         processes: vec![(2, ProcessChange { id: EventId(31), at: SimTime(9_000_000), up: false })],
         assignments: two_faults_assignments(),
-        ..Chapter::default()
+        ..TimelineDelta::default()
     }
 }
 
 fn two_faults_assignments() -> Vec<(Arc<str>, Assignment)> {
-    let assignment = |group: &str, id: u64, at: u64, all: Option<&[(&str, &[i32])]>| {
-        let of = |(name, list): &(&str, &[i32])| {
+    let assignment = |group: &str, id: u64, at: u64, members: Option<&[(&str, &[i32])]>| {
+        let member_assignment = |(name, list): &(&str, &[i32])| {
             ((*name).into(), list.iter().map(|p| TopicPartition::new("orders", *p)).collect())
         };
-        let assigned = all.map(|all| all.iter().map(of).collect());
+        let assigned = members.map(|members| members.iter().map(member_assignment).collect());
         (group.into(), Assignment { id: EventId(id), at: SimTime(at * 1_000), assigned })
     };
     vec![
@@ -404,13 +404,13 @@ fn two_faults_assignments() -> Vec<(Arc<str>, Assignment)> {
 /// Builds the messages in flight in [`two_faults`] at `now`.
 pub fn two_faults_traffic(scene: &Scene, now: u64) -> Vec<PacketView> {
     let p = |id, ends, api, records: &[(&str, &str)]| packet(scene, id, ends, api, now, records);
-    let mut refused = p(1, ["broker 1", "checkout"], "<Produce", &[]);
-    refused.error = Some("NOT_ENOUGH_REPLICAS".into());
-    let mut one = p(2, ["broker 1", "kiosk"], "<Produce", &[]);
-    one.cargo = MessagePayload::Ack { acks: 1, partitions: vec![] };
+    let mut rejected = p(1, ["broker 1", "checkout"], "<Produce", &[]);
+    rejected.error = Some("NOT_ENOUGH_REPLICAS".into());
+    let mut acks_one = p(2, ["broker 1", "kiosk"], "<Produce", &[]);
+    acks_one.cargo = MessagePayload::Ack { acks: 1, partitions: vec![] };
     vec![
-        refused,
-        one,
+        rejected,
+        acks_one,
         p(3, ["checkout", "broker 3"], "Produce", &[("orders-1", "cart-01")]),
         p(4, ["sensor", "broker 3"], "Produce", &[("orders-2", "cart-02")]),
         p(5, ["bill-1", "broker 1"], "Fetch", &[("orders-0", "")]),
@@ -428,40 +428,40 @@ pub fn two_faults_traffic(scene: &Scene, now: u64) -> Vec<PacketView> {
 
 /// Returns a gallery scene by name, with its messages and its time in microseconds.
 pub fn named(name: &str) -> Option<(Scene, Vec<PacketView>, u64)> {
-    let some: [&[&str]; 2] = [&["checkout", "kiosk", "sensor"], &["audit", "billing"]];
+    let clients: [&[&str]; 2] = [&["checkout", "kiosk", "sensor"], &["audit", "billing"]];
     let racks = ["a", "b", "c"];
     let now = 12_820_000;
     let mut scene = match name {
-        "healthy" => cluster(3, 3, &racks, &[("orders", 3, 3)], some),
+        "healthy" => cluster(3, 3, &racks, &[("orders", 3, 3)], clients),
         "two-faults" => two_faults(),
-        "two-topics" => cluster(3, 3, &racks, &[("orders", 3, 3), ("payments", 3, 3)], some),
-        "one" => scene(&[("orders", 3)], some[0], some[1]),
-        "five" => cluster(5, 5, &racks, &[("orders", 6, 3)], some),
-        "ten" => cluster(10, 3, &racks, &[("orders", 12, 3)], some),
-        "ten-three" => cluster(10, 3, &racks, &[("orders", 3, 3)], some),
-        "matrix" => cluster(3, 3, &racks, &[("orders", 60, 3), ("payments", 40, 3)], some),
-        "hundred" => cluster(100, 5, &racks, &[("orders", 400, 3), ("payments", 600, 3)], some),
-        "hundred-three" => cluster(100, 3, &racks, &[("orders", 3, 3)], some),
+        "two-topics" => cluster(3, 3, &racks, &[("orders", 3, 3), ("payments", 3, 3)], clients),
+        "one" => scene(&[("orders", 3)], clients[0], clients[1]),
+        "five" => cluster(5, 5, &racks, &[("orders", 6, 3)], clients),
+        "ten" => cluster(10, 3, &racks, &[("orders", 12, 3)], clients),
+        "ten-three" => cluster(10, 3, &racks, &[("orders", 3, 3)], clients),
+        "matrix" => cluster(3, 3, &racks, &[("orders", 60, 3), ("payments", 40, 3)], clients),
+        "hundred" => cluster(100, 5, &racks, &[("orders", 400, 3), ("payments", 600, 3)], clients),
+        "hundred-three" => cluster(100, 3, &racks, &[("orders", 3, 3)], clients),
         "vast" => {
             let names: Vec<String> = (1..=100).map(|n| format!("topic-{n:03}")).collect();
             let topics: Vec<(&str, i32, usize)> = names.iter().map(|n| (n.as_str(), 100, 3)).collect();
-            cluster(100, 5, &racks, &topics, some)
+            cluster(100, 5, &racks, &topics, clients)
         }
         _ => return None,
     };
     if name != "two-faults" {
-        trouble(&mut scene, name);
+        add_faults(&mut scene, name);
     }
     let traffic = match name {
         "two-faults" => two_faults_traffic(&scene, now),
-        "hundred" => many(&scene, now, 300),
-        _ => many(&scene, now, 8),
+        "hundred" => sample_traffic(&scene, now, 300),
+        _ => sample_traffic(&scene, now, 8),
     };
     Some((scene, traffic, now))
 }
 
 /// Adds a few faults to the larger scenes, since a fully healthy one doesn't show much.
-fn trouble(scene: &mut Scene, name: &str) {
+fn add_faults(scene: &mut Scene, name: &str) {
     let at = SimTime(8_500_000);
     match name {
         "five" => down(scene, 4, Process::Crashed, at),
@@ -480,11 +480,11 @@ fn trouble(scene: &mut Scene, name: &str) {
 }
 
 /// Builds `count` messages between clients and brokers, and between brokers.
-fn many(scene: &Scene, now: u64, count: u64) -> Vec<PacketView> {
+fn sample_traffic(scene: &Scene, now: u64, count: u64) -> Vec<PacketView> {
     let producers: Vec<Arc<str>> = scene.producers.keys().cloned().collect();
     let consumers: Vec<Arc<str>> = scene.consumers.keys().cloned().collect();
-    let up = |id: &&i32| scene.broker_process(**id).is_up();
-    let brokers: Vec<String> = scene.brokers.keys().filter(up).map(|id| format!("broker {id}")).collect();
+    let is_up = |id: &&i32| scene.broker_process(**id).is_up();
+    let brokers: Vec<String> = scene.brokers.keys().filter(is_up).map(|id| format!("broker {id}")).collect();
     (0..count)
         .map(|n| {
             let broker = brokers[(n as usize * 7) % brokers.len()].as_str();
@@ -529,12 +529,12 @@ pub(crate) fn random_scene(rng: &mut crate::base::Rng) -> Scene {
         down(&mut scene, 1, Process::Crashed, SimTime(rng.below(9)));
         scene.links.insert((0, rng.below(3) as u32), LinkView { cut: true, latency: None });
     }
-    if let Some(of) = [0, c].get(rng.below(3) as usize) {
-        group(&mut scene, "g", &names[..*of]);
+    if let Some(member_count) = [0, c].get(rng.below(3) as usize) {
+        group(&mut scene, "g", &names[..*member_count]);
     }
     if rng.below(2) == 0 {
-        let law = super::LawView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
-        scene.laws.push(law);
+        let guarantee = super::GuaranteeView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
+        scene.laws.push(guarantee);
         let cut = CutView { at: SimTime(rng.below(5)), from: 1, to: 3, cells: vec![], lost: 0 };
         scene.cuts.insert((TopicPartition::new("t0", 0), 1), cut);
     }

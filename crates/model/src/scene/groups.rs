@@ -81,8 +81,8 @@ impl GroupState {
     /// Parses Kafka's name for a state.
     pub fn named(name: &str) -> Self {
         let classic = [Self::Empty, Self::PreparingRebalance, Self::CompletingRebalance, Self::Stable];
-        let mut all = classic.into_iter().chain([Self::Assigning, Self::Reconciling]);
-        all.find(|state| state.name() == name).unwrap_or_default()
+        let mut states = classic.into_iter().chain([Self::Assigning, Self::Reconciling]);
+        states.find(|state| state.name() == name).unwrap_or_default()
     }
 
     /// Returns whether a rebalance is in progress.
@@ -105,7 +105,7 @@ impl GroupView {
 
     /// Returns a partition's committed offset, if any.
     pub fn committed(&self, tp: &TopicPartition) -> Option<i64> {
-        self.committed.iter().find(|(of, _)| of == tp).map(|(_, offset)| *offset)
+        self.committed.iter().find(|(partition, _)| partition == tp).map(|(_, offset)| *offset)
     }
 
     /// Returns the member that a partition is assigned to.
@@ -144,22 +144,25 @@ impl Scene {
 
     /// Returns a consumer's partitions in order, each with its `AssignmentStatus`. A standalone consumer owns all of its
     /// partitions.
-    pub fn holdings(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> {
+    pub fn assignment_statuses(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> {
         let owned = |tp: &TopicPartition| (tp.clone(), AssignmentStatus::Owned);
         let Some(group) = consumer.group.as_ref().and_then(|id| self.groups.get(id)) else {
             return consumer.assigned.iter().map(owned).collect();
         };
         // Nothing counts as revoked until the group is loaded and has a new assignment.
-        let dealt = group.state == GroupState::Stable;
-        let given = self.member_of(consumer).filter(|_| dealt).map(|member| member.assigned.as_slice());
-        let holding = |tp: &TopicPartition| match given {
-            Some(given) if !given.contains(tp) => (tp.clone(), AssignmentStatus::Revoked),
+        let is_stable = group.state == GroupState::Stable;
+        let group_assignment = self.member_of(consumer).filter(|_| is_stable).map(|member| member.assigned.as_slice());
+        let with_status = |tp: &TopicPartition| match group_assignment {
+            Some(assigned) if !assigned.contains(tp) => (tp.clone(), AssignmentStatus::Revoked),
             _ => owned(tp),
         };
-        let mut all: Vec<(TopicPartition, AssignmentStatus)> = consumer.assigned.iter().map(holding).collect();
-        let next = given.unwrap_or_default().iter().filter(|tp| !consumer.assigned.contains(tp));
-        all.extend(next.map(|tp| (tp.clone(), AssignmentStatus::Assigned)));
-        all.order_by(|a, b| a.0.cmp(&b.0));
-        all
+        let mut statuses: Vec<(TopicPartition, AssignmentStatus)> = consumer.assigned.iter().map(with_status).collect();
+        let next = group_assignment.unwrap_or_default().iter().filter(|tp| !consumer.assigned.contains(tp));
+        statuses.extend(next.map(|tp| (tp.clone(), AssignmentStatus::Assigned)));
+        statuses.order_by(|a, b| a.0.cmp(&b.0));
+        statuses
     }
+
+    #[deprecated(note = "renamed to `assignment_statuses`")]
+    pub fn holdings(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> { self.assignment_statuses(consumer) }
 }

@@ -41,11 +41,11 @@ impl HostView {
         let clock = (self.skew_ms != 0).then(|| format!("clock {:+} ms", self.skew_ms));
         let disk = (self.slow_disk > 1).then(|| format!("disk ×{} slower", self.slow_disk));
         let cpu = (self.slow_cpu > 1).then(|| format!("CPU ×{} slower", self.slow_cpu));
-        let trouble = |dir: &DirInfo| match self.dirs.len() {
+        let describe_dir = |dir: &DirInfo| match self.dirs.len() {
             1 => Some(format!("disk {}", dir.trouble()?)),
             _ => Some(format!("disk {}: {}", dir.trouble()?, dir.path)),
         };
-        self.dirs.iter().map(trouble).chain([clock, disk, cpu]).flatten().collect()
+        self.dirs.iter().map(describe_dir).chain([clock, disk, cpu]).flatten().collect()
     }
 }
 

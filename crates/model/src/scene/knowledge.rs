@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// How many of the last sent or processed records the scene has.
-pub const HISTORY: usize = 24;
+pub const RECORD_HISTORY_LEN: usize = 24;
 
 /// A value that was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,15 +23,15 @@ pub struct ClientKnowledge {
     /// The cached leader of each partition of each topic, or -1. Empty while the client is down.
     pub leaders: Vec<(Arc<str>, Arc<[i32]>)>,
     /// A producer's last three records, oldest first. Unacknowledged records take precedence. Empty while the producer is down.
-    pub outbox: Vec<Outgoing>,
+    pub outbox: Vec<OutgoingRecord>,
     /// A consumer's group, even after the consumer has exited.
     pub group: Option<Arc<str>>,
     /// Whether a consumer uses `assign()`, so that it never joins its group.
     pub uses_assign: bool,
     /// The last three records that `poll` returned, oldest first.
-    pub polled: Vec<Handled>,
+    pub polled: Vec<ConsumedRecord>,
     /// The last records that the application processed, oldest first.
-    pub processed: Vec<Handled>,
+    pub processed: Vec<ConsumedRecord>,
     /// How many polled records the application has yet to process.
     pub backlog: u64,
     /// How many of those are queued for a worker thread.
@@ -71,7 +71,7 @@ pub struct ClientKnowledge {
 
 /// A record that was passed to a producer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outgoing {
+pub struct OutgoingRecord {
     /// Its key, as a label.
     pub key: Option<Arc<str>>,
     /// When the acknowledgment arrived.
@@ -80,7 +80,7 @@ pub struct Outgoing {
 
 /// A record that a consumer polled or processed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Handled {
+pub struct ConsumedRecord {
     pub partition: TopicPartition,
     pub offset: i64,
     /// When it was polled or processed.
@@ -113,11 +113,11 @@ pub struct ReplicaKnowledge {
 }
 
 /// A request that a broker has not responded to yet: the broker's host, the sender's host, and the kind of request.
-pub type HeldKey = (u32, u32, Held);
+pub type HeldRequestKey = (u32, u32, HeldRequestKind);
 
 /// The kinds of requests that a broker holds until it can respond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Held {
+pub enum HeldRequestKind {
     /// A fetch that is waiting for records.
     Fetch,
     /// A produce request that is waiting for the ISR.

@@ -15,21 +15,21 @@ mod groups;
 mod hosts;
 mod knowledge;
 mod packet;
-mod real;
+mod real_clients;
 mod registry;
 mod shares;
 mod signal;
 mod token;
 mod waits;
-mod words;
+mod status_text;
 mod zookeeper;
 
-pub(crate) use applications::describe;
+pub(crate) use applications::describe_process;
 pub use clients::{ConsumerView, ProducerView, TransactionStage, acks_label};
 pub use clusters::TwoClusters;
 pub use data::{
     Cell, CutView, Election, Health, PartitionView, ReassignmentStep, ReplicaKey, ReplicaStatus, ReplicaView,
-    SetConfig, TAIL, TopicView, TransactionPart, is_system_topic,
+    SetConfig, TAIL, TopicView, TransactionPart, is_internal_topic, is_system_topic,
 };
 pub use delta::{Delta, MapDelta};
 pub use details::{DETAILS_HOST, Readout, StageDetails};
@@ -39,16 +39,16 @@ pub use hosts::{
     RaftRole, Role,
 };
 pub use knowledge::{
-    Change, ClientKnowledge, HISTORY, Handled, Held, HeldKey, Outgoing, ReplicaKnowledge, TransactionView,
+    Change, ClientKnowledge, RECORD_HISTORY_LEN, ConsumedRecord, HeldRequestKind, HeldRequestKey, OutgoingRecord, ReplicaKnowledge, TransactionView,
 };
-pub use packet::{MessagePayload, PacketView, RIDERS, records_text};
-pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, has_real_clients, is_real, is_recording};
+pub use packet::{MessagePayload, PacketView, MAX_DRAWN_RECORDS, records_text};
+pub use real_clients::{FIRST_REAL_HOST, OUTSIDE, RATE_WINDOW_SECONDS, RealClient, has_real_clients, is_real_client, is_recording};
 pub use registry::{RegistryView, SubjectView, VersionView};
 pub use shares::{ShareRun, ShareState, ShareView};
-pub use signal::{Channel, Part, Signal, TRAIN};
-pub use token::{Shape, Token, key_label, own_text};
+pub use signal::{Channel, PartitionSignal, Signal, MAX_DRAWN_BATCH_RECORDS};
+pub use token::{Shape, Token, key_label, user_value_label};
 pub use waits::{Wait, WaitKind, waits};
-pub use words::{Tone, partition_words, replica_sentence, replica_word, replica_words};
+pub use status_text::{Tone, partition_words, replica_sentence, replica_word, replica_words};
 pub use zookeeper::{
     BROKERS_ZNODE, CONTROLLER_ZNODE, EnsembleView, Race, ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole,
     ZooKeeperView, is_recent,
@@ -94,7 +94,7 @@ pub struct Scene {
     /// Application processes by host.
     pub processes: SortedMap<u32, crate::base::reports::ProcessReport>,
     /// The guarantees being checked.
-    pub laws: Vec<LawView>,
+    pub laws: Vec<GuaranteeView>,
     /// Every loss of acknowledged records so far, oldest first.
     pub losses: Vec<Loss>,
     /// What each client knows, by host.
@@ -102,7 +102,7 @@ pub struct Scene {
     /// What each replica knows.
     pub beliefs: SortedMap<ReplicaKey, ReplicaKnowledge>,
     /// The requests that brokers are holding, with when the oldest one arrives or arrived.
-    pub held: SortedMap<HeldKey, crate::base::SimTime>,
+    pub held: SortedMap<HeldRequestKey, crate::base::SimTime>,
     /// Transactions by transactional ID.
     pub transactions: SortedMap<Arc<str>, TransactionView>,
     /// The listeners of each broker that configures its own: each one's name and advertised address.
@@ -117,7 +117,7 @@ pub struct Scene {
 
 /// A guarantee and its status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LawView {
+pub struct GuaranteeView {
     /// Its short name, such as `acked-lost`.
     pub name: String,
     /// A description of the guarantee.
@@ -152,18 +152,18 @@ impl Scene {
     pub fn copied(&self, tp: &TopicPartition, broker: i32) -> Option<i64> {
         let view = self.partitions.get(tp).filter(|view| view.adding.contains(&broker))?;
         let (_, leader) = self.leader_replica(tp)?;
-        let all = leader.leo - leader.start;
-        let own = self.replicas.get(&(tp.clone(), broker)).map_or(0, |replica| replica.leo - leader.start);
-        if all == 0 || view.isr.contains(&broker) { Some(100) } else { Some((own.clamp(0, all) * 100) / all) }
+        let leader_size = leader.leo - leader.start;
+        let copied = self.replicas.get(&(tp.clone(), broker)).map_or(0, |replica| replica.leo - leader.start);
+        if leader_size == 0 || view.isr.contains(&broker) { Some(100) } else { Some((copied.clamp(0, leader_size) * 100) / leader_size) }
     }
 
     /// Returns the last user-written value that a consumer read, as long as the record is still in its partition's
     /// tail.
     pub fn text_read(&self, consumer: &ConsumerView) -> Option<Arc<str>> {
-        let read = consumer.positions.iter().zip(&consumer.begun).filter_map(|((tp, end), begun)| {
+        let read = consumer.positions.iter().zip(&consumer.begun).filter_map(|((tp, end), start)| {
             let (_, log) = self.leader_replica(tp)?;
-            let is_passed = |cell: &Cell| consumer.read_committed && cell.transaction == Some(TransactionPart::Aborted);
-            let is_read = |cell: &&Cell| (*begun..*end).contains(&cell.offset) && !is_passed(cell);
+            let is_skipped = |cell: &Cell| consumer.read_committed && cell.transaction == Some(TransactionPart::Aborted);
+            let is_read = |cell: &&Cell| (*start..*end).contains(&cell.offset) && !is_skipped(cell);
             let cell = log.tail.iter().rev().filter(|cell| cell.text.is_some()).find(is_read)?;
             Some((log.leo - cell.offset, cell.text.clone()?))
         });
@@ -178,7 +178,7 @@ impl Scene {
     pub fn tools(&self) -> impl Iterator<Item = (u32, &HostView)> {
         self.hosts
             .iter()
-            .filter(|(id, h)| h.role == Role::Tool && h.process.is_up() && !is_real(**id))
+            .filter(|(id, h)| h.role == Role::Tool && h.process.is_up() && !is_real_client(**id))
             .map(|(id, h)| (*id, h))
     }
 
@@ -189,10 +189,10 @@ impl Scene {
     }
 
     /// Returns whether a broker is running but not in service yet. Until it is, it doesn't accept connections.
-    pub fn starts(&self, broker: i32) -> bool {
+    pub fn is_starting(&self, broker: i32) -> bool {
         let phase = self.brokers.get(&broker).map(|view| view.phase);
-        let starts = matches!(phase, Some(BrokerPhase::Starting | BrokerPhase::Recovery));
-        starts && self.broker_process(broker) == Process::Running
+        let is_starting = matches!(phase, Some(BrokerPhase::Starting | BrokerPhase::Recovery));
+        is_starting && self.broker_process(broker) == Process::Running
     }
 
     /// Returns the state of a controller's process.
@@ -202,20 +202,20 @@ impl Scene {
     }
 
     /// Returns whether a leader from an unclean election is missing records that another replica has.
-    pub fn leads_with_old_copy(&self, tp: &TopicPartition) -> bool {
+    pub fn has_stale_leader(&self, tp: &TopicPartition) -> bool {
         let end = |id: i32| self.replicas.get(&(tp.clone(), id)).map_or(0, |replica| replica.leo);
-        let is_old = |view: &PartitionView| {
+        let is_stale = |view: &PartitionView| {
             view.leader.is_some_and(|leader| view.replicas.iter().any(|id| end(*id) > end(leader)))
         };
-        self.partitions.get(tp).is_some_and(|view| view.recovering && is_old(view))
+        self.partitions.get(tp).is_some_and(|view| view.recovering && is_stale(view))
     }
 
     /// Returns the faults between two hosts in both directions combined. The link is cut if either direction is, and it
     /// has the higher latency.
     pub fn link(&self, a: u32, b: u32) -> LinkView {
-        let way = |from, to| self.links.get(&(from, to)).copied().unwrap_or_default();
-        let (there, back) = (way(a, b), way(b, a));
-        LinkView { cut: there.cut || back.cut, latency: there.latency.max(back.latency) }
+        let one_way = |from, to| self.links.get(&(from, to)).copied().unwrap_or_default();
+        let (forward, backward) = (one_way(a, b), one_way(b, a));
+        LinkView { cut: forward.cut || backward.cut, latency: forward.latency.max(backward.latency) }
     }
 
     /// Returns the link between two brokers. See [`Scene::link`].
@@ -245,15 +245,24 @@ impl Scene {
     }
 
     /// Returns a replica's role and status, including its lag behind the leader.
-    pub fn standing(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus {
+    pub fn replica_status(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus {
         let Some(partition) = self.partitions.get(tp) else {
             return ReplicaStatus::Offline { in_elr: false, behind: 0 };
         };
         let replica = self.replicas.get(&(tp.clone(), broker));
-        let leader = self.leader_replica(tp).map(|(_, r)| r.known_end());
+        let leader_end = self.leader_replica(tp).map(|(_, r)| r.known_end());
         // The metadata may still list a starting broker as the leader, but it isn't reachable yet.
-        let waits = partition.leader == Some(broker) && self.starts(broker);
-        let process = if waits { Process::Stopped } else { self.broker_process(broker) };
-        partition.standing(broker, process, replica, leader)
+        let is_leader_starting = partition.leader == Some(broker) && self.is_starting(broker);
+        let process = if is_leader_starting { Process::Stopped } else { self.broker_process(broker) };
+        partition.replica_status(broker, process, replica, leader_end)
     }
+
+    #[deprecated(note = "renamed to `is_starting`")]
+    pub fn starts(&self, broker: i32) -> bool { self.is_starting(broker) }
+
+    #[deprecated(note = "renamed to `has_stale_leader`")]
+    pub fn leads_with_old_copy(&self, tp: &TopicPartition) -> bool { self.has_stale_leader(tp) }
+
+    #[deprecated(note = "renamed to `replica_status`")]
+    pub fn standing(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus { self.replica_status(tp, broker) }
 }

@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The number of records drawn on an envelope. The rest appear as a count.
-pub const RIDERS: usize = 3;
+pub const MAX_DRAWN_RECORDS: usize = 3;
 
 /// The maximum number of characters of a request's path to show on its envelope.
-const LONGEST_LABEL: usize = 32;
+const MAX_LABEL_LEN: usize = 32;
 
 /// The APIs that a node calls on a controller in its role as a broker.
-const OF_BROKERS: [&str; 6] = [
+const BROKER_TO_CONTROLLER_APIS: [&str; 6] = [
     "BrokerHeartbeat",
     "BrokerRegistration",
     "AlterPartition",
@@ -26,7 +26,7 @@ const OF_BROKERS: [&str; 6] = [
 ];
 
 /// The APIs that group members call on coordinators.
-const OF_GROUPS: [&str; 8] = [
+const GROUP_APIS: [&str; 8] = [
     "FindCoordinator",
     "JoinGroup",
     "SyncGroup",
@@ -38,10 +38,10 @@ const OF_GROUPS: [&str; 8] = [
 ];
 
 /// The messages that ZooKeeper servers use to replicate a client's write.
-const BROADCAST: [&str; 4] = ["request", "proposal", "ack", "commit"];
+const ZOOKEEPER_BROADCAST_MESSAGES: [&str; 4] = ["request", "proposal", "ack", "commit"];
 
 /// Error codes that are a normal part of a rebalance. They tell a member what to do next and aren't rejections.
-const SIGNALS: [&str; 2] = ["REBALANCE_IN_PROGRESS", "MEMBER_ID_REQUIRED"];
+const REBALANCE_SIGNALS: [&str; 2] = ["REBALANCE_IN_PROGRESS", "MEMBER_ID_REQUIRED"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PacketView {
@@ -75,7 +75,7 @@ pub struct PacketView {
     /// The conversation that it belongs to.
     pub channel: super::Channel,
     /// What it says about each of its first twelve partitions.
-    pub parts: Vec<super::Part>,
+    pub parts: Vec<super::PartitionSignal>,
 }
 
 /// The part of a message's payload that the stage shows.
@@ -85,7 +85,7 @@ pub enum MessagePayload {
     Data {
         /// The partitions in the message, in order.
         partitions: Vec<TopicPartition>,
-        /// The keys of the first [`RIDERS`] records.
+        /// The keys of the first [`MAX_DRAWN_RECORDS`] records.
         riders: Vec<Option<Arc<str>>>,
         /// The first value that the user wrote.
         text: Option<Arc<str>>,
@@ -137,14 +137,14 @@ impl PacketView {
                 _ => Station::Client(host),
             })
         };
-        let of_broker = OF_BROKERS.contains(&&*self.api);
-        let (asks, answers) = if self.response { (self.to, self.from) } else { (self.from, self.to) };
-        let (asks, answers) = (station(asks, self.metadata && !of_broker)?, station(answers, self.metadata)?);
-        Some(if self.response { (answers, asks) } else { (asks, answers) })
+        let is_broker_api = BROKER_TO_CONTROLLER_APIS.contains(&&*self.api);
+        let (client_host, server_host) = if self.response { (self.to, self.from) } else { (self.from, self.to) };
+        let (client, server) = (station(client_host, self.metadata && !is_broker_api)?, station(server_host, self.metadata)?);
+        Some(if self.response { (server, client) } else { (client, server) })
     }
 
     /// Returns the first partition in the message.
-    pub fn about(&self) -> Option<&TopicPartition> {
+    pub fn first_partition(&self) -> Option<&TopicPartition> {
         match &self.cargo {
             MessagePayload::Data { partitions, .. } | MessagePayload::Ack { partitions, .. } => partitions.first(),
             MessagePayload::Metadata | MessagePayload::Words { .. } => None,
@@ -154,25 +154,25 @@ impl PacketView {
     /// Returns whether this is background traffic: a heartbeat, a ping, an empty follower or metadata fetch, or a
     /// message that ZooKeeper servers exchange to agree on a write.
     pub fn is_idle(&self) -> bool {
-        let empty = matches!(
+        let is_empty = matches!(
             self.cargo,
             MessagePayload::Data { records: 0, .. } | MessagePayload::Metadata | MessagePayload::Words { .. }
         );
-        let between_servers = self.metadata || self.replication;
-        let beats = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat" | "ping" | "quorum ping");
-        let repeats = self.is_zookeeper() && BROADCAST.contains(&&*self.api);
-        self.error.is_none() && empty && ((&*self.api == "Fetch" && between_servers) || beats || repeats)
+        let is_between_servers = self.metadata || self.replication;
+        let is_heartbeat = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat" | "ping" | "quorum ping");
+        let is_broadcast = self.is_zookeeper() && ZOOKEEPER_BROADCAST_MESSAGES.contains(&&*self.api);
+        self.error.is_none() && is_empty && ((&*self.api == "Fetch" && is_between_servers) || is_heartbeat || is_broadcast)
     }
 
     /// Returns whether it carries records to a log or a consumer, or acknowledges a write.
-    pub fn is_of_records(&self) -> bool {
+    pub fn is_record_traffic(&self) -> bool {
         !self.replication
             && matches!(self.cargo, MessagePayload::Data { records: 1.., .. } | MessagePayload::Ack { .. })
     }
 
     /// Returns whether it's between a group member and its coordinator.
-    pub fn is_of_group(&self) -> bool {
-        OF_GROUPS.contains(&&*self.api)
+    pub fn is_group_traffic(&self) -> bool {
+        GROUP_APIS.contains(&&*self.api)
     }
 
     /// Returns whether it's HTTP, which has no API versions or correlation IDs.
@@ -185,9 +185,9 @@ impl PacketView {
         self.version == crate::base::names::ZOOKEEPER_API
     }
 
-    /// Returns whether it carries an error other than the `SIGNALS`.
-    pub fn is_refusal(&self) -> bool {
-        self.error.as_ref().is_some_and(|error| !SIGNALS.contains(&error.as_str()))
+    /// Returns whether it carries an error other than the `REBALANCE_SIGNALS`.
+    pub fn is_rejection(&self) -> bool {
+        self.error.as_ref().is_some_and(|error| !REBALANCE_SIGNALS.contains(&error.as_str()))
     }
 
     /// Returns the text on its envelope: the API, the coordinator's signal, or the value that the user sent.
@@ -198,7 +198,7 @@ impl PacketView {
             _ => match &self.cargo {
                 MessagePayload::Data { text: Some(text), .. } => format!("“{text}”").into(),
                 MessagePayload::Words { label, .. } => (&**label).into(),
-                _ => match self.api.char_indices().nth(LONGEST_LABEL) {
+                _ => match self.api.char_indices().nth(MAX_LABEL_LEN) {
                     Some((end, _)) => format!("{}…", &self.api[..end]).into(),
                     None => (&*self.api).into(),
                 },
@@ -209,15 +209,15 @@ impl PacketView {
     /// Returns a short description of its payload, such as `2 records for orders-0`.
     pub fn summary(&self) -> String {
         if let Some(error) = self.error.as_ref().filter(|_| !self.is_zookeeper()) {
-            return if self.is_refusal() { format!("rejected: {error}") } else { error.clone() };
+            return if self.is_rejection() { format!("rejected: {error}") } else { error.clone() };
         }
         match &self.cargo {
             MessagePayload::Data { records: 0, .. } if self.response => "no new records".into(),
-            MessagePayload::Data { records: 0, partitions, .. } => format!("fetching {}", names(partitions)),
+            MessagePayload::Data { records: 0, partitions, .. } => format!("fetching {}", format_partitions(partitions)),
             MessagePayload::Data { records, partitions, .. } => {
-                format!("{} {} {}", records_text(u64::from(*records)), self.preposition(), names(partitions))
+                format!("{} {} {}", records_text(u64::from(*records)), self.preposition(), format_partitions(partitions))
             }
-            MessagePayload::Ack { acks, partitions } => format!("acks={} for {}", acks_label(*acks), names(partitions)),
+            MessagePayload::Ack { acks, partitions } => format!("acks={} for {}", acks_label(*acks), format_partitions(partitions)),
             MessagePayload::Words { summary, .. } => summary.to_string(),
             MessagePayload::Metadata => String::new(),
         }
@@ -231,6 +231,18 @@ impl PacketView {
     fn preposition(&self) -> &'static str {
         if self.response { "from" } else { "for" }
     }
+
+    #[deprecated(note = "renamed to `first_partition`")]
+    pub fn about(&self) -> Option<&TopicPartition> { self.first_partition() }
+
+    #[deprecated(note = "renamed to `is_record_traffic`")]
+    pub fn is_of_records(&self) -> bool { self.is_record_traffic() }
+
+    #[deprecated(note = "renamed to `is_group_traffic`")]
+    pub fn is_of_group(&self) -> bool { self.is_group_traffic() }
+
+    #[deprecated(note = "renamed to `is_rejection`")]
+    pub fn is_refusal(&self) -> bool { self.is_rejection() }
 }
 
 /// Formats a record count, such as `1 record` or `2 records`.
@@ -238,12 +250,12 @@ pub fn records_text(n: u64) -> String {
     if n == 1 { "1 record".into() } else { format!("{n} records") }
 }
 
-fn names(partitions: &[TopicPartition]) -> String {
+fn format_partitions(partitions: &[TopicPartition]) -> String {
     match partitions {
         [] => "nothing".into(),
-        [one] => one.to_string(),
-        [one, rest @ ..] if rest.len() < 3 => rest.iter().fold(one.to_string(), |text, tp| format!("{text}, {tp}")),
-        [one, rest @ ..] => format!("{one} and {} more", rest.len()),
+        [only] => only.to_string(),
+        [first, rest @ ..] if rest.len() < 3 => rest.iter().fold(first.to_string(), |text, tp| format!("{text}, {tp}")),
+        [first, rest @ ..] => format!("{first} and {} more", rest.len()),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The scene's view of the schema registry.
 
-use super::words::Tone;
+use super::status_text::Tone;
 use crate::inspector::{Sheet, Table};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// How many records of a batch are drawn. The rest become a count.
-pub const TRAIN: usize = 6;
+pub const MAX_DRAWN_BATCH_RECORDS: usize = 6;
 
 /// The meaning of a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -85,12 +85,12 @@ pub enum Channel {
 
 /// What a message says about one partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Part {
+pub struct PartitionSignal {
     /// The partition, named as in the scene.
     pub partition: TopicPartition,
     /// An offset or a broker ID, depending on the [`Signal`].
     pub value: i64,
-    /// The keys of the first [`TRAIN`] records, as labels.
+    /// The keys of the first [`MAX_DRAWN_BATCH_RECORDS`] records, as labels.
     pub keys: Vec<Option<Arc<str>>>,
     /// The number of records.
     pub records: u32,
@@ -100,7 +100,7 @@ pub struct Part {
     pub markers: Vec<(usize, bool)>,
 }
 
-impl Part {
+impl PartitionSignal {
     /// Creates a part without records.
     pub fn new(partition: TopicPartition, value: i64) -> Self {
         Self { partition, value, keys: Vec::new(), records: 0, sequence: None, markers: Vec::new() }

@@ -93,46 +93,46 @@ pub enum WaitKind {
 }
 
 /// Something that normally takes a few hops counts as a wait after this long.
-const LONG: SimDuration = SimDuration::from_millis(250);
+const MIN_WAIT: SimDuration = SimDuration::from_millis(250);
 
 /// A heartbeat counts as missed once it's this late. During fast-forward, the scene can be up to a quarter of a second
 /// old.
-const MISSED: SimDuration = SimDuration::from_millis(500);
+const HEARTBEAT_GRACE: SimDuration = SimDuration::from_millis(500);
 
 /// A caught-up follower fetches twice a second (`replica.fetch.wait.max.ms`), so it only counts as late after this
 /// long.
-const LATE_FETCH: SimDuration = SimDuration::from_secs(1);
+const LATE_FETCH_THRESHOLD: SimDuration = SimDuration::from_secs(1);
 
 /// Returns every wait at `now`, most important first.
 pub fn waits(scene: &Scene, now: SimTime) -> Vec<Wait> {
-    let mut all: Vec<Wait> = Vec::new();
-    all.extend(election(scene));
-    all.extend(zookeeper(scene));
-    all.extend(scene.brokers.iter().filter_map(|(id, view)| broker(scene, *id, view, now)));
-    all.extend(scene.groups.iter().flat_map(|(id, group)| members(scene, id, group, now)));
-    all.extend(scene.groups.iter().filter_map(|(id, group)| rebalance(id, group)));
-    all.extend(scene.consumers.iter().filter_map(|(name, view)| not_polling(name, view)));
-    all.extend(scene.producers.iter().filter_map(|(name, view)| acknowledgement(name, view, now)));
-    partitions(scene, now, &mut all);
+    let mut waits: Vec<Wait> = Vec::new();
+    waits.extend(election_wait(scene));
+    waits.extend(zookeeper_wait(scene));
+    waits.extend(scene.brokers.iter().filter_map(|(id, view)| broker_wait(scene, *id, view, now)));
+    waits.extend(scene.groups.iter().flat_map(|(id, group)| member_waits(scene, id, group, now)));
+    waits.extend(scene.groups.iter().filter_map(|(id, group)| rebalance_wait(id, group)));
+    waits.extend(scene.consumers.iter().filter_map(|(name, view)| poll_wait(name, view)));
+    waits.extend(scene.producers.iter().filter_map(|(name, view)| ack_wait(name, view, now)));
+    add_partition_waits(scene, now, &mut waits);
     let tool = |(host, view): (u32, &super::hosts::HostView)| {
-        Wait::open(WaitKind::Tool { name: view.name.clone(), host }, view.since)
+        Wait::without_timeout(WaitKind::Tool { name: view.name.clone(), host }, view.since)
     };
-    all.extend(scene.tools().map(tool));
-    all.order_by(|a, b| a.kind.cmp(&b.kind));
-    all
+    waits.extend(scene.tools().map(tool));
+    waits.order_by(|a, b| a.kind.cmp(&b.kind));
+    waits
 }
 
 impl Wait {
     /// Creates a wait for a pause in a script.
     pub(crate) fn pause(since: SimTime, until: SimTime) -> Self {
-        Self { until: Some(until), ..Self::open(WaitKind::Pause, since) }
+        Self { until: Some(until), ..Self::without_timeout(WaitKind::Pause, since) }
     }
 
-    fn open(kind: WaitKind, since: SimTime) -> Self {
+    fn without_timeout(kind: WaitKind, since: SimTime) -> Self {
         Self { kind, since, until: None, setting: None, overdue: false }
     }
 
-    fn within(kind: WaitKind, countdown: Countdown, setting: &'static str) -> Self {
+    fn with_timeout(kind: WaitKind, countdown: Countdown, setting: &'static str) -> Self {
         let Countdown { since, until } = countdown;
         Self { kind, since, until: Some(until), setting: Some(setting), overdue: false }
     }
@@ -145,68 +145,68 @@ impl Wait {
     }
 }
 
-fn election(scene: &Scene) -> Option<Wait> {
+fn election_wait(scene: &Scene) -> Option<Wait> {
     // A cluster that's down isn't waiting for an election.
     let is_awaited = |id: &&i32| scene.clusters.is_none() || scene.controller_process(**id).is_up();
     let leaderless = |id: &i32| Some((scene.side_of_node(*id), scene.quorum_of(*id).leaderless_since?));
     let (side, since) = scene.controllers.keys().filter(is_awaited).find_map(leaderless)?;
-    let up = scene
+    let running = scene
         .controllers
         .iter()
         .filter(|(id, _)| scene.side_of_node(**id) == side)
         .filter(|(id, _)| scene.controller_process(**id) == Process::Running);
-    let next = up.filter_map(|(id, view)| Some((view.patience?, *id))).min();
+    let next = running.filter_map(|(id, view)| Some((view.patience?, *id))).min();
     let kind = WaitKind::Election { next: next.map(|(_, id)| id) };
     Some(match next {
-        Some((until, _)) => Wait::within(kind, Countdown { since, until }, "controller.quorum.fetch.timeout.ms"),
-        None => Wait::open(kind, since),
+        Some((until, _)) => Wait::with_timeout(kind, Countdown { since, until }, "controller.quorum.fetch.timeout.ms"),
+        None => Wait::without_timeout(kind, since),
     })
 }
 
 /// Returns the first unmet step in ZooKeeper mode: an ensemble leader, then a controller, then the controller's
 /// failover. Each needs the one before it.
-fn zookeeper(scene: &Scene) -> Option<Wait> {
+fn zookeeper_wait(scene: &Scene) -> Option<Wait> {
     let ensemble = scene.ensemble.as_ref()?;
     if let Some(since) = ensemble.leaderless_since {
-        return Some(Wait::open(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since));
+        return Some(Wait::without_timeout(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since));
     }
     let Some(controller) = ensemble.controller else {
-        let races =
+        let has_candidates =
             scene.brokers.iter().any(|(id, view)| !view.fenced && scene.broker_process(*id) == Process::Running);
-        return ensemble.writes.last().filter(|_| races).map(|write| Wait::open(WaitKind::Race, write.at));
+        return ensemble.writes.last().filter(|_| has_candidates).map(|write| Wait::without_timeout(WaitKind::Race, write.at));
     };
     // A new controller first removes a dead broker's leadership, and elects a replacement in a second step.
     let can_lead = |id: &i32| scene.brokers.get(id).is_some_and(|view| !view.fenced);
-    let is_unsettled = |it: &PartitionView, id: i32| match it.leader {
-        Some(_) => it.isr.contains(&id),
-        None => it.replicas.contains(&id) && it.isr.iter().any(can_lead),
+    let needs_failover = |partition: &PartitionView, id: i32| match partition.leader {
+        Some(_) => partition.isr.contains(&id),
+        None => partition.replicas.contains(&id) && partition.isr.iter().any(can_lead),
     };
-    let is_counted_on = |id: i32| scene.partitions.values().any(|it| is_unsettled(it, id));
-    let (broker, view) = scene.brokers.iter().find(|(id, view)| view.fenced && is_counted_on(**id))?;
-    let acts = scene.broker_process(controller) == Process::Running;
-    acts.then(|| Wait::open(WaitKind::Failover { broker: *broker }, view.fenced_since))
+    let has_pending_failover = |id: i32| scene.partitions.values().any(|it| needs_failover(it, id));
+    let (broker, view) = scene.brokers.iter().find(|(id, view)| view.fenced && has_pending_failover(**id))?;
+    let is_controller_running = scene.broker_process(controller) == Process::Running;
+    is_controller_running.then(|| Wait::without_timeout(WaitKind::Failover { broker: *broker }, view.fenced_since))
 }
 
-fn broker(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wait> {
+fn broker_wait(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wait> {
     let host = scene.hosts.get(&view.host)?;
     // A broker that lost its znode isn't starting. It keeps running as before.
-    let starts =
+    let is_starting =
         view.fenced && scene.ensemble.is_none() || matches!(view.phase, BrokerPhase::Starting | BrokerPhase::Recovery);
     match host.process {
         Process::Running if view.phase == BrokerPhase::Stopping => {
-            return Some(Wait::open(WaitKind::BrokerStopping { broker: id }, host.since));
+            return Some(Wait::without_timeout(WaitKind::BrokerStopping { broker: id }, host.since));
         }
-        Process::Running if starts => return Some(Wait::open(WaitKind::BrokerStarting { broker: id }, host.since)),
+        Process::Running if is_starting => return Some(Wait::without_timeout(WaitKind::BrokerStarting { broker: id }, host.since)),
         _ => {}
     }
     let session = view.session.filter(|_| !view.fenced)?;
-    let overdue = now > session.since + view.heartbeat + MISSED;
+    let overdue = now > session.since + view.heartbeat + HEARTBEAT_GRACE;
     let setting = if scene.ensemble.is_some() { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
-    let wait = Wait::within(WaitKind::BrokerSilent { broker: id }, session, setting);
+    let wait = Wait::with_timeout(WaitKind::BrokerSilent { broker: id }, session, setting);
     (overdue || host.process != Process::Running).then_some(Wait { overdue, ..wait })
 }
 
-fn members<'a>(
+fn member_waits<'a>(
     scene: &'a Scene,
     id: &'a Arc<str>,
     group: &'a GroupView,
@@ -218,16 +218,16 @@ fn members<'a>(
         // An external client's heartbeat interval is unknown. Kafka recommends three heartbeats per session timeout.
         let interval = consumer.filter(|_| !group.is_share()).map(|consumer| consumer.heartbeat);
         let interval = interval.unwrap_or(SimDuration(session.span().0 / 3));
-        let overdue = now > session.since + interval + MISSED;
+        let overdue = now > session.since + interval + HEARTBEAT_GRACE;
         let kind = WaitKind::MemberSilent { group: id.clone(), member: member.client.clone() };
         let setting = if group.is_share() { "group.share.session.timeout.ms" } else { "session.timeout.ms" };
-        let wait = Wait::within(kind, session, setting);
-        (overdue || is_silent(scene, member)).then_some(Wait { overdue, ..wait })
+        let wait = Wait::with_timeout(kind, session, setting);
+        (overdue || is_member_down(scene, member)).then_some(Wait { overdue, ..wait })
     })
 }
 
 /// Returns whether a member is a simulated consumer that's no longer running.
-fn is_silent(scene: &Scene, member: &MemberInfo) -> bool {
+fn is_member_down(scene: &Scene, member: &MemberInfo) -> bool {
     if let Some((_, consumer)) = scene.consumer_of(member) {
         return scene.hosts.get(&consumer.host).is_some_and(|host| host.process != Process::Running);
     }
@@ -235,60 +235,60 @@ fn is_silent(scene: &Scene, member: &MemberInfo) -> bool {
     named.next_back().is_some_and(|host| !host.process.is_up())
 }
 
-fn rebalance(id: &Arc<str>, group: &GroupView) -> Option<Wait> {
+fn rebalance_wait(id: &Arc<str>, group: &GroupView) -> Option<Wait> {
     let countdown = group.rebalance.filter(|_| group.state.rebalances())?;
-    let joins = group.state == GroupState::PreparingRebalance;
-    let missing = |member: &&MemberInfo| if joins { !member.awaits_join } else { !member.awaits_sync };
+    let is_joining = group.state == GroupState::PreparingRebalance;
+    let is_missing = |member: &&MemberInfo| if is_joining { !member.awaits_join } else { !member.awaits_sync };
     let missing = match group.gathers {
         true => Vec::new(),
-        false => group.members.iter().filter(missing).map(|member| member.client.clone()).collect(),
+        false => group.members.iter().filter(is_missing).map(|member| member.client.clone()).collect(),
     };
     let setting = if group.gathers { "group.initial.rebalance.delay.ms" } else { "max.poll.interval.ms" };
-    Some(Wait::within(WaitKind::Rebalance { group: id.clone(), missing }, countdown, setting))
+    Some(Wait::with_timeout(WaitKind::Rebalance { group: id.clone(), missing }, countdown, setting))
 }
 
-fn not_polling(name: &Arc<str>, view: &ConsumerView) -> Option<Wait> {
+fn poll_wait(name: &Arc<str>, view: &ConsumerView) -> Option<Wait> {
     let kind = WaitKind::NotPolling { group: view.group.clone()?, consumer: name.clone() };
-    Some(Wait::within(kind, view.overworked?, "max.poll.interval.ms"))
+    Some(Wait::with_timeout(kind, view.overworked?, "max.poll.interval.ms"))
 }
 
-fn acknowledgement(name: &Arc<str>, view: &ProducerView, now: SimTime) -> Option<Wait> {
-    let (partition, countdown) = view.oldest.clone().filter(|(_, countdown)| now > countdown.since + LONG)?;
+fn ack_wait(name: &Arc<str>, view: &ProducerView, now: SimTime) -> Option<Wait> {
+    let (partition, countdown) = view.oldest.clone().filter(|(_, countdown)| now > countdown.since + MIN_WAIT)?;
     let kind = WaitKind::AwaitingAck { producer: name.clone(), partition };
-    Some(Wait::within(kind, countdown, "delivery.timeout.ms"))
+    Some(Wait::with_timeout(kind, countdown, "delivery.timeout.ms"))
 }
 
 /// Adds the waits for missing leaders and for followers that need to catch up.
-fn partitions(scene: &Scene, now: SimTime, all: &mut Vec<Wait>) {
-    let runs = |id: i32| {
-        let stops = scene.brokers.get(&id).is_some_and(|broker| broker.phase == BrokerPhase::Stopping);
-        scene.broker_process(id) == Process::Running && !stops
+fn add_partition_waits(scene: &Scene, now: SimTime, waits: &mut Vec<Wait>) {
+    let is_running = |id: i32| {
+        let is_stopping = scene.brokers.get(&id).is_some_and(|broker| broker.phase == BrokerPhase::Stopping);
+        scene.broker_process(id) == Process::Running && !is_stopping
     };
-    let lacks = |tp: &TopicPartition, broker: i32| {
+    let is_behind = |tp: &TopicPartition, broker: i32| {
         let end = scene.leader_replica(tp).map_or(0, |(_, replica)| replica.leo);
-        runs(broker) && scene.replicas.get(&(tp.clone(), broker)).is_some_and(|replica| replica.leo < end)
+        is_running(broker) && scene.replicas.get(&(tp.clone(), broker)).is_some_and(|replica| replica.leo < end)
     };
     for (tp, view) in &scene.partitions {
         if view.leader.is_none() {
             let candidates = view.isr.iter().chain(&view.elr).copied().collect();
             let since = view.election.map_or(SimTime::ZERO, |election| election.at);
-            all.push(Wait::open(WaitKind::NoLeader { partition: tp.clone(), candidates }, since));
-        } else if view.isr.len() < view.copies() {
+            waits.push(Wait::without_timeout(WaitKind::NoLeader { partition: tp.clone(), candidates }, since));
+        } else if view.isr.len() < view.replication_factor() {
             // A replica that's stalled or can't reach the leader isn't catching up.
-            let reaches = |id: i32| view.leader.is_some_and(|leader| !scene.broker_link(leader, id).cut);
-            let is_out = |id: &&i32| !view.isr.contains(id) && !view.adding.contains(id);
-            let fetches = |id: &&i32| scene.beliefs.get(&(tp.clone(), **id)).is_none_or(|replica| !replica.is_stalled);
-            let lagging = view.replicas.iter().filter(is_out).filter(fetches).filter(|id| runs(**id) && reaches(**id));
+            let can_reach_leader = |id: i32| view.leader.is_some_and(|leader| !scene.broker_link(leader, id).cut);
+            let is_out_of_sync = |id: &&i32| !view.isr.contains(id) && !view.adding.contains(id);
+            let is_fetching = |id: &&i32| scene.beliefs.get(&(tp.clone(), **id)).is_none_or(|replica| !replica.is_stalled);
+            let lagging = view.replicas.iter().filter(is_out_of_sync).filter(is_fetching).filter(|id| is_running(**id) && can_reach_leader(**id));
             for broker in lagging {
                 let since = scene.brokers.get(broker).map_or(SimTime::ZERO, |broker| broker.fenced_since);
-                all.push(Wait::open(WaitKind::CatchingUp { partition: tp.clone(), broker: *broker }, since));
+                waits.push(Wait::without_timeout(WaitKind::CatchingUp { partition: tp.clone(), broker: *broker }, since));
             }
         }
     }
     for ((tp, broker), replica) in &scene.replicas {
-        if let Some(behind) = replica.behind.filter(|behind| now > behind.since + LATE_FETCH && lacks(tp, *broker)) {
+        if let Some(behind) = replica.behind.filter(|behind| now > behind.since + LATE_FETCH_THRESHOLD && is_behind(tp, *broker)) {
             let kind = WaitKind::ReplicaBehind { partition: tp.clone(), broker: *broker };
-            all.push(Wait::within(kind, behind, "replica.lag.time.max.ms"));
+            waits.push(Wait::with_timeout(kind, behind, "replica.lag.time.max.ms"));
         }
     }
 }

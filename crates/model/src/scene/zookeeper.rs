@@ -17,7 +17,7 @@ pub const CONTROLLER_ZNODE: &str = "/controller";
 pub const BROKERS_ZNODE: &str = "/brokers/ids";
 
 /// How long a write or a race is shown as new.
-const RECENT: SimDuration = SimDuration::from_secs(4);
+const RECENT_WINDOW: SimDuration = SimDuration::from_secs(4);
 
 /// The ZooKeeper ensemble.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,7 +123,7 @@ pub struct Race {
 
 /// Returns whether `at` is shortly before `now`, which is in microseconds.
 pub fn is_recent(at: SimTime, now: f64) -> bool {
-    now < (at + RECENT).0 as f64
+    now < (at + RECENT_WINDOW).0 as f64
 }
 
 impl EnsembleView {
@@ -141,17 +141,17 @@ impl Scene {
     }
 
     /// Returns the largest number of running ZooKeeper servers that any one of them can reach, including itself.
-    pub fn zookeepers_together(&self) -> usize {
+    pub fn max_connected_zookeepers(&self) -> usize {
         let servers = self.ensemble.iter().flat_map(|it| &it.servers);
         let running = servers.filter(|(id, _)| self.zookeeper_process(**id) == Process::Running);
         let hosts: Vec<u32> = running.map(|(_, server)| server.host).collect();
-        let reached = |from: &u32| hosts.iter().filter(|to| !self.link(*from, **to).cut).count();
-        hosts.iter().map(reached).max().unwrap_or(0)
+        let count_reachable = |from: &u32| hosts.iter().filter(|to| !self.link(*from, **to).cut).count();
+        hosts.iter().map(count_reachable).max().unwrap_or(0)
     }
 
     /// Returns whether there is an ensemble and too few of its servers can reach each other to elect a leader.
     pub fn lacks_majority(&self) -> bool {
-        self.ensemble.as_ref().is_some_and(|it| self.zookeepers_together() < it.majority())
+        self.ensemble.as_ref().is_some_and(|it| self.max_connected_zookeepers() < it.majority())
     }
 
     /// Returns whether a broker is the controller in ZooKeeper mode.
@@ -164,16 +164,11 @@ impl Scene {
         if self.ensemble.is_some() { "no znode" } else { "fenced" }
     }
 
-    /// Returns the IDs of the nodes in the bar above the brokers: controllers or ZooKeeper servers.
-    pub(crate) fn bar_ids(&self) -> Vec<i32> {
-        match &self.ensemble {
-            Some(ensemble) => ensemble.servers.keys().copied().collect(),
-            None => self.controllers.keys().copied().collect(),
-        }
-    }
-
-    /// Returns the selection for one of the `bar_ids`.
-    pub(crate) fn bar_node(&self, id: i32) -> Selection {
+    /// Returns the selection for a controller or, in ZooKeeper mode, a ZooKeeper server.
+    pub(crate) fn quorum_node_selection(&self, id: i32) -> Selection {
         if self.ensemble.is_some() { Selection::ZooKeeper(id) } else { Selection::Controller(id) }
     }
+
+    #[deprecated(note = "renamed to `max_connected_zookeepers`")]
+    pub fn zookeepers_together(&self) -> usize { self.max_connected_zookeepers() }
 }

@@ -1,14 +1,11 @@
-//! The stage: where things are drawn, what can be selected, and the faults that each menu offers.
+//! The stage: its geometry, what can be selected, and the faults that each menu offers.
 
-mod faults;
-mod layout;
+mod actions;
+mod rect;
 mod route;
 mod selection;
 
-pub use faults::{StageAction, Tool, node_words, offers, tool_offer};
-pub use layout::{
-    Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, Pane, QuorumBox, Rect, Room, Shelf,
-    Station, TAB, Way, is_internal, layout,
-};
-pub use route::{Place, Route};
-pub use selection::{NavDirection, Selection, group_word, process_word, rows};
+pub use actions::{StageAction, Tool, node_words, available_actions, tool_action};
+pub use rect::Rect;
+pub use route::{Place, Route, Station};
+pub use selection::{NavDirection, Selection, group_word, process_word};

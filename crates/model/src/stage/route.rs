@@ -19,13 +19,13 @@ impl Route {
     }
 
     /// Returns the position and direction at a fraction of the route, from 0 to 1.
-    pub fn at(&self, part: f64) -> Place {
-        let mut left = self.length * part.clamp(0.0, 1.0);
+    pub fn at(&self, fraction: f64) -> Place {
+        let mut remaining = self.length * fraction.clamp(0.0, 1.0);
         for pair in self.points.windows(2) {
             let (a, b) = (pair[0], pair[1]);
             let d = distance(a, b);
-            if left <= d && d > 0.0 {
-                let t = left / d;
+            if remaining <= d && d > 0.0 {
+                let t = remaining / d;
                 return Place {
                     x: a.0 + (b.0 - a.0) * t,
                     y: a.1 + (b.1 - a.1) * t,
@@ -33,7 +33,7 @@ impl Route {
                     dy: (b.1 - a.1) / d,
                 };
             }
-            left -= d;
+            remaining -= d;
         }
         let (x, y) = self.points.last().copied().unwrap_or_default();
         Place { x, y, dx: 1.0, dy: 0.0 }
@@ -49,6 +49,17 @@ pub struct Place {
     pub dy: f64,
 }
 
+/// A message's endpoint on the stage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Station {
+    /// A client's or a tool's box, by host.
+    Client(u32),
+    /// A broker's row.
+    Broker(i32),
+    /// A controller's or ZooKeeper server's box, in the bar above the brokers.
+    Controller(i32),
+}
+
 fn distance(a: (f64, f64), b: (f64, f64)) -> f64 {
     let (dx, dy) = (b.0 - a.0, b.1 - a.1);
     (dx * dx + dy * dy).sqrt()
@@ -61,11 +72,11 @@ mod tests {
     #[test]
     fn positions_are_proportional_to_the_route_length() {
         let route = Route::new(vec![(0.0, 0.0), (10.0, 0.0), (10.0, 30.0)]);
-        let place = |part: f64| {
-            let p = route.at(part);
+        let position = |fraction: f64| {
+            let p = route.at(fraction);
             (p.x, p.y)
         };
-        assert_eq!([0.0, 0.25, 0.5, 1.0].map(place), [(0.0, 0.0), (10.0, 0.0), (10.0, 10.0), (10.0, 30.0)]);
+        assert_eq!([0.0, 0.25, 0.5, 1.0].map(position), [(0.0, 0.0), (10.0, 0.0), (10.0, 10.0), (10.0, 30.0)]);
         assert_eq!(route.at(0.5).dy, 1.0);
         assert_eq!(Route::new(vec![]).at(0.5).x, 0.0);
     }

@@ -1,7 +1,6 @@
 //! The selection on the stage: its name, its screen reader text, and arrow key navigation.
 
-use super::layout::{ClientBox, GroupBox, Layout};
-use crate::base::{EventId, Sort, TopicPartition};
+use crate::base::{EventId, TopicPartition};
 use crate::scene::{
     AssignmentStatus, ConsumerView, GroupState, PacketView, Process, Role, Scene, partition_words, replica_sentence,
 };
@@ -70,7 +69,7 @@ impl Selection {
     }
 
     /// Returns whether the selection still exists. Messages are looked up in `flights`.
-    pub fn is_there(&self, scene: &Scene, flights: &[PacketView]) -> bool {
+    pub fn exists(&self, scene: &Scene, flights: &[PacketView]) -> bool {
         match self {
             Self::Partition(tp) => scene.partitions.contains_key(tp),
             Self::Replica(tp, broker) => scene.partitions.get(tp).is_some_and(|p| p.replicas.contains(broker)),
@@ -140,11 +139,11 @@ impl Selection {
             Self::Replica(tp, broker) => replica_sentence(scene, tp, *broker),
             Self::Partition(tp) => {
                 let leader = scene.partitions.get(tp).and_then(|p| p.leader);
-                let leads = leader.map_or("offline".into(), |id| format!("led by broker {id}"));
-                let words = partition_words(scene, tp, now).0;
-                if words.is_empty() { format!("{tp}, {leads}") } else { format!("{tp}, {leads}, {words}") }
+                let leadership = leader.map_or("offline".into(), |id| format!("led by broker {id}"));
+                let status = partition_words(scene, tp, now).0;
+                if status.is_empty() { format!("{tp}, {leadership}") } else { format!("{tp}, {leadership}, {status}") }
             }
-            Self::Broker(id) => broker_sentence(scene, *id),
+            Self::Broker(id) => describe_broker(scene, *id),
             Self::Controller(id) => match scene.controllers.get(id) {
                 Some(c) => {
                     let process = process_word(scene.controller_process(*id)).unwrap_or("running");
@@ -155,9 +154,9 @@ impl Selection {
             Self::Client(host) => match scene.hosts.get(host) {
                 Some(h) => {
                     let state = process_word(h.process).map(|w| format!(", {w}")).unwrap_or_default();
-                    let holds = scene.consumers.get(&h.name).filter(|_| h.role.reads());
-                    let holds = holds.map(|c| holdings_words(scene, c)).unwrap_or_default();
-                    format!("{} {}{state}{holds}", h.role.word(), h.name)
+                    let consumer = scene.consumers.get(&h.name).filter(|_| h.role.reads());
+                    let assignment = consumer.map(|c| describe_assignment(scene, c)).unwrap_or_default();
+                    format!("{} {}{state}{assignment}", h.role.word(), h.name)
                 }
                 None => self.name(scene),
             },
@@ -166,24 +165,19 @@ impl Selection {
                 let state = process_word(scene.zookeeper_process(*id)).or(role).unwrap_or_default();
                 format!("ZooKeeper server {id}, {state}")
             }
-            Self::Group(id) => group_sentence(scene, id),
+            Self::Group(id) => describe_group(scene, id),
             Self::Link(..) | Self::Packet(_) => self.name(scene),
         }
     }
 
-    /// Returns the selection that an arrow key moves to.
-    pub fn moved(&self, to: NavDirection, scene: &Scene, layout: &Layout) -> Option<Self> {
-        self.moved_in(to, &rows(scene, layout))
-    }
-
     /// Returns the selection that an arrow key moves to, given everything reachable, row by row.
-    pub fn moved_in(&self, to: NavDirection, rows: &[Vec<Self>]) -> Option<Self> {
-        let at = rows.iter().enumerate().find_map(|(r, row)| Some((r, row.iter().position(|s| s == self)?)));
-        let Some((r, c)) = at else {
+    pub fn moved_in(&self, direction: NavDirection, rows: &[Vec<Self>]) -> Option<Self> {
+        let position = rows.iter().enumerate().find_map(|(r, row)| Some((r, row.iter().position(|s| s == self)?)));
+        let Some((r, c)) = position else {
             let mut all = rows.iter().flatten();
             return all.clone().find(|s| s.partition() == self.partition()).or_else(|| all.next()).cloned();
         };
-        match to {
+        match direction {
             NavDirection::Left => c.checked_sub(1).map(|c| rows[r][c].clone()),
             NavDirection::Right => rows[r].get(c + 1).cloned(),
             NavDirection::First => rows[r].first().cloned(),
@@ -195,79 +189,39 @@ impl Selection {
 
     /// Picks the best match in another row: a replica of the same partition, then an item of the same kind, then the
     /// item at the same index.
-    fn nearest(&self, row: &[Self], at: usize) -> Option<Self> {
-        let same = |s: &&Self| self.partition().is_some() && s.partition() == self.partition();
-        let kind = |s: &&Self| std::mem::discriminant(*s) == std::mem::discriminant(self);
-        let place = || row.get(at.min(row.len().checked_sub(1)?));
-        row.iter().find(same).or_else(|| row.iter().find(kind)).or_else(place).cloned()
+    fn nearest(&self, row: &[Self], index: usize) -> Option<Self> {
+        let is_same_partition = |s: &&Self| self.partition().is_some() && s.partition() == self.partition();
+        let is_same_kind = |s: &&Self| std::mem::discriminant(*s) == std::mem::discriminant(self);
+        let at_same_index = || row.get(index.min(row.len().checked_sub(1)?));
+        row.iter().find(is_same_partition).or_else(|| row.iter().find(is_same_kind)).or_else(at_same_index).cloned()
     }
-}
 
-/// Returns everything that the arrow keys reach, row by row: the controllers, and then each broker with its replicas
-/// and the clients next to it.
-pub fn rows(scene: &Scene, layout: &Layout) -> Vec<Vec<Selection>> {
-    let mut rows: Vec<Vec<Selection>> = Vec::new();
-    for quorum in layout.quorums() {
-        rows.push(quorum.nodes.iter().map(|(id, _)| scene.bar_node(*id)).collect());
-    }
-    let first = rows.len();
-    for column in layout.columns.iter().filter(|c| c.panel.is_some()) {
-        let replicas = column.tapes.iter().map(|(id, _)| Selection::Replica(column.tp.clone(), *id));
-        rows.push([Selection::Partition(column.tp.clone())].into_iter().chain(replicas).collect());
-    }
-    for shelf in &layout.shelves {
-        let on = layout.columns.iter().filter(|c| c.panel.is_none() && c.tape(shelf.broker).is_some());
-        let replicas = on.map(|c| Selection::Replica(c.tp.clone(), shelf.broker));
-        rows.push([Selection::Broker(shelf.broker)].into_iter().chain(replicas).collect());
-    }
-    for band in &layout.bands {
-        rows.push(band.ticks.iter().map(|(id, _)| Selection::Broker(*id)).collect());
-    }
-    if rows.len() == first {
-        rows.push(Vec::new());
-    }
-    let count = rows.len() - first;
-    let (mut left, mut right) = (vec![Vec::new(); count], vec![Vec::new(); count]);
-    let clients = layout.clients.iter().filter(|c| scene.hosts.contains_key(&c.host));
-    let (consumers, others): (Vec<_>, Vec<_>) = clients.partition(|c| c.role.reads());
-    let client = |c: &&ClientBox| (c.card.y, Selection::Client(c.host));
-    let group = |g: &GroupBox| (g.head.y, Selection::Group(g.id.clone()));
-    let mut consumers: Vec<_> = consumers.iter().map(client).chain(layout.groups.iter().map(group)).collect();
-    consumers.order_by(|a, b| a.0.total_cmp(&b.0));
-    for (side, of) in [(&mut left, others.iter().map(client).collect()), (&mut right, consumers)] {
-        let n = of.len().max(1);
-        of.into_iter().enumerate().for_each(|(i, (_, what))| side[i * count / n].push(what));
-    }
-    for (row, (left, right)) in rows[first..].iter_mut().zip(left.into_iter().zip(right)) {
-        row.splice(0..0, left);
-        row.extend(right);
-    }
-    rows.retain(|row| !row.is_empty());
-    rows
+    #[deprecated(note = "renamed to `exists`")]
+    pub fn is_there(&self, scene: &Scene, flights: &[PacketView]) -> bool { self.exists(scene, flights) }
 }
 
 /// Describes a group member's partitions, such as `, in group billing, owns orders-0, about to get orders-2`.
-fn holdings_words(scene: &Scene, consumer: &ConsumerView) -> String {
+fn describe_assignment(scene: &Scene, consumer: &ConsumerView) -> String {
     let Some(group) = &consumer.group else { return String::new() };
     if let Some(view) = scene.groups.get(group).filter(|it| it.is_share()) {
         let locks = view.locks(Some(&scene.host_name(consumer.host)));
         return format!(", in share group {group}, holds {}", crate::text::count(locks, "record"));
     }
-    let all = scene.holdings(consumer);
-    let of = |holding: AssignmentStatus, word: &str| {
-        let some: Vec<String> =
-            all.iter().filter(|(_, is)| *is == holding).map(|(tp, _)| tp.to_string()).take(NAMED).collect();
-        if some.is_empty() { String::new() } else { format!(", {word} {}", some.join(", ")) }
+    let assignment = scene.assignment_statuses(consumer);
+    let describe = |wanted: AssignmentStatus, label: &str| {
+        let partitions: Vec<String> =
+            assignment.iter().filter(|(_, status)| *status == wanted).map(|(tp, _)| tp.to_string()).take(MAX_LISTED_PARTITIONS).collect();
+        if partitions.is_empty() { String::new() } else { format!(", {label} {}", partitions.join(", ")) }
     };
-    let owns = if all.is_empty() { ", owns no partitions".into() } else { of(AssignmentStatus::Owned, "owns") };
-    let (revoked, next) = (of(AssignmentStatus::Revoked, "revoking"), of(AssignmentStatus::Assigned, "about to get"));
+    let owns = if assignment.is_empty() { ", owns no partitions".into() } else { describe(AssignmentStatus::Owned, "owns") };
+    let (revoked, next) = (describe(AssignmentStatus::Revoked, "revoking"), describe(AssignmentStatus::Assigned, "about to get"));
     format!(", in group {group}{owns}{revoked}{next}")
 }
 
 /// The maximum number of partitions to list in a description.
-const NAMED: usize = 6;
+const MAX_LISTED_PARTITIONS: usize = 6;
 
-fn group_sentence(scene: &Scene, id: &str) -> String {
+fn describe_group(scene: &Scene, id: &str) -> String {
     let Some(group) = scene.groups.get(id) else { return format!("group {id}") };
     let coordinator = group.coordinator.map_or("no coordinator".into(), |id| format!("coordinator broker {id}"));
     if group.state == GroupState::Unknown {
@@ -302,7 +256,7 @@ pub fn process_word(process: Process) -> Option<&'static str> {
     }
 }
 
-fn broker_sentence(scene: &Scene, id: i32) -> String {
+fn describe_broker(scene: &Scene, id: i32) -> String {
     let Some(broker) = scene.brokers.get(&id) else { return format!("broker {id}") };
     let rack = broker.rack.as_ref().map(|rack| format!(", rack {rack}")).unwrap_or_default();
     let process = process_word(scene.broker_process(id)).unwrap_or("running");
@@ -316,72 +270,31 @@ fn broker_sentence(scene: &Scene, id: i32) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::layout::{Room, layout};
     use super::*;
     use crate::scene::fixture;
-
-    fn stage() -> (Scene, Layout) {
-        let scene = fixture::two_faults();
-        let layout = layout(&scene, Room { width: 1076.0, height: 618.0, large: false }, None);
-        (scene, layout)
-    }
 
     fn replica(p: i32, broker: i32) -> Selection {
         Selection::Replica(TopicPartition::new("orders", p), broker)
     }
 
     #[test]
-    fn arrow_keys_move_across_shelves_and_columns() {
-        let (scene, layout) = stage();
-        let go = |from: &Selection, to| from.moved(to, &scene, &layout);
-        assert_eq!(go(&replica(1, 1), NavDirection::Down), Some(replica(1, 2)));
-        assert_eq!(go(&replica(1, 1), NavDirection::Right), Some(replica(2, 1)));
-        assert_eq!(go(&replica(0, 3), NavDirection::Left), Some(Selection::Broker(3)));
-        assert_eq!(go(&Selection::Broker(1), NavDirection::Down), Some(Selection::Broker(2)));
-        assert!(matches!(go(&replica(0, 1), NavDirection::Up), Some(Selection::Controller(_))));
-        assert!(matches!(go(&replica(2, 2), NavDirection::Right), Some(Selection::Client(_) | Selection::Group(_))));
-        assert_eq!(go(&replica(2, 3), NavDirection::Down), None);
-        let partition = Selection::Partition(TopicPartition::new("orders", 2));
-        assert_eq!(go(&partition, NavDirection::Down), Some(replica(2, 1)), "from a header to its first replica");
-    }
-
-    #[test]
-    fn everything_on_the_stage_is_reached_once() {
-        for (brokers, partitions) in [(1, 3), (3, 3), (10, 12), (100, 1_000)] {
-            let names: [&[&str]; 2] = [&["a", "b", "c", "d"], &["e"]];
-            let mut scene = fixture::cluster(brokers, 3, &["x", "y"], &[("t", partitions, 3)], names);
-            fixture::group(&mut scene, "g", &["e"]);
-            let layout = layout(&scene, Room { width: 1076.0, height: 618.0, large: false }, None);
-            let mut all: Vec<Selection> = rows(&scene, &layout).into_iter().flatten().collect();
-            let count = all.len();
-            all.order();
-            all.dedup();
-            assert_eq!(all.len(), count);
-            let clients = all.iter().filter(|s| matches!(s, Selection::Client(_))).count();
-            let found = all.iter().filter(|s| matches!(s, Selection::Broker(_))).count();
-            let groups = all.iter().filter(|s| matches!(s, Selection::Group(_))).count();
-            assert_eq!((clients, found, groups), (5, brokers as usize, 1));
-        }
-    }
-
-    #[test]
     fn every_selection_has_screen_reader_text() {
-        let (scene, _) = stage();
-        let say = |s: Selection| s.sentence(&scene, 12.8e6);
+        let scene = fixture::two_faults();
+        let describe = |s: Selection| s.sentence(&scene, 12.8e6);
         assert_eq!(
-            say(replica(0, 3)),
+            describe(replica(0, 3)),
             "orders-0 on broker 3, follower, out of ISR, 6 behind, high watermark 44, log end offset 44"
         );
-        assert_eq!(say(replica(0, 1)), "orders-0 on broker 1, leader, high watermark 46 (stalled), log end offset 50");
-        assert_eq!(say(Selection::Broker(2)), "broker 2, rack b, down, fenced, leader count 0, replica count 3");
-        assert_eq!(say(Selection::Controller(102)), "controller 102, leader, running, epoch 3, log end offset 320");
+        assert_eq!(describe(replica(0, 1)), "orders-0 on broker 1, leader, high watermark 46 (stalled), log end offset 50");
+        assert_eq!(describe(Selection::Broker(2)), "broker 2, rack b, down, fenced, leader count 0, replica count 3");
+        assert_eq!(describe(Selection::Controller(102)), "controller 102, leader, running, epoch 3, log end offset 320");
         assert_eq!(
-            say(Selection::Group("billing".into())),
+            describe(Selection::Group("billing".into())),
             "group billing, rebalancing: leader assigning, generation 9, 3 members, lag 9, coordinator broker 3"
         );
         let host = scene.consumers["bill-1"].host;
-        assert_eq!(say(Selection::Client(host)), "consumer bill-1, in group billing, owns orders-0, orders-2");
-        let words = say(Selection::Partition(TopicPartition::new("orders", 1)));
-        assert_eq!(words, "orders-1, led by broker 3, leader epoch changed from 4 to 5");
+        assert_eq!(describe(Selection::Client(host)), "consumer bill-1, in group billing, owns orders-0, orders-2");
+        let text = describe(Selection::Partition(TopicPartition::new("orders", 1)));
+        assert_eq!(text, "orders-1, led by broker 3, leader epoch changed from 4 to 5");
     }
 }

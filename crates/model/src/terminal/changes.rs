@@ -1,37 +1,37 @@
 //! Highlights what changed in a command's output since the last time that it ran.
 
 /// Output with more lines than this isn't compared.
-const MOST_LINES: usize = 400;
+const MAX_LINES: usize = 400;
 
 /// Splits `now` into consecutive pieces, each flagged if it differs from `before`. Returns `None` if nothing changed or
 /// the two can't be compared.
 pub fn changes(before: &str, now: &str) -> Option<Vec<(bool, String)>> {
     let mut old: Vec<&str> = before.lines().collect();
-    if before.trim().is_empty() || before == now || old.len().max(now.lines().count()) > MOST_LINES {
+    if before.trim().is_empty() || before == now || old.len().max(now.lines().count()) > MAX_LINES {
         return None;
     }
     // An unchanged line can't also be the earlier version of a changed line.
-    now.lines().for_each(|line| take_same(&mut old, line));
-    let same: Vec<&str> = before.lines().collect();
+    now.lines().for_each(|line| remove_line(&mut old, line));
+    let old_lines: Vec<&str> = before.lines().collect();
     let mut pieces = Vec::new();
     for (n, line) in now.lines().enumerate() {
         if n > 0 {
             push(&mut pieces, false, "\n");
         }
-        if same.contains(&line) {
+        if old_lines.contains(&line) {
             push(&mut pieces, false, line);
             continue;
         }
-        let likeness = |other: &&&str| fields(other).zip(fields(line)).take_while(|(a, b)| a == b).count();
-        match old.iter().enumerate().rev().max_by_key(|(_, other)| likeness(other)).map(|(at, _)| at) {
-            Some(at) if likeness(&&old[at]) > 0 => compare(old.remove(at), line, &mut pieces),
+        let similarity = |other: &&&str| fields(other).zip(fields(line)).take_while(|(a, b)| a == b).count();
+        match old.iter().enumerate().rev().max_by_key(|(_, other)| similarity(other)).map(|(at, _)| at) {
+            Some(at) if similarity(&&old[at]) > 0 => compare(old.remove(at), line, &mut pieces),
             _ => push(&mut pieces, true, line),
         }
     }
     pieces.iter().any(|(changed, _)| *changed).then_some(pieces)
 }
 
-fn take_same(old: &mut Vec<&str>, line: &str) {
+fn remove_line(old: &mut Vec<&str>, line: &str) {
     if let Some(at) = old.iter().position(|other| *other == line) {
         old.remove(at);
     }
@@ -55,12 +55,12 @@ fn compare(old: &str, new: &str, pieces: &mut Vec<(bool, String)>) {
     let mut at = 0;
     let mut earlier = fields(old);
     for field in fields(new) {
-        let begins = field.as_ptr() as usize - new.as_ptr() as usize;
+        let start = field.as_ptr() as usize - new.as_ptr() as usize;
         let before = earlier.next().unwrap_or_default();
-        let name = field.find(": ").filter(|end| before.starts_with(&field[..*end])).map_or(0, |end| end + 2);
-        push(pieces, false, &new[at..begins + name]);
-        push(pieces, field != before, &field[name..]);
-        at = begins + field.len();
+        let name_len = field.find(": ").filter(|end| before.starts_with(&field[..*end])).map_or(0, |end| end + 2);
+        push(pieces, false, &new[at..start + name_len]);
+        push(pieces, field != before, &field[name_len..]);
+        at = start + field.len();
     }
     push(pieces, false, &new[at..]);
 }

@@ -1,7 +1,7 @@
 //! Completes a partly typed command with tools, flags, and the names of things in the cluster.
 
 use super::{Usage, Vocabulary};
-use crate::base::syntax::commands::{reads_input, tool_named, without_ending};
+use crate::base::syntax::commands::{reads_input, tool_named, without_extension};
 use crate::base::syntax::pasted;
 use crate::base::{Sort, TopicPartition, natural_order};
 use crate::scene::{ConsumerView, Role, Scene};
@@ -26,35 +26,35 @@ pub struct Completions {
 }
 
 /// Verbs whose argument is a node, or a client's kind and name.
-const OF_NODES: [&str; 12] =
+const NODE_VERBS: [&str; 12] =
     ["crash", "power-loss", "start", "stop", "restart", "pause", "resume", "cut", "heal", "skew", "link", "disk"];
 
 /// Returns the completions for the end of `line`.
-pub fn complete(line: &str, scene: &Scene, known: &Vocabulary) -> Completions {
+pub fn complete(line: &str, scene: &Scene, vocabulary: &Vocabulary) -> Completions {
     let start = line.rfind([';', '|', '&']).map_or(0, |at| at + 1);
     let from = line.rfind(char::is_whitespace).map_or(0, |at| at + line[at..].chars().next().map_or(1, char::len_utf8));
     let from = from.max(start);
     let (before, word) = (&line[start.min(from)..from], &line[from..]);
     let words: Vec<&str> = before.split_whitespace().filter(|word| *word != "$").collect();
-    if let Some((at, tool)) = words.iter().enumerate().find_map(|(at, word)| Some((at, tool_of(word)?))) {
-        return Completions { from, items: after_tool(tool, &words[at + 1..], word, scene, known) };
+    if let Some((at, tool)) = words.iter().enumerate().find_map(|(at, word)| Some((at, parse_tool_name(word)?))) {
+        return Completions { from, items: complete_tool_args(tool, &words[at + 1..], word, scene, vocabulary) };
     }
     if words.is_empty() || word.contains("kafka-") {
         let folder = word.rfind(['/', '\\']).map_or(0, |at| at + 1);
-        return Completions { from: from + folder, items: first(&word[folder..], folder > 0, known) };
+        return Completions { from: from + folder, items: complete_first_word(&word[folder..], folder > 0, vocabulary) };
     }
-    Completions { from, items: fitting(after_command(&words, scene, known), word) }
+    Completions { from, items: filter_matching(complete_command_args(&words, scene, vocabulary), word) }
 }
 
 /// Returns the tool that a line runs, wherever it appears in the line.
 pub fn tool_called(line: &str) -> Option<&'static str> {
-    line.split_whitespace().find_map(tool_of)
+    line.split_whitespace().find_map(parse_tool_name)
 }
 
 /// Returns `true` if a line runs a tool that reads the following lines as input.
 pub fn reads_lines(line: &str) -> bool {
     let mut words = line.split_whitespace();
-    words.find_map(tool_of).is_some_and(|tool| reads_input(tool, words.count()))
+    words.find_map(parse_tool_name).is_some_and(|tool| reads_input(tool, words.count()))
 }
 
 /// Returns `true` if a line typed while a tool is reading input is a command anyway, because it runs another tool,
@@ -69,7 +69,7 @@ pub fn is_command(line: &str) -> bool {
 }
 
 /// Returns the tool that a word names, ignoring any directory.
-fn tool_of(word: &str) -> Option<&'static str> {
+fn parse_tool_name(word: &str) -> Option<&'static str> {
     tool_named(word.rsplit(['/', '\\']).next()?)
 }
 
@@ -78,22 +78,22 @@ fn item(text: impl Into<String>, about: impl Into<String>) -> Completion {
 }
 
 /// Filters the completions by `word`. Prefix matches come before substring matches.
-fn fitting(mut all: Vec<Completion>, word: &str) -> Vec<Completion> {
-    all.retain(|item| item.text.contains(word) && item.text != word);
-    all.order_by_key(|item| !item.text.starts_with(word));
-    all
+fn filter_matching(mut items: Vec<Completion>, word: &str) -> Vec<Completion> {
+    items.retain(|item| item.text.contains(word) && item.text != word);
+    items.order_by_key(|item| !item.text.starts_with(word));
+    items
 }
 
-fn first(word: &str, only_tools: bool, known: &Vocabulary) -> Vec<Completion> {
+fn complete_first_word(word: &str, only_tools: bool, vocabulary: &Vocabulary) -> Vec<Completion> {
     if word.is_empty() && !only_tools {
         return Vec::new();
     }
-    let own = known.commands.iter().filter(|_| !only_tools);
-    fitting(own.chain(&known.tools).map(Usage::completion).collect(), word)
+    let commands = vocabulary.commands.iter().filter(|_| !only_tools);
+    filter_matching(commands.chain(&vocabulary.tools).map(Usage::completion).collect(), word)
 }
 
 /// Flags that select a tool's action. Only one is needed.
-const ACTIONS: [&str; 10] = [
+const ACTION_FLAGS: [&str; 10] = [
     "--create",
     "--list",
     "--describe",
@@ -107,97 +107,97 @@ const ACTIONS: [&str; 10] = [
 ];
 
 /// Flags that select the action's target.
-const NOUNS: [&str; 4] = ["--topic", "--group", "--entity-type", "--entity-name"];
+const TARGET_FLAGS: [&str; 4] = ["--topic", "--group", "--entity-type", "--entity-name"];
 
 /// Whether a flag may be given more than once.
 fn is_repeatable(flag: &str) -> bool {
     flag == "--config" || flag.ends_with("-property")
 }
 
-fn after_tool(tool: &str, words: &[&str], word: &str, scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
-    let Some(mut help) = known.tools.iter().find(|it| without_ending(&it.name) == tool).cloned() else {
+fn complete_tool_args(tool: &str, words: &[&str], word: &str, scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
+    let Some(mut usage) = vocabulary.tools.iter().find(|it| without_extension(&it.name) == tool).cloned() else {
         return Vec::new();
     };
-    let command = help.commands.iter().find(|command| words.contains(&command.name.as_str())).cloned();
+    let command = usage.commands.iter().find(|command| words.contains(&command.name.as_str())).cloned();
     if tool == "zookeeper-shell" && (words.is_empty() || command.is_some()) {
-        return fitting(if words.is_empty() { vec![item("localhost:2181", "ZooKeeper")] } else { znodes() }, word);
+        return filter_matching(if words.is_empty() { vec![item("localhost:2181", "ZooKeeper")] } else { znodes() }, word);
     }
-    if let Some(own) = command {
-        help.commands.clear();
-        help.flags.extend(own.flags);
-        help.valued.extend(own.valued);
+    if let Some(subcommand) = command {
+        usage.commands.clear();
+        usage.flags.extend(subcommand.flags);
+        usage.valued.extend(subcommand.valued);
     }
     if let Some(last) = words.last().filter(|last| last.starts_with("--")) {
-        let values = values(tool, last, words, scene, known);
-        if !values.is_empty() || help.valued.iter().any(|flag| flag == last) {
-            return fitting(values, word);
+        let values = flag_values(tool, last, words, scene, vocabulary);
+        if !values.is_empty() || usage.valued.iter().any(|flag| flag == last) {
+            return filter_matching(values, word);
         }
     }
     let is_given = |flag: &str| words.contains(&flag);
-    let acts = ACTIONS.iter().any(|action| is_given(action));
-    help.flags.retain(|flag| match flag.text.as_str() {
+    let has_action = ACTION_FLAGS.iter().any(|action| is_given(action));
+    usage.flags.retain(|flag| match flag.text.as_str() {
         "--execute" => is_given("--reset-offsets") && !is_given("--execute"),
-        name if ACTIONS.contains(&name) => !acts,
+        name if ACTION_FLAGS.contains(&name) => !has_action,
         name => is_repeatable(name) || !is_given(name),
     });
     // A description that starts with "With --describe: …" lists the actions that a flag applies to.
-    let goes_with = |item: &Completion| {
-        let with = item.about.strip_prefix("With ")?.split(':').next()?;
-        Some(with.split([' ', ',']).any(is_given))
+    let applies_to_action = |item: &Completion| {
+        let actions = item.about.strip_prefix("With ")?.split(':').next()?;
+        Some(actions.split([' ', ',']).any(is_given))
     };
-    help.flags.retain(|flag| !acts || goes_with(flag) != Some(false));
-    let mut all: Vec<Completion> = help.commands.iter().map(Usage::completion).collect();
-    all.extend(help.flags);
+    usage.flags.retain(|flag| !has_action || applies_to_action(flag) != Some(false));
+    let mut items: Vec<Completion> = usage.commands.iter().map(Usage::completion).collect();
+    items.extend(usage.flags);
     // Put the flags that nearly every call needs first. The rest stay in alphabetical order.
-    all.order_by_key(|item| match item.text.as_str() {
+    items.order_by_key(|item| match item.text.as_str() {
         "--help" | "--version" | "--command-config" | "--bootstrap-controller" | "--bootstrap-server" => 3,
-        name if ACTIONS.contains(&name) => 0,
-        name if NOUNS.contains(&name) && !NOUNS.iter().any(|noun| is_given(noun)) => 0,
-        _ if goes_with(item) == Some(true) => 1,
+        name if ACTION_FLAGS.contains(&name) => 0,
+        name if TARGET_FLAGS.contains(&name) && !TARGET_FLAGS.iter().any(|flag| is_given(flag)) => 0,
+        _ if applies_to_action(item) == Some(true) => 1,
         _ => 2,
     });
-    for item in all.iter_mut().filter(|item| goes_with(item) == Some(true)) {
+    for item in items.iter_mut().filter(|item| applies_to_action(item) == Some(true)) {
         // The action is already on the line, so drop the "With …" prefix.
         item.about = item.about.split_once(": ").map_or(String::new(), |(_, about)| about.to_owned());
     }
-    fitting(all, word)
+    filter_matching(items, word)
 }
 
 /// Returns the possible values for a flag.
-fn values(tool: &str, flag: &str, words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
-    let given = |flag: &str| words.iter().position(|word| *word == flag).and_then(|at| words.get(at + 1)).copied();
+fn flag_values(tool: &str, flag: &str, words: &[&str], scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
+    let value_of = |flag: &str| words.iter().position(|word| *word == flag).and_then(|at| words.get(at + 1)).copied();
     match flag {
         "--topic" => topics(scene),
         "--group" => {
             // Each tool works with only one type of group.
-            let is_fitting = |name: &str| tool == "kafka-configs" || scene.is_share(name) == tool.contains("share");
-            groups(scene).into_iter().filter(|it| is_fitting(&it.text)).collect()
+            let is_supported = |name: &str| tool == "kafka-configs" || scene.is_share(name) == tool.contains("share");
+            groups(scene).into_iter().filter(|it| is_supported(&it.text)).collect()
         }
         "--bootstrap-server" | "--broker-list" => {
             scene.brokers.iter().map(|(id, broker)| item(&broker.listener, format!("broker {id}"))).collect()
         }
         "--partition" => {
-            let of = |tp: &&TopicPartition| given("--topic").is_none_or(|topic| *tp.topic == *topic);
-            let mut all: Vec<i32> = scene.partitions.keys().filter(of).map(|tp| tp.partition).collect();
-            all.order();
-            all.dedup();
-            all.into_iter().map(|index| item(index.to_string(), "partition")).collect()
+            let is_in_topic = |tp: &&TopicPartition| value_of("--topic").is_none_or(|topic| *tp.topic == *topic);
+            let mut partitions: Vec<i32> = scene.partitions.keys().filter(is_in_topic).map(|tp| tp.partition).collect();
+            partitions.order();
+            partitions.dedup();
+            partitions.into_iter().map(|index| item(index.to_string(), "partition")).collect()
         }
         "--election-type" => vec![item("preferred", "the first replica"), item("unclean", "an out-of-sync replica")],
         "--entity-type" => vec![item("topics", ""), item("brokers", ""), item("groups", "")],
-        "--entity-name" => match given("--entity-type") {
+        "--entity-name" => match value_of("--entity-type") {
             Some("brokers") => brokers(scene),
             Some("groups") => groups(scene),
             _ => topics(scene),
         },
         "--id" | "--broker-list-ids" => brokers(scene),
-        "--config" if tool == "kafka-topics" => configs("topics", known),
+        "--config" if tool == "kafka-topics" => configs("topics", vocabulary),
         "--add-config" | "--delete-config" => {
-            let mut all = configs(given("--entity-type").unwrap_or("topics"), known);
+            let mut items = configs(value_of("--entity-type").unwrap_or("topics"), vocabulary);
             if flag == "--delete-config" {
-                all.iter_mut().for_each(|item| item.text.truncate(item.text.len() - 1));
+                items.iter_mut().for_each(|item| item.text.truncate(item.text.len() - 1));
             }
-            all
+            items
         }
         _ => Vec::new(),
     }
@@ -222,10 +222,10 @@ fn topics(scene: &Scene) -> Vec<Completion> {
         1 => "1 partition".to_owned(),
         n => format!("{n} partitions"),
     };
-    let mut all: Vec<Completion> = scene.topics.keys().map(|name| item(&**name, about(name))).collect();
-    all.order_by(|a, b| natural_order(&a.text, &b.text));
-    all.order_by_key(|item| crate::scene::is_system_topic(&item.text));
-    all
+    let mut items: Vec<Completion> = scene.topics.keys().map(|name| item(&**name, about(name))).collect();
+    items.order_by(|a, b| natural_order(&a.text, &b.text));
+    items.order_by_key(|item| crate::scene::is_system_topic(&item.text));
+    items
 }
 
 fn groups(scene: &Scene) -> Vec<Completion> {
@@ -237,12 +237,12 @@ fn brokers(scene: &Scene) -> Vec<Completion> {
 }
 
 fn producers(scene: &Scene) -> Vec<Completion> {
-    let own = scene.producers.iter().filter(|(_, view)| scene.role(view.host) != Some(Role::Copier));
-    own.map(|(name, _)| item(quoted(name), "producer")).collect()
+    let producers = scene.producers.iter().filter(|(_, view)| scene.role(view.host) != Some(Role::Copier));
+    producers.map(|(name, _)| item(quoted(name), "producer")).collect()
 }
 
 fn consumers(scene: &Scene) -> Vec<Completion> {
-    readers(scene, Role::Consumer)
+    consumers_with_role(scene, Role::Consumer)
 }
 
 fn programs(scene: &Scene) -> Vec<Completion> {
@@ -250,25 +250,25 @@ fn programs(scene: &Scene) -> Vec<Completion> {
 }
 
 fn copiers(scene: &Scene) -> Vec<Completion> {
-    readers(scene, Role::Copier)
+    consumers_with_role(scene, Role::Copier)
 }
 
-fn readers(scene: &Scene, role: Role) -> Vec<Completion> {
+fn consumers_with_role(scene: &Scene, role: Role) -> Vec<Completion> {
     let about = |view: &ConsumerView| match &view.group {
         Some(group) => format!("{} in group {group}", role.word()),
         None => role.word().to_owned(),
     };
-    let own = scene.consumers.iter().filter(|(_, view)| scene.role(view.host) == Some(role));
-    own.map(|(name, view)| item(quoted(name), about(view))).collect()
+    let consumers = scene.consumers.iter().filter(|(_, view)| scene.role(view.host) == Some(role));
+    consumers.map(|(name, view)| item(quoted(name), about(view))).collect()
 }
 
 /// Returns the completions for the arguments of a script command.
-fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
+fn complete_command_args(words: &[&str], scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
     let (verb, last) = (words[0], words[words.len() - 1]);
     if verb == "break" {
-        return after_break(&words[1..], scene, known);
+        return complete_break_args(&words[1..], scene, vocabulary);
     }
-    let flags = known.commands.iter().find(|it| it.name == verb).map_or(&[][..], |it| &it.flags);
+    let flags = vocabulary.commands.iter().find(|it| it.name == verb).map_or(&[][..], |it| &it.flags);
     match last {
         "--from" | "--to" if verb == "mirror" => {
             return scene.clusters.iter().flat_map(|it| &it.names).map(|name| item(&**name, "cluster")).collect();
@@ -292,8 +292,8 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
         "consumer" if words.len() > 1 => return consumers(scene),
         "copier" if words.len() > 1 => return copiers(scene),
         "worker" | "instance" | "mirror" if words.len() > 1 => {
-            let own = scene.hosts.values().filter(|host| host.role.word() == last);
-            return own.map(|host| item(host.name.to_string(), last)).collect();
+            let hosts = scene.hosts.values().filter(|host| host.role.word() == last);
+            return hosts.map(|host| item(host.name.to_string(), last)).collect();
         }
         "feed" => return vec![item("file", "append lines to a file"), item("table", "add rows to a table")],
         "program" => return programs(scene),
@@ -308,7 +308,7 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
             return [nodes, producers(scene), consumers(scene), copiers(scene), flags.to_vec()].concat();
         }
         "close" => return [producers(scene), consumers(scene), copiers(scene)].concat(),
-        "show" | "expect" | "until" => return questions(scene, known),
+        "show" | "expect" | "until" => return function_calls(scene, vocabulary),
         "allow" => return vec![item("lost() > 0", "acknowledged records that were lost")],
         "run" => {
             let spans = [
@@ -319,11 +319,11 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
             ];
             return spans.map(|(span, about)| item(span, about)).into();
         }
-        _ if matches!(verb, "show" | "expect" | "allow" | "run") && goes_on(last) => return questions(scene, known),
+        _ if matches!(verb, "show" | "expect" | "allow" | "run") && is_operator(last) => return function_calls(scene, vocabulary),
         _ => {}
     }
-    if OF_NODES.contains(&last) || matches!(verb, "cut" | "heal" | "slow" | "reset") && words.len() <= 4 {
-        let links =
+    if NODE_VERBS.contains(&last) || matches!(verb, "cut" | "heal" | "slow" | "reset") && words.len() <= 4 {
+        let servers_only =
             last == "disk" || matches!(verb, "cut" | "heal" | "slow" | "skew" | "power-loss" | "start" | "stop");
         let clients = [item("producer", "a producer"), item("consumer", "a consumer"), item("copier", "a copier")];
         let other = match scene.ensemble {
@@ -335,15 +335,15 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
         let mut kinds: Vec<_> = scene.applications().iter().map(|it| it.kind).collect();
         kinds.dedup();
         let processes = kinds.into_iter().map(|kind| item(kind.process_word(), kind.name()));
-        return nodes.into_iter().chain(clients.into_iter().filter(|_| !links)).chain(processes).chain(all).collect();
+        return nodes.into_iter().chain(clients.into_iter().filter(|_| !servers_only)).chain(processes).chain(all).collect();
     }
-    let named = words.len() > 1 || flags.is_empty();
-    let is_new = |flag: &&Completion| named && (is_repeatable(&flag.text) || !words.contains(&&*flag.text));
+    let has_name = words.len() > 1 || flags.is_empty();
+    let is_new = |flag: &&Completion| has_name && (is_repeatable(&flag.text) || !words.contains(&&*flag.text));
     flags.iter().filter(is_new).cloned().collect()
 }
 
 /// Returns the completions for the arguments of `break`.
-fn after_break(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
+fn complete_break_args(words: &[&str], scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
     match words {
         [] => vec![
             item("when", "set a breakpoint"),
@@ -352,34 +352,34 @@ fn after_break(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Complet
         ],
         ["remove"] => vec![item("all", "every breakpoint")],
         ["when"] => {
-            let events = known.breakpoints.iter().map(|it| item(it.text.trim_end_matches(" KEY is read"), &it.about));
-            events.chain(questions(scene, known)).collect()
+            let events = vocabulary.breakpoints.iter().map(|it| item(it.text.trim_end_matches(" KEY is read"), &it.about));
+            events.chain(function_calls(scene, vocabulary)).collect()
         }
         ["when", "key"] => Vec::new(),
         ["when", "key", _] => vec![item("is read", "by any consumer")],
         ["when", first] => {
-            let rest = |it: &Completion| Some(item(it.text.strip_prefix(first)?.strip_prefix(' ')?, &it.about));
-            known.breakpoints.iter().filter_map(rest).collect()
+            let rest = |event: &Completion| Some(item(event.text.strip_prefix(first)?.strip_prefix(' ')?, &event.about));
+            vocabulary.breakpoints.iter().filter_map(rest).collect()
         }
         ["when", _, "shrinks" | "changes"] => topics(scene),
         ["when", _, "rebalances"] => groups(scene),
-        ["when", _, "breaks"] => known.laws.clone(),
-        [.., last] if goes_on(last) => questions(scene, known),
+        ["when", _, "breaks"] => vocabulary.laws.clone(),
+        [.., last] if is_operator(last) => function_calls(scene, vocabulary),
         _ => Vec::new(),
     }
 }
 
 /// Returns `true` if the word is an operator, which must be followed by a value.
-fn goes_on(word: &str) -> bool {
+fn is_operator(word: &str) -> bool {
     matches!(word, "+" | "-" | "*" | "/" | "=" | "!=" | "<" | "<=" | ">" | ">=" | "and" | "or" | "not")
 }
 
 /// Returns the expression functions, with the first partition, group, or client filled in as the argument.
-fn questions(scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
+fn function_calls(scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
     let partition =
         scene.partitions.keys().find(|tp| !crate::scene::is_system_topic(&tp.topic)).map(ToString::to_string);
     let (producer, consumer) = (scene.producers.keys().next(), scene.consumers.keys().next());
-    let argument = |takes: &str| match takes {
+    let argument = |parameter: &str| match parameter {
         "tp" => partition.clone(),
         "producer" => producer.map(|name| quoted(name)),
         "consumer" => consumer.map(|name| quoted(name)),
@@ -390,28 +390,28 @@ fn questions(scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
         "path" => Some("/controller".into()),
         _ => None,
     };
-    let question = |(name, takes, about): &(String, String, String)| {
+    let to_call = |(name, parameters, about): &(String, String, String)| {
         // Omit optional arguments.
-        let needed = takes.split('[').next().unwrap_or_default();
-        let needed = needed.split(", ").filter(|takes| !takes.is_empty());
-        let arguments = needed.map(argument).collect::<Option<Vec<String>>>()?;
+        let required = parameters.split('[').next().unwrap_or_default();
+        let required = required.split(", ").filter(|parameter| !parameter.is_empty());
+        let arguments = required.map(argument).collect::<Option<Vec<String>>>()?;
         Some(item(format!("{name}({})", arguments.join(", ")), about))
     };
-    let needs_zookeeper = |(name, takes, _): &(String, String, String)| takes == "path" || name == "zookeeper-leader";
-    known
+    let needs_zookeeper = |(name, parameters, _): &(String, String, String)| parameters == "path" || name == "zookeeper-leader";
+    vocabulary
         .functions
         .iter()
         .filter(|function| scene.ensemble.is_some() || !needs_zookeeper(function))
-        .filter_map(question)
+        .filter_map(to_call)
         .collect()
 }
 
-fn configs(of: &str, known: &Vocabulary) -> Vec<Completion> {
-    let all: &[Completion] = match of {
-        "topics" => &known.topic_configs,
-        "brokers" => &known.broker_configs,
-        "groups" => &known.group_configs,
+fn configs(entity_type: &str, vocabulary: &Vocabulary) -> Vec<Completion> {
+    let configs: &[Completion] = match entity_type {
+        "topics" => &vocabulary.topic_configs,
+        "brokers" => &vocabulary.broker_configs,
+        "groups" => &vocabulary.group_configs,
         _ => &[],
     };
-    all.iter().map(|config| item(format!("{}=", config.text), &config.about)).collect()
+    configs.iter().map(|config| item(format!("{}=", config.text), &config.about)).collect()
 }

@@ -2,7 +2,7 @@
 
 use super::{Completion, Usage, Vocabulary};
 use crate::base::nearest;
-use crate::base::syntax::commands::without_ending;
+use crate::base::syntax::commands::without_extension;
 
 /// Plain `help`. With the few lines that a prompt adds, it has to fit on a 24-line screen.
 const OVERVIEW: &str = "\
@@ -35,17 +35,17 @@ impl Vocabulary {
             ["help" | "--help"] => Some(self.help()),
             // These two take any text.
             ["input" | "echo", _, _, ..] => None,
-            [name, .., "--help" | "-h"] if is_command(name) => Some(self.topic(name)),
-            ["help", topic, ..] => Some(self.topic(topic.split('(').next().unwrap_or(topic))),
+            [name, .., "--help" | "-h"] if is_command(name) => Some(self.topic_help(name)),
+            ["help", topic, ..] => Some(self.topic_help(topic.split('(').next().unwrap_or(topic))),
             _ => None,
         }
     }
 
-    fn topic(&self, name: &str) -> String {
-        let list = |all: &[Usage]| rows(&all.iter().map(Usage::completion).collect::<Vec<_>>());
+    fn topic_help(&self, name: &str) -> String {
+        let list = |usages: &[Usage]| format_rows(&usages.iter().map(Usage::completion).collect::<Vec<_>>());
         let functions = self.functions.iter();
-        let signature = |(name, takes, about): &(String, String, String)| Completion {
-            text: format!("{name}({takes})"),
+        let signature = |(name, parameters, about): &(String, String, String)| Completion {
+            text: format!("{name}({parameters})"),
             about: about.clone(),
         };
         match name {
@@ -55,20 +55,20 @@ impl Vocabulary {
                 let all: Vec<Completion> = functions.map(signature).collect();
                 return format!(
                     "Use these in `show`, `expect`, and `run until`. `tp` is a partition, such as orders-0.\n{}",
-                    rows(&all)
+                    format_rows(&all)
                 );
             }
             "breakpoints" => {
                 return format!(
                     "After `break when`, give a condition or one of these events:\n{}",
-                    rows(&self.breakpoints)
+                    format_rows(&self.breakpoints)
                 );
             }
             _ => {}
         }
         let usages = || self.commands.iter().chain(&self.tools);
         let mut text: String =
-            usages().filter(|it| without_ending(&it.name) == without_ending(name)).map(page).collect();
+            usages().filter(|it| without_extension(&it.name) == without_extension(name)).map(format_usage).collect();
         for function in functions.clone().filter(|it| it.0 == name).map(signature) {
             text += &format!("{}: {}\n", function.text, function.about);
         }
@@ -77,18 +77,18 @@ impl Vocabulary {
         }
         let known: Vec<&str> = usages().map(|it| &*it.name).chain(functions.map(|it| &*it.0)).chain(LISTS).collect();
         match nearest(name, &known) {
-            Some(near) => format!("unknown help topic `{name}`; did you mean `{near}`?\n"),
+            Some(suggestion) => format!("unknown help topic `{name}`; did you mean `{suggestion}`?\n"),
             None => format!("unknown help topic `{name}`: try `help {}`\n", LISTS.join("`, `help ")),
         }
     }
 }
 
-fn page(usage: &Usage) -> String {
+fn format_usage(usage: &Usage) -> String {
     let mut text = format!("{}: {}\n", usage.name, usage.about);
     let examples =
         usage.examples.iter().flat_map(|example| example.lines()).map(|line| format!("  {line}\n")).collect();
     let commands: Vec<Completion> = usage.commands.iter().map(Usage::completion).collect();
-    for (title, body) in [("Examples", examples), ("Commands", rows(&commands)), ("Flags", rows(&usage.flags))] {
+    for (title, body) in [("Examples", examples), ("Commands", format_rows(&commands)), ("Flags", format_rows(&usage.flags))] {
         if !body.is_empty() {
             text += &format!("{title}:\n{body}");
         }
@@ -96,7 +96,7 @@ fn page(usage: &Usage) -> String {
     text
 }
 
-fn rows(items: &[Completion]) -> String {
+fn format_rows(items: &[Completion]) -> String {
     let width = items.iter().map(|item| item.text.len()).max().unwrap_or(0);
     items.iter().map(|item| format!("  {:<width$}  {}\n", item.text, item.about)).collect()
 }

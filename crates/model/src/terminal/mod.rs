@@ -4,9 +4,9 @@ mod changes;
 mod complete;
 mod help;
 
-mod pacing;
+mod time_command;
 mod vocabulary;
 pub use changes::changes;
 pub use complete::{Completion, Completions, complete, is_command, reads_lines, tool_called};
-pub use pacing::Pacing;
+pub use time_command::TimeCommand;
 pub use vocabulary::{Usage, Vocabulary};

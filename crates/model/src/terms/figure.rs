@@ -1,6 +1,6 @@
 //! The small diagrams on glossary cards. They use the same symbols as the stage, with values from the running cluster.
 
-use super::Picture;
+use super::FigureKind;
 use super::values::Moment;
 use crate::base::reports::MemberInfo;
 use crate::base::{SimTime, Sort, TopicPartition};
@@ -82,114 +82,114 @@ pub struct HeartbeatFigure {
 }
 
 /// The maximum number of rows in a diagram.
-const ROWS: usize = 3;
+const MAX_ROWS: usize = 3;
 
 /// The number of records in a log, and the number when they are labeled with their offsets.
-const ROOM: i64 = 10;
+const LOG_SLOTS: i64 = 10;
 
-const NUMBERED: i64 = 7;
+const NUMBERED_LOG_SLOTS: i64 = 7;
 
 /// Builds a diagram. Returns `None` if there's nothing to draw.
-pub(super) fn figure(kind: Picture, moment: &Moment) -> Option<Figure> {
+pub(super) fn build_figure(kind: FigureKind, moment: &Moment) -> Option<Figure> {
     let figure = match kind {
-        Picture::Partitions => Figure::Tapes(partitions(moment)?),
-        Picture::Replicas => Figure::Tapes(replicas(moment)?),
-        Picture::Records | Picture::Epochs => Figure::Tapes(log(moment)?),
-        Picture::Lag => Figure::Tapes(reads(moment, moment.continues().or_else(|| moment.reads())?)?),
-        Picture::Position => Figure::Tapes(reads(moment, moment.reads()?)?),
-        Picture::InSync => Figure::InSync(in_sync(moment)?),
-        Picture::Group => Figure::Group(group(moment)?),
-        Picture::Heartbeats => Figure::Heartbeats(heartbeats(moment)),
+        FigureKind::Partitions => Figure::Tapes(partitions_figure(moment)?),
+        FigureKind::Replicas => Figure::Tapes(replicas_figure(moment)?),
+        FigureKind::Records | FigureKind::Epochs => Figure::Tapes(log_figure(moment)?),
+        FigureKind::Lag => Figure::Tapes(position_figure(moment, moment.group_position().or_else(|| moment.consumer_position())?)?),
+        FigureKind::Position => Figure::Tapes(position_figure(moment, moment.consumer_position()?)?),
+        FigureKind::InSync => Figure::InSync(isr_figure(moment)?),
+        FigureKind::Group => Figure::Group(group_figure(moment)?),
+        FigureKind::Heartbeats => Figure::Heartbeats(heartbeats_figure(moment)),
     };
     let is_empty = match &figure {
-        Figure::Tapes(all) => all.tapes.iter().all(|tape| tape.cells.is_empty()),
-        Figure::InSync(all) => all.is_empty(),
-        Figure::Group(all) => all.is_empty(),
-        Figure::Heartbeats(all) => all.is_empty(),
+        Figure::Tapes(logs) => logs.tapes.iter().all(|tape| tape.cells.is_empty()),
+        Figure::InSync(replicas) => replicas.is_empty(),
+        Figure::Group(members) => members.is_empty(),
+        Figure::Heartbeats(brokers) => brokers.is_empty(),
     };
     (!is_empty).then_some(figure)
 }
 
-fn tape(label: String, replica: &ReplicaView, leads: bool, first: i64) -> Tape {
+fn log_row(label: String, replica: &ReplicaView, is_leader: bool, first: i64) -> Tape {
     let cells = replica.tail.iter().filter(|cell| cell.offset >= first).cloned().collect();
-    Tape { label, leads, first, end: replica.leo, water: replica.hw.min(replica.leo), cells }
+    Tape { label, leads: is_leader, first, end: replica.leo, water: replica.hw.min(replica.leo), cells }
 }
 
 /// Draws the leader's log.
-fn log(moment: &Moment) -> Option<Tapes> {
-    let log = moment.log()?;
-    let first = (log.leo - NUMBERED).max(0);
-    Some(Tapes { tapes: vec![tape(String::new(), log, true, first)], room: NUMBERED, water: false, flag: None })
+fn log_figure(moment: &Moment) -> Option<Tapes> {
+    let log = moment.leader_log()?;
+    let first = (log.leo - NUMBERED_LOG_SLOTS).max(0);
+    Some(Tapes { tapes: vec![log_row(String::new(), log, true, first)], room: NUMBERED_LOG_SLOTS, water: false, flag: None })
 }
 
 /// Draws each of a topic's partitions from its leader's log.
-fn partitions(moment: &Moment) -> Option<Tapes> {
+fn partitions_figure(moment: &Moment) -> Option<Tapes> {
     let topic = &moment.partition()?.topic;
     let scene = moment.scene;
-    let all = scene.partitions.keys().filter(|tp| tp.topic == *topic).take(ROWS);
-    let one = |tp: &TopicPartition| {
+    let partitions = scene.partitions.keys().filter(|tp| tp.topic == *topic).take(MAX_ROWS);
+    let to_row = |tp: &TopicPartition| {
         let (_, log) = scene.leader_replica(tp)?;
-        Some(tape(format!("P{}", tp.partition), log, true, (log.leo - ROOM).max(0)))
+        Some(log_row(format!("P{}", tp.partition), log, true, (log.leo - LOG_SLOTS).max(0)))
     };
-    Some(Tapes { tapes: all.filter_map(one).collect(), room: ROOM, water: false, flag: None })
+    Some(Tapes { tapes: partitions.filter_map(to_row).collect(), room: LOG_SLOTS, water: false, flag: None })
 }
 
 /// Draws a partition's replicas with their offsets aligned, leader first.
-fn replicas(moment: &Moment) -> Option<Tapes> {
+fn replicas_figure(moment: &Moment) -> Option<Tapes> {
     let (scene, tp) = (moment.scene, moment.partition()?);
     let view = scene.partitions.get(tp)?;
     let (leader, log) = scene.leader_replica(tp)?;
-    let first = (log.leo - ROOM).max(0);
+    let first = (log.leo - LOG_SLOTS).max(0);
     let others = view.replicas.iter().copied().filter(|id| *id != leader);
-    let one = |id: i32| {
+    let to_row = |id: i32| {
         let replica = scene.replicas.get(&(tp.clone(), id))?;
-        Some(tape(format!("B{id}"), replica, scene.standing(tp, id) == ReplicaStatus::Leads, first))
+        Some(log_row(format!("B{id}"), replica, scene.replica_status(tp, id) == ReplicaStatus::Leads, first))
     };
-    let tapes = [leader].into_iter().chain(others).take(ROWS).filter_map(one).collect();
-    Some(Tapes { tapes, room: ROOM, water: true, flag: None })
+    let tapes = [leader].into_iter().chain(others).take(MAX_ROWS).filter_map(to_row).collect();
+    Some(Tapes { tapes, room: LOG_SLOTS, water: true, flag: None })
 }
 
 /// Draws a log with a consumer's or group's position.
-fn reads(moment: &Moment, (name, tp, at): (&Arc<str>, &TopicPartition, i64)) -> Option<Tapes> {
+fn position_figure(moment: &Moment, (name, tp, at): (&Arc<str>, &TopicPartition, i64)) -> Option<Tapes> {
     let (_, log) = moment.scene.leader_replica(tp)?;
-    let first = (log.leo - ROOM).max(0);
+    let first = (log.leo - LOG_SLOTS).max(0);
     let flag = Flag { name: name.clone(), tp: tp.clone(), at, left: (log.hw - at).max(0) };
-    Some(Tapes { tapes: vec![tape(String::new(), log, true, first)], room: ROOM, water: false, flag: Some(flag) })
+    Some(Tapes { tapes: vec![log_row(String::new(), log, true, first)], room: LOG_SLOTS, water: false, flag: Some(flag) })
 }
 
-fn in_sync(moment: &Moment) -> Option<Vec<ReplicaFigure>> {
+fn isr_figure(moment: &Moment) -> Option<Vec<ReplicaFigure>> {
     let view = moment.scene.partitions.get(moment.partition()?)?;
-    let copy = |id: &i32| ReplicaFigure {
+    let to_figure = |id: &i32| ReplicaFigure {
         broker: *id,
         leads: view.leader == Some(*id),
         in_sync: view.isr.contains(id),
         is_up: moment.scene.broker_process(*id).is_up(),
     };
-    Some(view.replicas.iter().take(6).map(copy).collect())
+    Some(view.replicas.iter().take(6).map(to_figure).collect())
 }
 
-fn group(moment: &Moment) -> Option<Vec<MemberFigure>> {
+fn group_figure(moment: &Moment) -> Option<Vec<MemberFigure>> {
     let (_, group) = moment.group()?;
-    let share = |member: &MemberInfo| MemberFigure {
+    let to_figure = |member: &MemberInfo| MemberFigure {
         name: member.client.clone(),
         partitions: member.assigned.iter().map(|tp| tp.partition).take(6).collect(),
     };
-    Some(group.members.iter().take(ROWS).map(share).collect())
+    Some(group.members.iter().take(MAX_ROWS).map(to_figure).collect())
 }
 
-fn heartbeats(moment: &Moment) -> Vec<HeartbeatFigure> {
+fn heartbeats_figure(moment: &Moment) -> Vec<HeartbeatFigure> {
     let scene = moment.scene;
     let waits = waits(scene, SimTime(moment.now as u64));
-    let silent = |id: i32| {
+    let timeout_fraction = |id: i32| {
         let wait = waits.iter().find(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue)?;
         wait.fraction(moment.now)
     };
     // Prefer the brokers that aren't responding.
-    let worst = |id: &i32| silent(*id).is_some() || scene.broker_process(*id) != Process::Running;
-    let (bad, good): (Vec<i32>, Vec<i32>) = scene.brokers.keys().copied().partition(worst);
-    let mut shown: Vec<i32> = bad.into_iter().chain(good).take(ROWS + 1).collect();
+    let is_unresponsive = |id: &i32| timeout_fraction(*id).is_some() || scene.broker_process(*id) != Process::Running;
+    let (unresponsive, healthy): (Vec<i32>, Vec<i32>) = scene.brokers.keys().copied().partition(is_unresponsive);
+    let mut shown: Vec<i32> = unresponsive.into_iter().chain(healthy).take(MAX_ROWS + 1).collect();
     shown.order();
-    let word = if scene.ensemble.is_some() { "gone" } else { "fenced" };
-    let out = |id: &i32| scene.brokers[id].fenced.then_some(word);
-    shown.iter().map(|id| HeartbeatFigure { broker: *id, out: out(id), silent: silent(*id) }).collect()
+    let label = if scene.ensemble.is_some() { "gone" } else { "fenced" };
+    let fenced_label = |id: &i32| scene.brokers[id].fenced.then_some(label);
+    shown.iter().map(|id| HeartbeatFigure { broker: *id, out: fenced_label(id), silent: timeout_fraction(*id) }).collect()
 }

@@ -4,13 +4,13 @@
 //! finds the terms in a text, and a [`Term`] has the content of a card.
 
 mod figure;
-mod place;
+mod card_position;
 #[cfg(test)]
 mod tests;
 mod values;
 
 pub use figure::{Figure, Flag, HeartbeatFigure, MemberFigure, ReplicaFigure, Tape, Tapes};
-pub use place::{CardPosition, beside};
+pub use card_position::{CardPosition, position_card};
 pub use values::Moment;
 
 use crate::base::SortedMap;
@@ -35,7 +35,7 @@ pub struct Term<'a> {
     /// A one-sentence definition.
     pub text: &'a str,
     /// The diagram on its card.
-    pub figure: Option<Picture>,
+    pub figure: Option<FigureKind>,
     /// A template that describes its current state. `{…}` is a placeholder for a value.
     pub now: &'a str,
     /// Its most important setting.
@@ -55,7 +55,7 @@ pub enum Holder {
 
 /// A kind of diagram on a card.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Picture {
+pub enum FigureKind {
     /// The partitions of a topic with their last records.
     Partitions,
     /// The last records of a partition, with their offsets.
@@ -76,19 +76,19 @@ pub enum Picture {
     Heartbeats,
 }
 
-const PICTURES: [(&str, Picture); 9] = [
-    ("partitions", Picture::Partitions),
-    ("records", Picture::Records),
-    ("replicas", Picture::Replicas),
-    ("epochs", Picture::Epochs),
-    ("in-sync", Picture::InSync),
-    ("lag", Picture::Lag),
-    ("position", Picture::Position),
-    ("group", Picture::Group),
-    ("heartbeats", Picture::Heartbeats),
+const FIGURE_KINDS: [(&str, FigureKind); 9] = [
+    ("partitions", FigureKind::Partitions),
+    ("records", FigureKind::Records),
+    ("replicas", FigureKind::Replicas),
+    ("epochs", FigureKind::Epochs),
+    ("in-sync", FigureKind::InSync),
+    ("lag", FigureKind::Lag),
+    ("position", FigureKind::Position),
+    ("group", FigureKind::Group),
+    ("heartbeats", FigureKind::Heartbeats),
 ];
 
-const HOLDERS: [(&str, Holder); 4] = [
+const SETTING_OWNERS: [(&str, Holder); 4] = [
     ("topic", Holder::Topic),
     ("broker", Holder::Broker),
     ("producer", Holder::Producer),
@@ -102,13 +102,13 @@ impl<'a> Term<'a> {
     }
 
     /// Parses one line of its entry.
-    fn take(&mut self, line: &'a str) -> Result<(), String> {
+    fn parse_line(&mut self, line: &'a str) -> Result<(), String> {
         let (name, value) = line.split_once(':').ok_or_else(|| format!("expected `name: value`, found `{line}`"))?;
         let value = value.trim();
         if value.is_empty() {
             return Err(format!("missing value for `{name}`"));
         }
-        let find = |what: &str| PICTURES.iter().find(|(of, _)| *of == what).map(|(_, it)| *it);
+        let find_figure = |figure: &str| FIGURE_KINDS.iter().find(|(key, _)| *key == figure).map(|(_, it)| *it);
         match name {
             "term" => self.name = value,
             "short" => self.short = Some(value),
@@ -117,9 +117,9 @@ impl<'a> Term<'a> {
             "within" => self.within = value.split(',').map(str::trim).collect(),
             "law" => self.law = Some(value),
             "text" => self.text = value,
-            "figure" => self.figure = Some(find(value).ok_or_else(|| format!("unknown figure `{value}`"))?),
+            "figure" => self.figure = Some(find_figure(value).ok_or_else(|| format!("unknown figure `{value}`"))?),
             "now" => self.now = value,
-            "setting" => self.setting = Some(setting(value).ok_or_else(|| format!("invalid setting `{value}`"))?),
+            "setting" => self.setting = Some(parse_setting(value).ok_or_else(|| format!("invalid setting `{value}`"))?),
             "effect" => self.effect = value,
             _ => return Err(format!("unknown field `{name}`")),
         }
@@ -127,9 +127,9 @@ impl<'a> Term<'a> {
     }
 }
 
-fn setting(value: &str) -> Option<(Holder, &str)> {
+fn parse_setting(value: &str) -> Option<(Holder, &str)> {
     let (holder, name) = value.split_once(' ')?;
-    Some((HOLDERS.iter().find(|(of, _)| *of == holder)?.1, name))
+    Some((SETTING_OWNERS.iter().find(|(key, _)| *key == holder)?.1, name))
 }
 
 /// Parses a glossary file.
@@ -137,59 +137,59 @@ fn setting(value: &str) -> Option<(Holder, &str)> {
 /// # Errors
 /// Returns a message that names the term and the problem.
 pub(super) fn parse(text: &str) -> Result<Vec<Term<'_>>, String> {
-    let all = entries(text)?;
-    let is_whole = |term: &Term| !term.name.is_empty() && !term.text.is_empty();
-    match all.iter().find(|term| !is_whole(term)) {
+    let terms = parse_entries(text)?;
+    let is_complete = |term: &Term| !term.name.is_empty() && !term.text.is_empty();
+    match terms.iter().find(|term| !is_complete(term)) {
         Some(term) => Err(format!("`{}` needs `term` and `text`", term.name)),
-        None => Ok(all),
+        None => Ok(terms),
     }
 }
 
-fn entries(text: &str) -> Result<Vec<Term<'_>>, String> {
-    let mut all: Vec<Term<'_>> = Vec::new();
-    let mut open = false;
+fn parse_entries(text: &str) -> Result<Vec<Term<'_>>, String> {
+    let mut terms: Vec<Term<'_>> = Vec::new();
+    let mut is_in_entry = false;
     for line in text.lines().map(str::trim).filter(|line| !line.starts_with('#')) {
         if line.is_empty() {
-            open = false;
+            is_in_entry = false;
             continue;
         }
-        if !std::mem::replace(&mut open, true) {
-            all.push(Term::default());
+        if !std::mem::replace(&mut is_in_entry, true) {
+            terms.push(Term::default());
         }
-        let of = all.last_mut().expect("a term was just pushed");
-        of.take(line).map_err(|wrong| format!("{}: {wrong}", of.name))?;
+        let term = terms.last_mut().expect("a term was just pushed");
+        term.parse_line(line).map_err(|error| format!("{}: {error}", term.name))?;
     }
-    Ok(all)
+    Ok(terms)
 }
 
 /// All terms, with an index by lowercase name.
 struct GlossaryIndex {
-    all: Vec<Term<'static>>,
+    terms: Vec<Term<'static>>,
     by_name: SortedMap<String, usize>,
 }
 
 impl GlossaryIndex {
-    fn new(all: Vec<Term<'static>>) -> Self {
-        let names = all.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
-        Self { by_name: names.collect(), all }
+    fn new(terms: Vec<Term<'static>>) -> Self {
+        let names = terms.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
+        Self { by_name: names.collect(), terms }
     }
 
     /// Looks up a current name, in the singular or plural.
-    fn current(&self, name: &str) -> Option<&Term<'static>> {
+    fn find_current(&self, name: &str) -> Option<&Term<'static>> {
         let name = name.to_lowercase();
-        let singular = |ending: &str| self.by_name.get(name.strip_suffix(ending)?);
+        let singular = |suffix: &str| self.by_name.get(name.strip_suffix(suffix)?);
         let at = self.by_name.get(&name).or_else(|| singular("s")).or_else(|| singular("es"))?;
-        Some(&self.all[*at])
+        Some(&self.terms[*at])
     }
 
     fn find(&self, name: &str) -> Option<&Term<'static>> {
-        self.current(name).or_else(|| self.all.iter().find(|term| is_among(name, &term.was)))
+        self.find_current(name).or_else(|| self.terms.iter().find(|term| matches_any(name, &term.was)))
     }
 }
 
 const GLOSSARY: &str = include_str!("terms.txt");
 
-static KNOWN: LazyLock<GlossaryIndex> =
+static GLOSSARY_INDEX: LazyLock<GlossaryIndex> =
     LazyLock::new(|| GlossaryIndex::new(parse(GLOSSARY).expect("a test parses this file")));
 
 /// The glossary with every line blanked out, except for the ones that name a term.
@@ -214,79 +214,79 @@ static NAME_LINES: [u8; GLOSSARY.len()] = {
 pub fn check_name(name: &str) -> Result<(), Vec<&'static str>> {
     static NAMES: LazyLock<GlossaryIndex> = LazyLock::new(|| {
         let lines = str::from_utf8(&NAME_LINES).expect("whole lines were kept");
-        GlossaryIndex::new(entries(lines).expect("a test parses this file"))
+        GlossaryIndex::new(parse_entries(lines).expect("a test parses this file"))
     });
-    NAMES.find(name).map(drop).ok_or_else(|| NAMES.all.iter().map(|term| term.name).collect())
+    NAMES.find(name).map(drop).ok_or_else(|| NAMES.terms.iter().map(|term| term.name).collect())
 }
 
-static WITH_ZOOKEEPER: LazyLock<Vec<Term<'static>>> =
+static ZOOKEEPER_TERMS: LazyLock<Vec<Term<'static>>> =
     LazyLock::new(|| parse(include_str!("zookeeper.txt")).expect("a test parses this file"));
 
 impl Term<'static> {
     /// Returns the entry that applies to a scene. Some terms mean something different in ZooKeeper mode.
     pub fn in_scene(&'static self, scene: &Scene) -> &'static Self {
-        let other = scene.ensemble.as_ref().and_then(|_| WITH_ZOOKEEPER.iter().find(|it| it.name == self.name));
-        other.unwrap_or(self)
+        let zookeeper_term = scene.ensemble.as_ref().and_then(|_| ZOOKEEPER_TERMS.iter().find(|it| it.name == self.name));
+        zookeeper_term.unwrap_or(self)
     }
 }
 
 /// Returns all terms in reading order.
 pub fn terms() -> &'static [Term<'static>] {
-    &KNOWN.all
+    &GLOSSARY_INDEX.terms
 }
 
 /// Returns the term with this name or earlier name, in the singular or plural.
 pub fn term(name: &str) -> Option<&'static Term<'static>> {
-    KNOWN.find(name)
+    GLOSSARY_INDEX.find(name)
 }
 
 /// Returns the term that these words mean in a text. The lesson's own terms decide what an ambiguous word means.
-fn linked(name: &str, own: &[&'static Term<'static>]) -> Option<&'static Term<'static>> {
-    own.iter().copied().find(|term| is_among(name, &term.within)).or_else(|| KNOWN.current(name))
+fn find_linked_term(name: &str, lesson_terms: &[&'static Term<'static>]) -> Option<&'static Term<'static>> {
+    lesson_terms.iter().copied().find(|term| matches_any(name, &term.within)).or_else(|| GLOSSARY_INDEX.find_current(name))
 }
 
-fn is_among(word: &str, all: &[&str]) -> bool {
+fn matches_any(word: &str, names: &[&str]) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
-    all.iter().any(|it| it.eq_ignore_ascii_case(word) || it.eq_ignore_ascii_case(singular))
+    names.iter().any(|it| it.eq_ignore_ascii_case(word) || it.eq_ignore_ascii_case(singular))
 }
 
 /// Returns the term that explains a guarantee.
-pub fn term_of_law(law: &str) -> Option<&'static Term<'static>> {
-    KNOWN.all.iter().find(|term| term.law == Some(law))
+pub fn term_for_guarantee(guarantee: &str) -> Option<&'static Term<'static>> {
+    GLOSSARY_INDEX.terms.iter().find(|term| term.law == Some(guarantee))
 }
 
 /// These are in almost every sentence of a lesson, so only the lessons that teach them link them.
-const BASICS: [&str; 9] =
+const BASIC_TERMS: [&str; 9] =
     ["Broker", "Topic", "Partition", "Record", "Record key", "Offset", "Producer", "Consumer", "Consumer group"];
 
 /// The number of words in the longest term name.
-const WORDS: usize = 5;
+const MAX_TERM_WORDS: usize = 5;
 
 /// Splits text into pieces, each with the term that it names, if any. Only a term's first occurrence is linked.
 pub fn with_terms(text: &str) -> Vec<(&str, Option<&'static Term<'static>>)> {
-    with_terms_of(text, &[])
+    with_lesson_terms(text, &[])
 }
 
 /// Like [`with_terms`], but for a lesson that teaches these terms.
-pub fn with_terms_of<'a>(text: &'a str, taught: &[String]) -> Vec<(&'a str, Option<&'static Term<'static>>)> {
-    let (words, own) = (words(text), taught.iter().filter_map(|name| term(name)).collect::<Vec<_>>());
-    let (mut out, mut from, mut n) = (Vec::new(), 0, 0);
+pub fn with_lesson_terms<'a>(text: &'a str, taught: &[String]) -> Vec<(&'a str, Option<&'static Term<'static>>)> {
+    let (words, lesson_terms) = (word_ranges(text), taught.iter().filter_map(|name| term(name)).collect::<Vec<_>>());
+    let (mut pieces, mut from, mut n) = (Vec::new(), 0, 0);
     while let Some((start, _)) = words.get(n).copied() {
-        let found = (1..=WORDS.min(words.len() - n)).rev().find_map(|count| {
+        let found = (1..=MAX_TERM_WORDS.min(words.len() - n)).rev().find_map(|count| {
             let end = words[n + count - 1].1;
             // The words of a term must be separated by single spaces.
-            let apart = words[n..n + count].windows(2).any(|pair| &text[pair[0].1..pair[1].0] != " ");
+            let is_split = words[n..n + count].windows(2).any(|pair| &text[pair[0].1..pair[1].0] != " ");
             // Part of a path, such as `/brokers/ids`, isn't a term.
-            let found = if apart || text[..start].ends_with('/') { None } else { linked(&text[start..end], &own) }?;
+            let found = if is_split || text[..start].ends_with('/') { None } else { find_linked_term(&text[start..end], &lesson_terms) }?;
             Some((count, end, found))
         });
-        let is_new = |term: &Term| out.iter().all(|(_, of): &(&str, Option<&Term>)| *of != Some(term));
-        let is_noise = |term: &Term| !own.is_empty() && BASICS.contains(&term.name) && !own.contains(&term);
+        let is_new = |term: &Term| pieces.iter().all(|(_, linked): &(&str, Option<&Term>)| *linked != Some(term));
+        let is_noise = |term: &Term| !lesson_terms.is_empty() && BASIC_TERMS.contains(&term.name) && !lesson_terms.contains(&term);
         match found {
             Some((count, end, term)) => {
                 if is_new(term) && !is_noise(term) {
-                    out.extend((start > from).then(|| (&text[from..start], None)));
-                    out.push((&text[start..end], Some(term)));
+                    pieces.extend((start > from).then(|| (&text[from..start], None)));
+                    pieces.push((&text[start..end], Some(term)));
                     from = end;
                 }
                 n += count;
@@ -294,26 +294,26 @@ pub fn with_terms_of<'a>(text: &'a str, taught: &[String]) -> Vec<(&'a str, Opti
             None => n += 1,
         }
     }
-    out.extend((from < text.len()).then(|| (&text[from..], None)));
-    out
+    pieces.extend((from < text.len()).then(|| (&text[from..], None)));
+    pieces
 }
 
 /// Returns the byte ranges of the words in a text. A word can contain dots and dashes, but can't end with one.
-fn words(text: &str) -> Vec<(usize, usize)> {
-    let inside = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '-' | '=');
-    let (mut out, mut from) = (Vec::new(), None);
+fn word_ranges(text: &str) -> Vec<(usize, usize)> {
+    let is_word_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '-' | '=');
+    let (mut ranges, mut from) = (Vec::new(), None);
     for (at, c) in text.char_indices().chain([(text.len(), ' ')]) {
         match from {
-            None if inside(c) => from = Some(at),
-            Some(start) if !inside(c) => {
+            None if is_word_char(c) => from = Some(at),
+            Some(start) if !is_word_char(c) => {
                 let word = text[start..at].trim_end_matches(['.', '-', '=']);
-                out.extend((!word.is_empty()).then(|| (start, start + word.len())));
+                ranges.extend((!word.is_empty()).then(|| (start, start + word.len())));
                 from = None;
             }
             _ => {}
         }
     }
-    out
+    ranges
 }
 
 impl Holder {

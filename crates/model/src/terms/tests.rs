@@ -1,13 +1,13 @@
 use super::*;
 use crate::base::{Rng, SortedSet};
-use crate::scene::{GroupState, LawView, Scene, fixture};
+use crate::scene::{GroupState, GuaranteeView, Scene, fixture};
 use crate::stage::Selection;
 
 fn scene() -> Scene {
     let mut scene = fixture::two_faults();
-    let law =
-        |term: &Term| Some(LawView { name: term.law?.into(), title: term.name.into(), holds: true, detail: None });
-    scene.laws = terms().iter().filter_map(law).collect();
+    let to_guarantee =
+        |term: &Term| Some(GuaranteeView { name: term.law?.into(), title: term.name.into(), holds: true, detail: None });
+    scene.laws = terms().iter().filter_map(to_guarantee).collect();
     scene.groups.values_mut().for_each(|group| group.state = GroupState::Stable);
     scene
 }
@@ -30,16 +30,16 @@ fn every_text_is_short_and_plain() {
 #[test]
 fn every_name_resolves_to_its_own_term() {
     let mut names = SortedSet::new();
-    for it in terms() {
-        for name in it.names().chain(it.was.iter().copied()) {
+    for entry in terms() {
+        for name in entry.names().chain(entry.was.iter().copied()) {
             assert!(names.insert(name.to_lowercase()), "{name} means two things");
-            assert_eq!(term(name), Some(it), "{name}");
+            assert_eq!(term(name), Some(entry), "{name}");
         }
-        for name in it.names() {
+        for name in entry.names() {
             // `acks` is a setting with its own card.
-            assert!(name == "ack" || term(&format!("{name}s")) == Some(it), "the plural of {name}");
-            let found: Vec<_> = with_terms(name).into_iter().filter_map(|(_, of)| of).collect();
-            assert_eq!(found, [it], "{name}, in a text");
+            assert!(name == "ack" || term(&format!("{name}s")) == Some(entry), "the plural of {name}");
+            let found: Vec<_> = with_terms(name).into_iter().filter_map(|(_, linked)| linked).collect();
+            assert_eq!(found, [entry], "{name}, in a text");
         }
     }
     assert_eq!(term("watermelon"), None);
@@ -87,11 +87,11 @@ fn every_card_describes_the_current_state() {
         assert!(term.now.is_empty() || term.now(&moment).is_some(), "{}: {}", term.name, term.now);
         assert!(term.figure.is_none() || term.figure(&moment).is_some(), "{} has no picture", term.name);
     }
-    let say = |name: &str| term(name).and_then(|term| term.now(&moment)).unwrap_or_default();
-    assert_eq!(say("HW"), "The high watermark of orders-0 is 46, with 4 records waiting to become readable.");
-    assert_eq!(say("ISR"), "ISR of orders-0: broker 1.");
-    assert_eq!(say("fenced"), "Fenced: broker 2.");
-    assert_eq!(say("One group member per partition"), "No violations so far.");
+    let describe = |name: &str| term(name).and_then(|term| term.now(&moment)).unwrap_or_default();
+    assert_eq!(describe("HW"), "The high watermark of orders-0 is 46, with 4 records waiting to become readable.");
+    assert_eq!(describe("ISR"), "ISR of orders-0: broker 1.");
+    assert_eq!(describe("fenced"), "Fenced: broker 2.");
+    assert_eq!(describe("One group member per partition"), "No violations so far.");
     let selected = Selection::Partition(crate::base::TopicPartition::new("orders", 1));
     let moment = Moment { selected: Some(&selected), ..moment };
     assert_eq!(term("ISR").and_then(|term| term.now(&moment)).as_deref(), Some("ISR of orders-1: brokers 3 and 1."));
@@ -99,18 +99,18 @@ fn every_card_describes_the_current_state() {
 
 #[test]
 fn a_setting_is_explained_with_its_value() {
-    let says = |name: &str, value| term(name).and_then(|term| term.effect(value)).unwrap_or_default();
+    let effect = |name: &str, value| term(name).and_then(|term| term.effect(value)).unwrap_or_default();
     assert_eq!(
-        says("fenced", Some("9000")),
+        effect("fenced", Some("9000")),
         "The controller fences a broker after 9 s without a heartbeat. Controller default: 9 seconds."
     );
     assert_eq!(
-        says("poll interval", Some("600000")),
+        effect("poll interval", Some("600000")),
         "The consumer must poll again within 10 minutes. Java default: 5 minutes."
     );
-    assert_eq!(says("batch", Some("500")), "A batch is full at 500 bytes. Java default: 16 KiB.");
-    assert_eq!(says("fenced", None), "", "not known yet");
-    assert_eq!(says("poll", None), "The most records that one poll returns. Java default: 500.");
+    assert_eq!(effect("batch", Some("500")), "A batch is full at 500 bytes. Java default: 16 KiB.");
+    assert_eq!(effect("fenced", None), "", "not known yet");
+    assert_eq!(effect("poll", None), "The most records that one poll returns. Java default: 500.");
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn finds_the_terms_in_a_text() {
     let found = |text: &'static str| {
         let pieces = with_terms(text);
         assert_eq!(pieces.iter().map(|(piece, _)| *piece).collect::<String>(), text);
-        pieces.into_iter().filter_map(|(piece, of)| of.map(|of| (piece, of.name))).collect::<Vec<_>>()
+        pieces.into_iter().filter_map(|(piece, linked)| linked.map(|linked| (piece, linked.name))).collect::<Vec<_>>()
     };
     assert_eq!(found("Leader epoch"), [("Leader epoch", "Leader epoch")]);
     assert_eq!(
@@ -190,16 +190,16 @@ fn a_card_covers_neither_its_term_nor_its_subject() {
     for _ in 0..2_000 {
         let (x, y) = (rng.below(1_180) as f64, rng.below(690) as f64);
         let term = Rect::new(x, y, 80.0, 20.0);
-        let placed = beside(term, term.grown(10.0), card, window);
-        let place = Rect::new(placed.x, placed.y, card.0, card.1);
-        assert!(!place.overlaps(&term), "{term:?} {placed:?}");
+        let placed = position_card(term, term.grown(10.0), card, window);
+        let rect = Rect::new(placed.x, placed.y, card.0, card.1);
+        assert!(!rect.overlaps(&term), "{term:?} {placed:?}");
         assert!(
-            place.x >= 0.0 && place.right() <= window.0 && place.y >= 0.0 && place.bottom() <= window.1,
+            rect.x >= 0.0 && rect.right() <= window.0 && rect.y >= 0.0 && rect.bottom() <= window.1,
             "{placed:?}"
         );
     }
     // A column as tall as the stage, so the card goes next to it.
-    let placed = beside(Rect::new(500.0, 100.0, 40.0, 14.0), Rect::new(420.0, 90.0, 200.0, 560.0), card, window);
+    let placed = position_card(Rect::new(500.0, 100.0, 40.0, 14.0), Rect::new(420.0, 90.0, 200.0, 560.0), card, window);
     assert_eq!((placed.x, placed.line.is_some()), (634.0, true));
 }
 

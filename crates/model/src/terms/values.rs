@@ -4,7 +4,7 @@ use super::{Term, figure};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{ConsumerView, GroupView, PartitionView, ProducerView, ReplicaView, Scene, WaitKind, waits};
 use crate::stage::{Selection, group_word};
-use crate::text::list;
+use crate::text::format_ids;
 use std::sync::Arc;
 
 /// The cluster's state at one time, and the user's selection.
@@ -26,7 +26,7 @@ impl Term<'_> {
         while let Some((before, after)) = rest.split_once('{') {
             let (name, after) = after.split_once('}')?;
             out.push_str(before);
-            out.push_str(&if name == "law" { moment.law(self.law?)? } else { moment.value(name)? });
+            out.push_str(&if name == "law" { moment.guarantee_status(self.law?)? } else { moment.placeholder_value(name)? });
             rest = after;
         }
         Some(out + rest)
@@ -37,20 +37,20 @@ impl Term<'_> {
     pub fn effect(&self, value: Option<&str>) -> Option<String> {
         let name = self.setting.map_or("", |(_, name)| name);
         match value {
-            Some(value) => Some(self.effect.replace("{value}", &in_words(name, value))),
+            Some(value) => Some(self.effect.replace("{value}", &format_setting(name, value))),
             None => (!self.effect.contains("{value}")).then(|| self.effect.to_owned()),
         }
     }
 
     /// Returns the term's diagram for the current state.
     pub fn figure(&self, moment: &Moment) -> Option<figure::Figure> {
-        figure::figure(self.figure?, moment)
+        figure::build_figure(self.figure?, moment)
     }
 }
 
 /// Formats a setting's value for reading: `9000` milliseconds becomes `9 s`.
-fn in_words(name: &str, value: &str) -> String {
-    let Some(number) = crate::text::decimal(value) else { return value.to_owned() };
+fn format_setting(name: &str, value: &str) -> String {
+    let Some(number) = crate::text::parse_decimal(value) else { return value.to_owned() };
     match name.rsplit('.').next() {
         Some("ms") if number >= 120_000.0 => format!("{} minutes", number / 60_000.0),
         Some("ms") if number >= 1_000.0 => format!("{} s", number / 1_000.0),
@@ -61,20 +61,20 @@ fn in_words(name: &str, value: &str) -> String {
 }
 
 /// Formats a count with its noun: `no records`, `1 record`, `3 records`.
-fn count(n: i64, what: &str) -> String {
+fn count(n: i64, noun: &str) -> String {
     match n {
-        0 => format!("no {what}s"),
-        1 => format!("1 {what}"),
-        _ => format!("{n} {what}s"),
+        0 => format!("no {noun}s"),
+        1 => format!("1 {noun}"),
+        _ => format!("{n} {noun}s"),
     }
 }
 
 /// `broker 1`, `brokers 1, 2 and 3`, or `none`.
-fn brokers(ids: &[i32]) -> String {
+fn format_brokers(ids: &[i32]) -> String {
     match ids {
         [] => "none".into(),
-        [one] => format!("broker {one}"),
-        _ => format!("brokers {}", list(ids)),
+        [id] => format!("broker {id}"),
+        _ => format!("brokers {}", format_ids(ids)),
     }
 }
 
@@ -83,8 +83,8 @@ impl<'a> Moment<'a> {
     pub fn partition(&self) -> Option<&'a TopicPartition> {
         let partitions = &self.scene.partitions;
         let selected = self.selected.and_then(Selection::partition).filter(|tp| partitions.contains_key(tp));
-        let own = || partitions.keys().find(|tp| !crate::scene::is_system_topic(&tp.topic));
-        selected.or_else(own).or_else(|| partitions.keys().next())
+        let first_user_partition = || partitions.keys().find(|tp| !crate::scene::is_system_topic(&tp.topic));
+        selected.or_else(first_user_partition).or_else(|| partitions.keys().next())
     }
 
     /// Returns the selected broker, or else the partition's leader, or else the first broker.
@@ -93,11 +93,11 @@ impl<'a> Moment<'a> {
             Some(Selection::Broker(id) | Selection::Replica(_, id)) => Some(*id),
             _ => None,
         };
-        let leader = || self.view().and_then(|view| view.leader);
+        let leader = || self.partition_view().and_then(|view| view.leader);
         selected.or_else(leader).or_else(|| self.scene.brokers.keys().next().copied())
     }
 
-    fn client(&self) -> Option<u32> {
+    fn selected_client(&self) -> Option<u32> {
         match self.selected {
             Some(Selection::Client(host)) => Some(*host),
             _ => None,
@@ -106,51 +106,51 @@ impl<'a> Moment<'a> {
 
     /// Returns the selected producer, or else the first one.
     pub fn producer(&self) -> Option<(&'a Arc<str>, &'a ProducerView)> {
-        let all = &self.scene.producers;
-        all.iter().find(|(_, producer)| Some(producer.host) == self.client()).or_else(|| all.iter().next())
+        let producers = &self.scene.producers;
+        producers.iter().find(|(_, producer)| Some(producer.host) == self.selected_client()).or_else(|| producers.iter().next())
     }
 
     /// Returns the selected consumer or a member of the selected group, or else the first consumer, preferring one in a
     /// group.
     pub fn consumer(&self) -> Option<(&'a Arc<str>, &'a ConsumerView)> {
-        let all = &self.scene.consumers;
+        let consumers = &self.scene.consumers;
         let in_group = |consumer: &ConsumerView| match (self.selected, &consumer.group) {
             (Some(Selection::Group(id)), Some(group)) => id == group,
             _ => false,
         };
-        let selected = all.iter().find(|(_, consumer)| Some(consumer.host) == self.client() || in_group(consumer));
-        let member = || all.iter().find(|(_, consumer)| consumer.group.is_some());
-        selected.or_else(member).or_else(|| all.iter().next())
+        let selected = consumers.iter().find(|(_, consumer)| Some(consumer.host) == self.selected_client() || in_group(consumer));
+        let member = || consumers.iter().find(|(_, consumer)| consumer.group.is_some());
+        selected.or_else(member).or_else(|| consumers.iter().next())
     }
 
     /// Returns the selected group or the selected consumer's group, or else the first group.
     pub fn group(&self) -> Option<(&'a Arc<str>, &'a GroupView)> {
-        let all = &self.scene.groups;
-        let own = self.consumer().filter(|(_, consumer)| Some(consumer.host) == self.client());
+        let groups = &self.scene.groups;
+        let selected_consumer = self.consumer().filter(|(_, consumer)| Some(consumer.host) == self.selected_client());
         let wanted = match self.selected {
             Some(Selection::Group(id)) => Some(id),
-            _ => own.and_then(|(_, consumer)| consumer.group.as_ref()),
+            _ => selected_consumer.and_then(|(_, consumer)| consumer.group.as_ref()),
         };
-        all.iter().find(|(id, _)| Some(*id) == wanted).or_else(|| all.iter().next())
+        groups.iter().find(|(id, _)| Some(*id) == wanted).or_else(|| groups.iter().next())
     }
 
-    fn view(&self) -> Option<&'a PartitionView> {
+    fn partition_view(&self) -> Option<&'a PartitionView> {
         self.scene.partitions.get(self.partition()?)
     }
 
     /// Returns the partition leader's log.
-    pub(super) fn log(&self) -> Option<&'a ReplicaView> {
+    pub(super) fn leader_log(&self) -> Option<&'a ReplicaView> {
         self.scene.leader_replica(self.partition()?).map(|(_, replica)| replica)
     }
 
     /// Returns the group's committed offset in the partition that a card shows.
-    pub(super) fn continues(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
+    pub(super) fn group_position(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
         let (tp, offset) = self.committed()?;
         Some((self.group()?.0, tp, offset))
     }
 
     /// Returns the consumer's position in the selected partition, or else in its first one.
-    pub(super) fn reads(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
+    pub(super) fn consumer_position(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
         let (name, consumer) = self.consumer()?;
         let selected = consumer.positions.iter().find(|(tp, _)| Some(tp) == self.partition());
         selected.or_else(|| consumer.positions.first()).map(|(tp, offset)| (name, tp, *offset))
@@ -163,46 +163,46 @@ impl<'a> Moment<'a> {
         selected.or_else(|| group.committed.first()).map(|(tp, offset)| (tp, *offset))
     }
 
-    fn law(&self, name: &str) -> Option<String> {
-        let law = self.scene.laws.iter().find(|law| law.name == name)?;
-        Some(match (&law.detail, law.holds) {
+    fn guarantee_status(&self, name: &str) -> Option<String> {
+        let guarantee = self.scene.laws.iter().find(|guarantee| guarantee.name == name)?;
+        Some(match (&guarantee.detail, guarantee.holds) {
             (_, true) => "No violations so far.".into(),
             (Some(detail), _) => format!("Violated: {detail}"),
             (None, _) => "Violated.".into(),
         })
     }
 
-    fn value(&self, name: &str) -> Option<String> {
-        self.of_nodes(name)
-            .or_else(|| self.of_zookeeper(name))
-            .or_else(|| self.of_logs(name))
-            .or_else(|| self.of_clients(name))
+    fn placeholder_value(&self, name: &str) -> Option<String> {
+        self.node_value(name)
+            .or_else(|| self.zookeeper_value(name))
+            .or_else(|| self.partition_value(name))
+            .or_else(|| self.client_value(name))
     }
 
     /// Returns a ZooKeeper value, as a sentence without its period.
-    fn of_zookeeper(&self, name: &str) -> Option<String> {
+    fn zookeeper_value(&self, name: &str) -> Option<String> {
         let scene = self.scene;
-        let Some(it) = &scene.ensemble else {
+        let Some(ensemble) = &scene.ensemble else {
             let is_known = matches!(name, "zookeeper" | "znodes" | "zookeeper session" | "zookeeper watches");
             return is_known.then(|| "This cluster doesn't use ZooKeeper".into());
         };
         Some(match name {
-            "zookeeper" => format!("This cluster has {}", count(it.servers.len() as i64, "ZooKeeper server")),
+            "zookeeper" => format!("This cluster has {}", count(ensemble.servers.len() as i64, "ZooKeeper server")),
             "znodes" => format!("ZooKeeper has {}", count(scene.znodes.len() as i64, "znode")),
             "zookeeper controller" => {
-                it.controller.map_or("There is no controller".into(), |id| format!("Broker {id} is the controller"))
+                ensemble.controller.map_or("There is no controller".into(), |id| format!("Broker {id} is the controller"))
             }
             "zookeeper session" => {
                 let id = self.broker()?;
                 match scene.brokers.get(&id)?.session.map(|it| (it.until.0 as f64 - self.now).max(0.0) / 1e6) {
-                    Some(left) => format!("Without another ping, broker {id}'s session expires in {left:.0} s"),
+                    Some(remaining) => format!("Without another ping, broker {id}'s session expires in {remaining:.0} s"),
                     None => format!("Broker {id} has no session that is about to expire"),
                 }
             }
             "zookeeper watches" => {
                 format!(
                     "Watching /controller: {}",
-                    count(it.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
+                    count(ensemble.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
                 )
             }
             _ => return None,
@@ -210,25 +210,25 @@ impl<'a> Moment<'a> {
     }
 
     /// Returns a value about brokers or controllers.
-    fn of_nodes(&self, name: &str) -> Option<String> {
+    fn node_value(&self, name: &str) -> Option<String> {
         let scene = self.scene;
-        let running = |ids: &mut dyn Iterator<Item = bool>| ids.filter(|up| *up).count().to_string();
-        let all = |n: usize, what: &str| if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") };
+        let count_true = |flags: &mut dyn Iterator<Item = bool>| flags.filter(|up| *up).count().to_string();
+        let format_count = |n: usize, noun: &str| if n == 1 { format!("1 {noun}") } else { format!("{n} {noun}s") };
         let view = || scene.brokers.get(&self.broker()?);
-        let of = |keep: &dyn Fn(i32) -> bool| {
-            brokers(&scene.brokers.keys().copied().filter(|id| keep(*id)).collect::<Vec<_>>())
+        let brokers_where = |keep: &dyn Fn(i32) -> bool| {
+            format_brokers(&scene.brokers.keys().copied().filter(|id| keep(*id)).collect::<Vec<_>>())
         };
         Some(match name {
-            "brokers" => all(scene.brokers.len(), "broker"),
+            "brokers" => format_count(scene.brokers.len(), "broker"),
             "schemas" => match &scene.registry {
                 Some(registry) => format!("The registry has {}", count(registry.latest().count() as i64, "subject")),
                 None => "This cluster has no schema registry".into(),
             },
-            "running brokers" => running(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
-            "brokers in service" => running(&mut scene.brokers.values().map(|view| !view.fenced)),
-            "controllers" => all(scene.controllers.len(), "controller"),
+            "running brokers" => count_true(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
+            "brokers in service" => count_true(&mut scene.brokers.values().map(|view| !view.fenced)),
+            "controllers" => format_count(scene.controllers.len(), "controller"),
             "running controllers" => {
-                running(&mut scene.controllers.keys().map(|id| scene.controller_process(*id).is_up()))
+                count_true(&mut scene.controllers.keys().map(|id| scene.controller_process(*id).is_up()))
             }
             "active controller" => format!("Controller {}", scene.quorum.active?),
             "clusters" => match &scene.clusters {
@@ -237,10 +237,10 @@ impl<'a> Moment<'a> {
             },
             "quorum epoch" => scene.quorum.epoch.to_string(),
             "metadata end" => format!("offset {}", scene.quorum.hw),
-            "fenced brokers" => of(&|id| scene.brokers[&id].fenced),
+            "fenced brokers" => brokers_where(&|id| scene.brokers[&id].fenced),
             "silent brokers" => {
                 let waits = waits(scene, SimTime(self.now as u64));
-                of(&|id| waits.iter().any(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue))
+                brokers_where(&|id| waits.iter().any(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue))
             }
             "broker" => format!("Broker {}", self.broker()?),
             "rack" => view()?.rack.as_ref().map_or("no rack".into(), |rack| format!("rack {rack}")),
@@ -252,27 +252,27 @@ impl<'a> Moment<'a> {
     }
 
     /// Returns a value about topics, partitions, or replicas.
-    fn of_logs(&self, name: &str) -> Option<String> {
+    fn partition_value(&self, name: &str) -> Option<String> {
         let (scene, tp) = (self.scene, self.partition()?);
         let topic = scene.topics.get(&tp.topic)?;
-        let view = self.view()?;
+        let view = self.partition_view()?;
         Some(match name {
             "topic" => tp.topic.to_string(),
             "partitions" => count(topic.partitions.into(), "partition"),
             "replication factor" => topic.replication_factor.to_string(),
             "partition" => tp.to_string(),
-            "replicas" => brokers(&view.replicas),
+            "replicas" => format_brokers(&view.replicas),
             "leader" => format!("Broker {}", view.leader?),
             "followers" => {
-                brokers(&view.replicas.iter().copied().filter(|id| Some(*id) != view.leader).collect::<Vec<_>>())
+                format_brokers(&view.replicas.iter().copied().filter(|id| Some(*id) != view.leader).collect::<Vec<_>>())
             }
-            "in-sync replicas" => brokers(&view.isr),
+            "in-sync replicas" => format_brokers(&view.isr),
             "minimum in sync" => scene.min_isr(tp).to_string(),
             "number in sync" => view.isr.len().to_string(),
-            "eligible replicas" => brokers(&view.elr),
+            "eligible replicas" => format_brokers(&view.elr),
             "under-replicated" => {
-                let mut behind = scene.partitions.iter().filter(|(_, of)| of.isr.len() < of.copies());
-                match (behind.next(), behind.count()) {
+                let mut under_replicated = scene.partitions.iter().filter(|(_, partition)| partition.isr.len() < partition.replication_factor());
+                match (under_replicated.next(), under_replicated.count()) {
                     (None, _) => "none".into(),
                     (Some((first, _)), 0) => first.to_string(),
                     (Some((first, _)), more) => format!("{first} and {more} more"),
@@ -285,23 +285,23 @@ impl<'a> Moment<'a> {
             }
             "last cut" => {
                 let last =
-                    scene.cuts.iter().filter(|((of, _), _)| of == tp).map(|(_, cut)| cut).max_by_key(|cut| cut.at);
+                    scene.cuts.iter().filter(|((partition, _), _)| partition == tp).map(|(_, cut)| cut).max_by_key(|cut| cut.at);
                 last.map_or("none yet".into(), |cut| {
                     format!("{}, starting at offset {}", count(cut.to - cut.from, "record"), cut.from)
                 })
             }
             "lost records" => {
-                let law = scene.laws.iter().find(|law| law.name == "acked-lost")?;
-                let detail = law.detail.as_deref().unwrap_or("some").trim_end_matches('.');
-                if law.holds { "none".into() } else { detail.to_owned() }
+                let guarantee = scene.laws.iter().find(|guarantee| guarantee.name == "acked-lost")?;
+                let detail = guarantee.detail.as_deref().unwrap_or("some").trim_end_matches('.');
+                if guarantee.holds { "none".into() } else { detail.to_owned() }
             }
-            _ => return self.of_log(name),
+            _ => return self.log_value(name),
         })
     }
 
     /// Returns a value from the leader's log.
-    fn of_log(&self, name: &str) -> Option<String> {
-        let log = self.log()?;
+    fn log_value(&self, name: &str) -> Option<String> {
+        let log = self.leader_log()?;
         Some(match name {
             "records" => count(log.leo - log.start, "record"),
             "last offset" => log.tail.last()?.offset.to_string(),
@@ -318,7 +318,7 @@ impl<'a> Moment<'a> {
     }
 
     /// Returns a value about producers, consumers, or groups.
-    fn of_clients(&self, name: &str) -> Option<String> {
+    fn client_value(&self, name: &str) -> Option<String> {
         let records = |n: u64| count(n as i64, "record");
         Some(match name {
             "producer" => self.producer()?.0.to_string(),
@@ -328,21 +328,21 @@ impl<'a> Moment<'a> {
             "consumer" => self.consumer()?.0.to_string(),
             "delivered records" => records(self.consumer()?.1.delivered),
             "position" => {
-                let (_, tp, offset) = self.reads()?;
+                let (_, tp, offset) = self.consumer_position()?;
                 format!("offset {offset} of {tp}")
             }
-            _ => return self.of_group(name),
+            _ => return self.group_value(name),
         })
     }
 
-    fn of_group(&self, name: &str) -> Option<String> {
+    fn group_value(&self, name: &str) -> Option<String> {
         let (id, group) = self.group()?;
         Some(match name {
             "group" => id.to_string(),
             "members" => count(group.members.len() as i64, "member"),
             "static members" => {
-                let named = group.members.iter().filter(|member| member.instance.is_some()).count();
-                count(named as i64, "static member")
+                let static_members = group.members.iter().filter(|member| member.instance.is_some()).count();
+                count(static_members as i64, "static member")
             }
             "group state" => group_word(group.state).into(),
             "generation" => group.generation.to_string(),

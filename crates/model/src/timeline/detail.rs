@@ -100,19 +100,19 @@ pub enum SchemaEvent {
 }
 
 impl SchemaEvent {
-    /// Returns a sentence about what `who` did, and a second one with the details. Neither ends with a period.
-    pub fn sentences(&self, who: &str) -> (String, String) {
+    /// Returns a sentence about what `actor` did, and a second one with the details. Neither ends with a period.
+    pub fn sentences(&self, actor: &str) -> (String, String) {
         match self {
             Self::Registered { subject, version, id } => (
-                format!("{who} registered version {version} of {subject}"),
+                format!("{actor} registered version {version} of {subject}"),
                 format!("Records that use this schema start with its ID, {id}"),
             ),
             Self::Rejected { subject, version, level, reason } => (
-                format!("{who} rejected a schema for {subject}"),
+                format!("{actor} rejected a schema for {subject}"),
                 format!("It isn’t {level} compatible with version {version}: {reason}"),
             ),
             Self::Unreadable(partition, offset, reason) => {
-                (format!("{who} can’t read offset {offset} of {partition}"), reason.trim_end_matches('!').to_owned())
+                (format!("{actor} can’t read offset {offset} of {partition}"), reason.trim_end_matches('!').to_owned())
             }
         }
     }

@@ -1,19 +1,19 @@
 //! Lays out a session's timeline: marks for notable events, and a lane for each partition that shows its leaders.
 
-use super::chronicle::{Assignment, Chronicle, Leadership, Mark, MarkKind, ProcessChange};
+use super::timeline_log::{Assignment, TimelineLog, Leadership, Mark, MarkKind, ProcessChange};
 use crate::base::{SimTime, Sort, SortedSet, TopicPartition};
 use crate::scene::{Health, Scene};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The maximum number of lanes. The partitions with the most changes are shown.
-const LANES: usize = 12;
+const MAX_LANES: usize = 12;
 
 /// Marks less than this many pixels apart are grouped.
-const CLOSE: f64 = 34.0;
+const MARK_GROUP_DISTANCE: f64 = 34.0;
 
 /// The minimum length of a timeline, in microseconds.
-const SHORTEST: f64 = 10e6;
+const MIN_DURATION_US: f64 = 10e6;
 
 /// A timeline's layout. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -86,34 +86,34 @@ pub struct Span {
 }
 
 /// Lays out the timeline of a session that ends at `end` microseconds, for a track that is `width` pixels wide.
-pub fn timeline(chronicle: &Chronicle, scene: &Scene, end: f64, width: f64) -> Timeline {
-    let end = end.max(SHORTEST);
-    let own = |tp: &&TopicPartition| !crate::scene::is_system_topic(&tp.topic) && !chronicle.leaderships(tp).is_empty();
-    let mut shown: Vec<&TopicPartition> = scene.partitions.keys().filter(own).collect();
-    let more = shown.len().saturating_sub(LANES);
+pub fn timeline(timeline_log: &TimelineLog, scene: &Scene, end: f64, width: f64) -> Timeline {
+    let end = end.max(MIN_DURATION_US);
+    let has_lane = |tp: &&TopicPartition| !crate::scene::is_system_topic(&tp.topic) && !timeline_log.leaderships(tp).is_empty();
+    let mut shown: Vec<&TopicPartition> = scene.partitions.keys().filter(has_lane).collect();
+    let more = shown.len().saturating_sub(MAX_LANES);
     if more > 0 {
-        shown.order_by_key(|tp| std::cmp::Reverse(chronicle.leaderships(tp).len()));
-        shown.truncate(LANES);
+        shown.order_by_key(|tp| std::cmp::Reverse(timeline_log.leaderships(tp).len()));
+        shown.truncate(MAX_LANES);
         shown.order();
     }
-    let lane = |tp: &TopicPartition| Lane { tp: tp.clone(), spans: spans(chronicle, tp, end) };
+    let lane = |tp: &TopicPartition| Lane { tp: tp.clone(), spans: leader_spans(timeline_log, tp, end) };
     Timeline {
         end,
-        marks: marks(chronicle.marks(), end, width),
+        marks: group_marks(timeline_log.marks(), end, width),
         lanes: shown.into_iter().map(lane).collect(),
-        members: members(chronicle, end),
+        members: member_lanes(timeline_log, end),
         more,
         ticks: ticks(end, width),
     }
 }
 
 /// Groups marks for a track that is `width` pixels wide and shows `end` microseconds.
-pub(crate) fn marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup> {
-    let mut out: Vec<MarkGroup> = Vec::new();
+pub(crate) fn group_marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup> {
+    let mut groups: Vec<MarkGroup> = Vec::new();
     let mut last = f64::NEG_INFINITY;
     for mark in marks {
         let x = mark.at.0 as f64 / end;
-        match out.last_mut().filter(|_| (x - last) * width < CLOSE) {
+        match groups.last_mut().filter(|_| (x - last) * width < MARK_GROUP_DISTANCE) {
             Some(group) => {
                 group.count += 1;
                 if mark.kind > group.kind {
@@ -123,72 +123,72 @@ pub(crate) fn marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup> {
             }
             None => {
                 last = x;
-                out.push(MarkGroup { x, at: mark.at, kind: mark.kind, count: 1, text: mark.text.clone() });
+                groups.push(MarkGroup { x, at: mark.at, kind: mark.kind, count: 1, text: mark.text.clone() });
             }
         }
     }
-    out
+    groups
 }
 
 /// Returns a lane for each member that has had an assignment, ordered by group.
-fn members(chronicle: &Chronicle, end: f64) -> Vec<MemberLane> {
-    let mut out = Vec::new();
-    for (group, assignments) in chronicle.assignments() {
-        let named =
+fn member_lanes(timeline_log: &TimelineLog, end: f64) -> Vec<MemberLane> {
+    let mut lanes = Vec::new();
+    for (group, assignments) in timeline_log.assignments() {
+        let all_names =
             assignments.iter().flat_map(|assignment| assignment.assigned.iter().flatten()).map(|(name, _)| name);
-        let names: SortedSet<&Arc<str>> = named.collect();
-        out.extend(names.into_iter().map(|name| MemberLane {
+        let names: SortedSet<&Arc<str>> = all_names.collect();
+        lanes.extend(names.into_iter().map(|name| MemberLane {
             group: group.clone(),
             name: name.clone(),
             spans: member_spans(assignments, name, end),
         }));
     }
-    out.truncate(LANES);
-    out
+    lanes.truncate(MAX_LANES);
+    lanes
 }
 
 fn member_spans(assignments: &[Assignment], name: &str, end: f64) -> Vec<MemberSpan> {
-    let mut out: Vec<MemberSpan> = Vec::new();
-    let mut has: &[TopicPartition] = &[];
+    let mut spans: Vec<MemberSpan> = Vec::new();
+    let mut owned: &[TopicPartition] = &[];
     for (n, assignment) in assignments.iter().enumerate() {
         let assigned = assignment.assigned.as_ref();
-        if let Some(all) = assigned {
-            has = all.iter().find(|(of, _)| &**of == name).map_or(&[], |(_, partitions)| partitions);
+        if let Some(members) = assigned {
+            owned = members.iter().find(|(member, _)| &**member == name).map_or(&[], |(_, partitions)| partitions);
         }
         let (from, to) = (assignment.at.0 as f64, assignments.get(n + 1).map_or(end, |next| next.at.0 as f64));
-        if !has.is_empty() && to > from {
-            let (from, to, partitions) = (from / end, to / end, has.to_vec());
-            out.push(MemberSpan { from, to, partitions, rebalances: assigned.is_none() });
+        if !owned.is_empty() && to > from {
+            let (from, to, partitions) = (from / end, to / end, owned.to_vec());
+            spans.push(MemberSpan { from, to, partitions, rebalances: assigned.is_none() });
         }
     }
-    out
+    spans
 }
 
-fn spans(chronicle: &Chronicle, tp: &TopicPartition, end: f64) -> Vec<Span> {
-    let leaderships = chronicle.leaderships(tp);
+fn leader_spans(timeline_log: &TimelineLog, tp: &TopicPartition, end: f64) -> Vec<Span> {
+    let leaderships = timeline_log.leaderships(tp);
     let until = |n: usize| leaderships.get(n + 1).map_or(end, |next| next.at.0 as f64);
-    let mut out: Vec<Span> = Vec::new();
+    let mut spans: Vec<Span> = Vec::new();
     for (n, leadership) in leaderships.iter().enumerate() {
-        for span in cut_by_outages(leadership, until(n), chronicle) {
+        for span in split_by_downtime(leadership, until(n), timeline_log) {
             let span = Span { from: span.from / end, to: span.to / end, ..span };
-            let same = |last: &&mut Span| {
+            let has_same_state = |last: &&mut Span| {
                 (last.leader, last.epoch, last.health, last.down) == (span.leader, span.epoch, span.health, span.down)
             };
-            match out.last_mut().filter(same) {
+            match spans.last_mut().filter(has_same_state) {
                 Some(last) => last.to = span.to,
-                None => out.push(span),
+                None => spans.push(span),
             }
         }
     }
-    out
+    spans
 }
 
 /// Splits a leadership into spans when the leader's process was up or down.
-fn cut_by_outages(leadership: &Leadership, until: f64, chronicle: &Chronicle) -> Vec<Span> {
-    let processes: &[ProcessChange] = leadership.leader.map_or(&[], |leader| chronicle.processes(leader));
+fn split_by_downtime(leadership: &Leadership, until: f64, timeline_log: &TimelineLog) -> Vec<Span> {
+    let processes: &[ProcessChange] = leadership.leader.map_or(&[], |leader| timeline_log.processes(leader));
     let mut from = leadership.at.0 as f64;
     let before = processes.iter().take_while(|change| change.at <= leadership.at).last();
-    let mut down = before.is_some_and(|change| !change.up);
+    let mut is_down = before.is_some_and(|change| !change.up);
     let span = |from, to, down| Span {
         from,
         to,
@@ -197,24 +197,24 @@ fn cut_by_outages(leadership: &Leadership, until: f64, chronicle: &Chronicle) ->
         health: leadership.health,
         down,
     };
-    let mut out = Vec::new();
+    let mut spans = Vec::new();
     for change in processes.iter().filter(|change| change.at > leadership.at && (change.at.0 as f64) < until) {
         let at = change.at.0 as f64;
-        out.push(span(from, at, down));
-        (from, down) = (at, !change.up);
+        spans.push(span(from, at, is_down));
+        (from, is_down) = (at, !change.up);
     }
-    out.push(span(from, until, down));
-    out.retain(|span| span.to > span.from);
-    out
+    spans.push(span(from, until, is_down));
+    spans.retain(|span| span.to > span.from);
+    spans
 }
 
 /// Returns ruler ticks at round numbers of seconds, at least 90 pixels apart.
 pub(crate) fn ticks(end: f64, width: f64) -> Vec<(f64, String)> {
-    let most = (width / 90.0).max(2.0);
+    let max_ticks = (width / 90.0).max(2.0);
     let seconds = end / 1e6;
     let step = [1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 60.0, 120.0, 300.0, 600.0, 1_800.0, 3_600.0]
         .into_iter()
-        .find(|step| seconds / step <= most)
+        .find(|step| seconds / step <= max_ticks)
         .unwrap_or(7_200.0);
     (0..)
         .map(|n| f64::from(n) * step)
@@ -225,7 +225,7 @@ pub(crate) fn ticks(end: f64, width: f64) -> Vec<(f64, String)> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::chronicle::Chapter;
+    use super::super::timeline_log::TimelineDelta;
     use super::*;
     use crate::base::EventId;
     use crate::scene::fixture;
@@ -249,22 +249,22 @@ mod tests {
     #[test]
     fn a_dead_leader_is_shown_until_another_is_elected() {
         let scene = fixture::scene(&[("orders", 1)], &[], &[]);
-        let mut chronicle = Chronicle::default();
-        chronicle.hear(Chapter {
+        let mut timeline_log = TimelineLog::default();
+        timeline_log.apply(TimelineDelta {
             leaderships: vec![leadership(1, 2_000_000, Some(1), 0), leadership(9, 15_000_000, Some(2), 1)],
             processes: vec![(1, ProcessChange { id: EventId(5), at: SimTime(6_000_000), up: false })],
-            ..Chapter::default()
+            ..TimelineDelta::default()
         });
-        let timeline = timeline(&chronicle, &scene, 20e6, 1_000.0);
+        let timeline = timeline(&timeline_log, &scene, 20e6, 1_000.0);
         let spans: Vec<_> = timeline.lanes[0].spans.iter().map(|s| (s.from, s.to, s.leader, s.down)).collect();
         assert_eq!(spans, [(0.1, 0.3, Some(1), false), (0.3, 0.75, Some(1), true), (0.75, 1.0, Some(2), false)]);
     }
 
     #[test]
     fn a_member_keeps_its_partitions_until_the_next_assignment() {
-        let mut chronicle = Chronicle::default();
-        chronicle.hear(fixture::two_faults_history());
-        let lanes = members(&chronicle, 20e6);
+        let mut timeline_log = TimelineLog::default();
+        timeline_log.apply(fixture::two_faults_history());
+        let lanes = member_lanes(&timeline_log, 20e6);
         let names: Vec<&str> = lanes.iter().map(|lane| &*lane.name).collect();
         assert_eq!(names, ["aud-1", "bill-1", "bill-2"]);
         let spans: Vec<_> = lanes[1].spans.iter().map(|s| (s.from, s.to, s.partitions.len(), s.rebalances)).collect();
@@ -278,7 +278,7 @@ mod tests {
             mark(2, 1_050_000, MarkKind::Election),
             mark(3, 9_000_000, MarkKind::IsrGrows),
         ];
-        let marks = super::marks(&marks, 10e6, 1_000.0);
+        let marks = super::group_marks(&marks, 10e6, 1_000.0);
         assert_eq!(
             marks.iter().map(|k| (k.kind, k.count)).collect::<Vec<_>>(),
             [(MarkKind::Crash, 2), (MarkKind::IsrGrows, 1)]

@@ -15,13 +15,13 @@ pub struct Write {
 }
 
 /// Acknowledgments this close together are merged.
-const CLOSE: SimDuration = SimDuration::from_millis(100);
+const MERGE_WINDOW: SimDuration = SimDuration::from_millis(100);
 
 /// The maximum number of writes kept per partition. The oldest are dropped.
-const KEPT: usize = 6_000;
+const MAX_WRITES: usize = 6_000;
 
 /// The number of recent writes used to estimate the usual interval.
-const LAST: usize = 6;
+const RECENT_WRITES: usize = 6;
 
 /// All writes in a history, except for writes to internal topics and writes that no producer gets an acknowledgment
 /// for.
@@ -30,16 +30,16 @@ pub struct Writes(SortedMap<TopicPartition, Vec<Write>>);
 
 impl Writes {
     pub fn add(&mut self, partition: TopicPartition, write: Write) {
-        let all = self.0.entry(partition).or_default();
-        let is_close = |last: &&mut Write| last.producer == write.producer && write.at.since(last.at) < CLOSE;
-        if let Some(last) = all.last_mut().filter(is_close) {
+        let writes = self.0.entry(partition).or_default();
+        let is_close = |last: &&mut Write| last.producer == write.producer && write.at.since(last.at) < MERGE_WINDOW;
+        if let Some(last) = writes.last_mut().filter(is_close) {
             last.records += write.records;
             return;
         }
-        if all.len() == KEPT {
-            all.drain(..KEPT / 4);
+        if writes.len() == MAX_WRITES {
+            writes.drain(..MAX_WRITES / 4);
         }
-        all.push(write);
+        writes.push(write);
     }
 
     /// Returns a partition's writes in order.
@@ -49,28 +49,28 @@ impl Writes {
 
     /// Returns each partition that was written to, with its writes.
     pub fn iter(&self) -> impl Iterator<Item = (&TopicPartition, &[Write])> {
-        self.0.iter().map(|(partition, all)| (partition, all.as_slice()))
+        self.0.iter().map(|(partition, writes)| (partition, writes.as_slice()))
     }
 
     /// Removes and returns the writes from the event `from` onward.
     pub fn cut(&mut self, from: EventId) -> Vec<(TopicPartition, Write)> {
-        let mut out = Vec::new();
-        for (partition, all) in self.0.iter_mut() {
-            let at = all.partition_point(|write| write.id < from);
-            out.extend(all.split_off(at).into_iter().map(|write| (partition.clone(), write)));
+        let mut removed = Vec::new();
+        for (partition, writes) in self.0.iter_mut() {
+            let at = writes.partition_point(|write| write.id < from);
+            removed.extend(writes.split_off(at).into_iter().map(|write| (partition.clone(), write)));
         }
-        self.0.retain(|_, all| !all.is_empty());
-        out
+        self.0.retain(|_, writes| !writes.is_empty());
+        removed
     }
 
     /// Returns the time of the last write before `before`, and the longest recent gap between writes. Returns `None` if
     /// there are fewer than two.
     pub fn rhythm(&self, partition: &TopicPartition, before: SimTime) -> Option<(SimTime, SimDuration)> {
-        let all = self.of(partition);
-        let end = all.partition_point(|write| write.at < before);
-        let last = &all[end.saturating_sub(LAST)..end];
-        let longest = last.windows(2).map(|pair| pair[1].at.since(pair[0].at)).max()?;
-        Some((last.last()?.at, longest))
+        let writes = self.of(partition);
+        let end = writes.partition_point(|write| write.at < before);
+        let recent = &writes[end.saturating_sub(RECENT_WRITES)..end];
+        let longest = recent.windows(2).map(|pair| pair[1].at.since(pair[0].at)).max()?;
+        Some((recent.last()?.at, longest))
     }
 }
 
@@ -95,10 +95,10 @@ mod tests {
         );
         assert_eq!(writes.rhythm(&tp, SimTime(9_000_000)), Some((SimTime(1_300_000), SimDuration::from_millis(800))));
         assert_eq!(writes.rhythm(&tp, SimTime(400_000)), None);
-        let whole = writes.clone();
+        let expected = writes.clone();
         let later = writes.cut(EventId(4));
         assert_eq!((writes.of(&tp).len(), later.len()), (2, 2));
         later.into_iter().for_each(|(tp, write)| writes.add(tp, write));
-        assert_eq!(writes, whole);
+        assert_eq!(writes, expected);
     }
 }

@@ -4,17 +4,17 @@ mod cast;
 mod pace;
 
 pub use cast::{Actor, Cast};
-pub use pace::{Flight, LONGEST_STEP_MS, Pacing};
+pub use pace::{Flight, MAX_STEP_MS, Pacing};
 
 use crate::base::SimTime;
 use crate::scene::Tone;
 use serde::{Deserialize, Serialize};
 
 /// The most steps that a tour can have.
-pub const MOST_STEPS: usize = 7;
+pub const MAX_STEPS: usize = 7;
 
 /// The least time that a caption stays on screen when a tour plays straight through, in milliseconds.
-pub const READING_MS: f64 = 2_500.0;
+pub const MIN_CAPTION_MS: f64 = 2_500.0;
 
 /// A run, divided into steps.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ impl Tour {
 
     /// How many seconds it takes to play the tour straight through.
     pub fn seconds(&self) -> f64 {
-        let added: f64 = (0..self.steps.len()).map(|step| (READING_MS - self.caption_ms(step)).max(0.0)).sum();
+        let added: f64 = (0..self.steps.len()).map(|step| (MIN_CAPTION_MS - self.caption_ms(step)).max(0.0)).sum();
         (self.pace.length() + added) / 1e3
     }
 
@@ -92,7 +92,7 @@ impl Tour {
 
     /// The factor by which playing straight through slows down at `now`, so that there's time to read the caption.
     pub fn reading_factor(&self, now: f64) -> f64 {
-        self.step_at(now).map_or(1.0, |step| (self.caption_ms(step) / READING_MS).clamp(0.01, 1.0))
+        self.step_at(now).map_or(1.0, |step| (self.caption_ms(step) / MIN_CAPTION_MS).clamp(0.01, 1.0))
     }
 
     /// The screen time that the pace gives to a step's caption.

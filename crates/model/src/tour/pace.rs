@@ -9,25 +9,25 @@ use crate::scene::{Channel, Signal};
 use serde::{Deserialize, Serialize};
 
 /// The most screen time from one key frame to the next, in milliseconds.
-pub const LONGEST_STEP_MS: f64 = 6_000.0;
+pub const MAX_STEP_MS: f64 = 6_000.0;
 
 /// The screen time of a flight, the first time that its kind appears in a step.
-const FIRST_MS: f64 = 1_000.0;
+const FIRST_FLIGHT_MS: f64 = 1_000.0;
 
 /// The screen time of a flight whose kind has already appeared in the step.
-const REPEAT_MS: f64 = 350.0;
+const REPEAT_FLIGHT_MS: f64 = 350.0;
 
 /// The most screen time that a step spends on repeats.
-const REPEATS_MS: f64 = 2_200.0;
+const MAX_REPEATS_MS: f64 = 2_200.0;
 
 /// A step shows this many repeated heartbeats even if everything else in it has to speed up.
-const KEPT_HEARTBEATS: usize = 3;
+const MIN_HEARTBEATS: usize = 3;
 
 /// The most screen time that a hop takes while there's nothing to follow.
-const IDLE_HOP_MS: f64 = 250.0;
+const MAX_IDLE_HOP_MS: f64 = 250.0;
 
 /// The most screen time that a step spends with nothing to follow.
-const IDLE_MS: f64 = 3_200.0;
+const MAX_IDLE_MS: f64 = 3_200.0;
 
 /// How long the effect of an event or a message takes to animate, in hops.
 const EFFECT_HOPS: f64 = 0.5;
@@ -69,8 +69,8 @@ impl Pacing {
             if to <= from {
                 continue;
             }
-            let leg = Leg { from, to, hop: hop.0.max(1) as f64 };
-            for (until, ms) in leg.pace(steps, flights) {
+            let interval = KeyFrameInterval { from, to, hop: hop.0.max(1) as f64 };
+            for (until, ms) in interval.pace(steps, flights) {
                 screen += ms;
                 knots.push((until, screen));
             }
@@ -81,12 +81,12 @@ impl Pacing {
 
     /// The screen time at which `now` is shown.
     pub fn screen_at(&self, now: f64) -> f64 {
-        self.look_up(now, |knot| knot)
+        self.interpolate(now, |knot| knot)
     }
 
     /// The inverse of [`Pacing::screen_at`].
     pub fn time_at(&self, screen: f64) -> f64 {
-        self.look_up(screen, |(time, screen)| (screen, time))
+        self.interpolate(screen, |(time, screen)| (screen, time))
     }
 
     /// The total screen time.
@@ -102,7 +102,7 @@ impl Pacing {
     }
 
     /// Interpolates between the knots. `axes` puts the known coordinate first.
-    fn look_up(&self, known: f64, axes: fn((f64, f64)) -> (f64, f64)) -> f64 {
+    fn interpolate(&self, known: f64, axes: fn((f64, f64)) -> (f64, f64)) -> f64 {
         let next = self.knots.partition_point(|knot| axes(*knot).0 <= known);
         let knot = |index: usize| self.knots.get(index).copied().map(axes);
         match (next.checked_sub(1).and_then(knot), knot(next)) {
@@ -114,17 +114,17 @@ impl Pacing {
 }
 
 /// The simulated time between two key frames.
-struct Leg {
+struct KeyFrameInterval {
     from: f64,
     to: f64,
     hop: f64,
 }
 
-impl Leg {
+impl KeyFrameInterval {
     /// The end of each piece, and its screen time.
     fn pace(&self, steps: &[TourStep], flights: &[Flight]) -> Vec<(f64, f64)> {
         let effect = self.hop * EFFECT_HOPS;
-        let slow = |from: f64, to: f64| Span { from, to, density: FIRST_MS / self.hop };
+        let slow = |from: f64, to: f64| Span { from, to, density: FIRST_FLIGHT_MS / self.hop };
         let mut firsts: Vec<Span> =
             steps.iter().map(|step| slow(step.from.0 as f64, step.from.0 as f64 + effect)).collect();
         // Playback eases into a key frame, even if `--after` put it in the middle of a wait.
@@ -136,11 +136,11 @@ impl Leg {
                 continue;
             }
             if seen.contains(&flight.kind) {
-                repeats.push((flight.kind.1, Span { from, to, density: REPEAT_MS / (to - from) }));
+                repeats.push((flight.kind.1, Span { from, to, density: REPEAT_FLIGHT_MS / (to - from) }));
             } else {
                 seen.push(flight.kind);
-                firsts.push(Span { from, to, density: FIRST_MS / (to - from) });
-                firsts.push(Span { from: to, to: to + effect, density: REPEAT_MS / self.hop });
+                firsts.push(Span { from, to, density: FIRST_FLIGHT_MS / (to - from) });
+                firsts.push(Span { from: to, to: to + effect, density: REPEAT_FLIGHT_MS / self.hop });
             }
         }
         let needed = busy_ms(&self.pieces(&firsts));
@@ -150,12 +150,12 @@ impl Leg {
             let idle: f64 = pieces.iter().filter(|piece| piece.density == 0.0).map(|piece| piece.to - piece.from).sum();
             let (busy_ms, idle_ms) = (busy_ms(&pieces), self.idle_ms(idle));
             // A wait can give up half of its screen time to the messages within it.
-            let fits = busy_ms + idle_ms / 2.0 <= LONGEST_STEP_MS && busy_ms - needed <= REPEATS_MS;
+            let fits = busy_ms + idle_ms / 2.0 <= MAX_STEP_MS && busy_ms - needed <= MAX_REPEATS_MS;
             if !fits && thin_out(&mut repeats) {
                 continue;
             }
-            let idle_ms = (LONGEST_STEP_MS - busy_ms).clamp(idle_ms / 2.0, idle_ms);
-            let scale = (LONGEST_STEP_MS / (busy_ms + idle_ms)).min(1.0);
+            let idle_ms = (MAX_STEP_MS - busy_ms).clamp(idle_ms / 2.0, idle_ms);
+            let scale = (MAX_STEP_MS / (busy_ms + idle_ms)).min(1.0);
             let density = |piece: &Span| if piece.density == 0.0 { idle_ms / idle } else { piece.density };
             return pieces.iter().map(|piece| (piece.to, (piece.to - piece.from) * density(piece) * scale)).collect();
         }
@@ -180,8 +180,8 @@ impl Leg {
     /// The screen time for this many microseconds with nothing to follow: 2 s for a 9-second wait, and 3 s for a minute.
     fn idle_ms(&self, idle: f64) -> f64 {
         let seconds = idle / 1e6;
-        let compressed = 300.0 + (IDLE_MS - 300.0) * seconds / (seconds + 6.0);
-        compressed.min(idle / self.hop * IDLE_HOP_MS)
+        let compressed = 300.0 + (MAX_IDLE_MS - 300.0) * seconds / (seconds + 6.0);
+        compressed.min(idle / self.hop * MAX_IDLE_HOP_MS)
     }
 }
 
@@ -198,7 +198,7 @@ fn thin_out(repeats: &mut Vec<(Signal, Span)>) -> bool {
     let (before, fetches, heartbeats) = (repeats.len(), count(Signal::Fetch), count(Signal::Heartbeat));
     let mut index = 0;
     repeats.retain(|(signal, _)| {
-        let is_halved = if before > heartbeats { *signal != Signal::Heartbeat } else { heartbeats > KEPT_HEARTBEATS };
+        let is_halved = if before > heartbeats { *signal != Signal::Heartbeat } else { heartbeats > MIN_HEARTBEATS };
         index += usize::from(is_halved);
         if fetches > 0 { *signal != Signal::Fetch } else { !is_halved || index % 2 == 0 }
     });
@@ -235,11 +235,11 @@ mod tests {
 
     #[test]
     fn a_timeout_skips_ahead_between_heartbeats() {
-        let beats = [1_000, 3_000, 5_000, 7_000].map(|at| flight(at, Signal::Heartbeat));
-        let pacing = Pacing::new(SimTime::ZERO, &[step(9_000, 9_012)], &beats, HOP);
-        assert!((on_screen(&pacing, &beats[0]) - FIRST_MS).abs() < 1.0);
-        assert!(beats[1..].iter().all(|beat| (on_screen(&pacing, beat) - REPEAT_MS).abs() < 1.0));
-        let wait = pacing.screen_at(9e6) - on_screen(&pacing, &beats[0]);
+        let heartbeats = [1_000, 3_000, 5_000, 7_000].map(|at| flight(at, Signal::Heartbeat));
+        let pacing = Pacing::new(SimTime::ZERO, &[step(9_000, 9_012)], &heartbeats, HOP);
+        assert!((on_screen(&pacing, &heartbeats[0]) - FIRST_FLIGHT_MS).abs() < 1.0);
+        assert!(heartbeats[1..].iter().all(|beat| (on_screen(&pacing, beat) - REPEAT_FLIGHT_MS).abs() < 1.0));
+        let wait = pacing.screen_at(9e6) - on_screen(&pacing, &heartbeats[0]);
         assert!((2_000.0..4_000.0).contains(&wait), "{wait}");
     }
 
@@ -248,7 +248,7 @@ mod tests {
         let signals = [Signal::Records, Signal::Ack, Signal::Join, Signal::Sync, Signal::Heartbeat, Signal::Offsets];
         let flights: Vec<Flight> = (0..600).map(|n| flight(n * 100, signals[n as usize % 6])).collect();
         let pacing = Pacing::new(SimTime::ZERO, &[step(60_000, 60_012)], &flights, HOP);
-        assert!((5_000.0..LONGEST_STEP_MS + 1e-6).contains(&pacing.length()), "{}", pacing.length());
+        assert!((5_000.0..MAX_STEP_MS + 1e-6).contains(&pacing.length()), "{}", pacing.length());
     }
 
     #[test]

@@ -27,8 +27,8 @@ impl Fact {
     /// Prefixes this fact's topics, groups, and transactional IDs with `cluster`.
     pub fn qualify(&mut self, cluster: &str) {
         let prefix = |name: &mut Arc<str>| *name = qualified(Some(cluster), name);
-        self.name().into_iter().for_each(prefix);
-        self.partitions().into_iter().for_each(|tp| prefix(&mut tp.topic));
+        self.name_mut().into_iter().for_each(prefix);
+        self.partitions_mut().into_iter().for_each(|tp| prefix(&mut tp.topic));
         if let Self::Copied { id, to, .. } = self {
             [id, to].into_iter().for_each(prefix);
         }
@@ -40,7 +40,7 @@ impl Fact {
     }
 
     /// Returns the topic, group, or transactional ID that this fact is about.
-    fn name(&mut self) -> Option<&mut Arc<str>> {
+    fn name_mut(&mut self) -> Option<&mut Arc<str>> {
         match self {
             Self::TopicCreated { topic, .. }
             | Self::TopicDeleted { topic }
@@ -81,7 +81,7 @@ impl Fact {
     }
 
     /// Returns every partition that this fact mentions.
-    fn partitions(&mut self) -> Vec<&mut TopicPartition> {
+    fn partitions_mut(&mut self) -> Vec<&mut TopicPartition> {
         match self {
             Self::Appended { partition, .. }
             | Self::HighWatermark { partition, .. }

@@ -128,8 +128,8 @@ impl<'a> Ctx<'a> {
     }
 
     pub fn measure(&mut self, measurement: Measurement) {
-        if let Some(all) = &mut self.measurements {
-            all.push(measurement);
+        if let Some(measurements) = &mut self.measurements {
+            measurements.push(measurement);
         }
     }
 
@@ -163,9 +163,9 @@ impl<'a> Ctx<'a> {
         self.start_ms + (self.now.0 / 1_000) as i64
     }
 
-    /// Returns the current time plus `span`.
-    pub fn after(&self, span: SimDuration) -> SimTime {
-        self.now + span
+    /// Returns the current time plus `duration`.
+    pub fn after(&self, duration: SimDuration) -> SimTime {
+        self.now + duration
     }
 
     /// Returns the machine's own random stream.
@@ -195,14 +195,14 @@ impl<'a> Ctx<'a> {
     }
 
     /// Cancels a pending exit. Use this when the client that exited shares its process with others.
-    pub fn stay(&mut self) {
+    pub fn cancel_exit(&mut self) {
         self.effects.retain(|effect| !matches!(effect, Effect::Exit));
     }
 
-    /// Runs `act` and prefixes the names in its facts with `cluster`. This is for processes that talk to two clusters.
-    pub fn in_cluster<T>(&mut self, cluster: Option<&str>, act: impl FnOnce(&mut Self) -> T) -> T {
+    /// Runs `action` and prefixes the names in its facts with `cluster`. This is for processes that talk to two clusters.
+    pub fn in_cluster<T>(&mut self, cluster: Option<&str>, action: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.effects.len();
-        let result = act(self);
+        let result = action(self);
         for effect in self.effects.iter_mut().skip(before) {
             if let (Effect::Fact(fact), Some(cluster)) = (effect, cluster) {
                 fact.qualify(cluster);
@@ -211,11 +211,11 @@ impl<'a> Ctx<'a> {
         result
     }
 
-    /// Runs `act` and discards its facts. The checkers and the narration assume one consumer per host, so a process
+    /// Runs `action` and discards its facts. The checkers and the narration assume one consumer per host, so a process
     /// that has several reports on their behalf.
-    pub fn without_facts<T>(&mut self, act: impl FnOnce(&mut Self) -> T) -> T {
+    pub fn without_facts<T>(&mut self, action: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.effects.len();
-        let result = act(self);
+        let result = action(self);
         self.effects.extract_if(before.., |effect| matches!(effect, Effect::Fact(_))).for_each(drop);
         result
     }
@@ -224,4 +224,7 @@ impl<'a> Ctx<'a> {
     pub fn fact(&mut self, fact: Fact) {
         self.effects.push(Effect::Fact(fact));
     }
+
+    #[deprecated(note = "renamed to `cancel_exit`")]
+    pub fn stay(&mut self) { self.cancel_exit() }
 }

@@ -31,18 +31,18 @@ pub enum ChannelEvent<T> {
 
 #[derive(Clone, Debug)]
 pub struct ControllerChannel<T> {
-    net: NetworkClient<Queued<T>>,
-    queue: VecDeque<Queued<T>>,
+    net: NetworkClient<QueuedRequest<T>>,
+    queue: VecDeque<QueuedRequest<T>>,
     /// The controller that the channel is currently using.
     controller: ActiveController,
     /// The earliest time to look up the active controller again.
-    look_again_at: SimTime,
+    next_lookup_at: SimTime,
     retry_timeout: Option<SimDuration>,
 }
 
 #[derive(Clone, Debug)]
-struct Queued<T> {
-    tied: T,
+struct QueuedRequest<T> {
+    context: T,
     api: ApiKey,
     body: RequestKind,
     created: SimTime,
@@ -62,7 +62,7 @@ impl<T: Clone> ControllerChannel<T> {
             net: NetworkClient::new(config),
             queue: VecDeque::new(),
             controller: None,
-            look_again_at: SimTime::ZERO,
+            next_lookup_at: SimTime::ZERO,
             retry_timeout,
         }
     }
@@ -73,8 +73,8 @@ impl<T: Clone> ControllerChannel<T> {
     }
 
     /// Queues a request for [`ControllerChannel::poll`] to send.
-    pub fn enqueue(&mut self, tied: T, api: ApiKey, body: RequestKind, now: SimTime) {
-        self.queue.push_back(Queued { tied, api, body, created: now });
+    pub fn enqueue(&mut self, context: T, api: ApiKey, body: RequestKind, now: SimTime) {
+        self.queue.push_back(QueuedRequest { context, api, body, created: now });
     }
 
     /// Handles an input for one of this channel's connections.
@@ -82,25 +82,25 @@ impl<T: Clone> ControllerChannel<T> {
         let mut events = Vec::new();
         for event in self.net.handle(input, ctx) {
             match event {
-                NetEvent::Response(node, queued, answer) if error_of(&answer.body) == ErrorCode::NOT_CONTROLLER => {
-                    self.lost(node, ctx);
+                NetEvent::Response(node, queued, response) if error_of(&response.body) == ErrorCode::NOT_CONTROLLER => {
+                    self.forget_controller(node, ctx);
                     self.queue.push_front(queued);
                 }
-                NetEvent::Response(_, queued, answer) => events.push(ChannelEvent::Answered(queued.tied, answer)),
+                NetEvent::Response(_, queued, response) => events.push(ChannelEvent::Answered(queued.context, response)),
                 NetEvent::Failed(node, queued, _) => {
-                    self.lost(node, ctx);
+                    self.forget_controller(node, ctx);
                     self.queue.push_front(queued);
                 }
-                NetEvent::Disconnected(node) => self.lost(node, ctx),
+                NetEvent::Disconnected(node) => self.forget_controller(node, ctx),
             }
         }
         events
     }
 
     /// Forgets a controller that is unreachable or no longer active.
-    fn lost(&mut self, node: i32, ctx: &mut Ctx<'_>) {
+    fn forget_controller(&mut self, node: i32, ctx: &mut Ctx<'_>) {
         if self.controller.take_if(|(id, _)| *id == node).is_some() {
-            self.look_again_at = ctx.after(NO_CONTROLLER_BACKOFF);
+            self.next_lookup_at = ctx.after(NO_CONTROLLER_BACKOFF);
         }
     }
 
@@ -114,10 +114,10 @@ impl<T: Clone> ControllerChannel<T> {
         if let Some(timeout) = self.retry_timeout {
             while self.queue.front().is_some_and(|queued| queued.created + timeout <= now) {
                 let queued = self.queue.pop_front().expect("the queue is not empty");
-                events.push(ChannelEvent::TimedOut(queued.tied));
+                events.push(ChannelEvent::TimedOut(queued.context));
             }
         }
-        if self.controller.is_none() && self.look_again_at <= now {
+        if self.controller.is_none() && self.next_lookup_at <= now {
             self.controller.clone_from(active);
         }
         let Some((node, endpoint)) = &self.controller else { return events };
@@ -142,7 +142,7 @@ impl<T: Clone> ControllerChannel<T> {
         deadline = earlier(deadline, self.retry_timeout.map(|timeout| first.created + timeout));
         match &self.controller {
             Some((node, _)) => earlier(deadline, self.net.retry_at(*node)),
-            None if active.is_some() => earlier(deadline, Some(self.look_again_at)),
+            None if active.is_some() => earlier(deadline, Some(self.next_lookup_at)),
             None => deadline,
         }
     }

@@ -18,13 +18,13 @@ pub fn seal(request: &Request, caller: &Caller) -> RequestKind {
     let data = request.frame().slice(4..);
     let envelope = EnvelopeRequest::default()
         .with_request_data(data)
-        .with_request_principal(Some(principal_bytes(&caller.principal)))
+        .with_request_principal(Some(serialize_principal(&caller.principal)))
         .with_client_host_address(Bytes::from_static(CLIENT_ADDRESS));
     RequestKind::Envelope(envelope)
 }
 
 /// Serializes a principal like `DefaultKafkaPrincipalBuilder` does: version 0, type, name, and no token.
-fn principal_bytes(principal: &str) -> Bytes {
+fn serialize_principal(principal: &str) -> Bytes {
     let (kind, name) = principal.split_once(':').expect("a principal has a type and a name");
     let mut out = BytesMut::from(&[0, 0][..]);
     for text in [kind, name] {
@@ -41,10 +41,10 @@ fn principal_bytes(principal: &str) -> Bytes {
     out.freeze()
 }
 
-/// Parses the output of [`principal_bytes`]. Returns `None` for anything else.
-fn read_principal(bytes: &[u8]) -> Option<String> {
+/// Parses the output of [`serialize_principal`]. Returns `None` for anything else.
+fn deserialize_principal(bytes: &[u8]) -> Option<String> {
     let mut rest = bytes.strip_prefix(&[0, 0])?;
-    let mut text = || {
+    let mut read_string = || {
         let (mut length, mut shift) = (0_usize, 0);
         loop {
             let (byte, after) = rest.split_first()?;
@@ -62,7 +62,7 @@ fn read_principal(bytes: &[u8]) -> Option<String> {
         rest = after;
         std::str::from_utf8(text).ok()
     };
-    Some(format!("{}:{}", text()?, text()?))
+    Some(format!("{}:{}", read_string()?, read_string()?))
 }
 
 /// Unpacks an Envelope. Returns the handle for responding, the inner request, and the original caller.
@@ -84,17 +84,17 @@ pub fn open(
     }
     let header = Enveloped { version: pending.version, correlation_id: pending.correlation_id };
     let inner = Pending { envelope: Some(header), ..Pending::new(pending.conn, &request) };
-    let principal = envelope.request_principal.as_deref().and_then(read_principal).ok_or(ErrorCode::INVALID_REQUEST)?;
+    let principal = envelope.request_principal.as_deref().and_then(deserialize_principal).ok_or(ErrorCode::INVALID_REQUEST)?;
     Ok((inner, request, Caller { principal: StrBytes::from_string(principal), ..Caller::ANONYMOUS }))
 }
 
 /// Wraps a response in an Envelope response.
 pub(super) fn wrap(envelope: Enveloped, response: Response) -> Response {
-    let failed = |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
+    let error_response = |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
     let body = match error_of(&response.body) {
-        ErrorCode::NOT_CONTROLLER => failed(ErrorCode::NOT_CONTROLLER),
-        _ if is_from_quorum_follower(&response.body) => failed(ErrorCode::NOT_CONTROLLER),
-        _ if !response.body.fits(response.version) => failed(ErrorCode::UNKNOWN_SERVER_ERROR),
+        ErrorCode::NOT_CONTROLLER => error_response(ErrorCode::NOT_CONTROLLER),
+        _ if is_from_quorum_follower(&response.body) => error_response(ErrorCode::NOT_CONTROLLER),
+        _ if !response.body.fits(response.version) => error_response(ErrorCode::UNKNOWN_SERVER_ERROR),
         _ => EnvelopeResponse::default().with_response_data(Some(response.frame().slice(4..))),
     };
     let (version, correlation_id) = (envelope.version, envelope.correlation_id);
@@ -115,14 +115,14 @@ fn is_from_quorum_follower(body: &ResponseKind) -> bool {
 /// # Errors
 /// Passes on `NOT_CONTROLLER` and `UNSUPPORTED_VERSION`. Returns `UNKNOWN_SERVER_ERROR` for any other Envelope error,
 /// or if there's no readable response.
-pub fn unwrap(answer: &EnvelopeResponse, api: ApiKey, version: i16) -> Result<ResponseKind, ErrorCode> {
-    match ErrorCode(answer.error_code) {
+pub fn unwrap(response: &EnvelopeResponse, api: ApiKey, version: i16) -> Result<ResponseKind, ErrorCode> {
+    match ErrorCode(response.error_code) {
         ErrorCode::NONE => {}
         error @ (ErrorCode::NOT_CONTROLLER | ErrorCode::UNSUPPORTED_VERSION) => return Err(error),
         // Other errors mean that the servers are incompatible, and would make no sense to the client.
         _ => return Err(ErrorCode::UNKNOWN_SERVER_ERROR),
     }
-    let data = answer.response_data.as_ref().ok_or(ErrorCode::UNKNOWN_SERVER_ERROR)?;
+    let data = response.response_data.as_ref().ok_or(ErrorCode::UNKNOWN_SERVER_ERROR)?;
     Response::decode(data, api, version).map(|response| response.body).map_err(|_| ErrorCode::UNKNOWN_SERVER_ERROR)
 }
 
@@ -162,12 +162,12 @@ mod tests {
 
     #[test]
     fn a_principal_round_trips_through_an_envelope() {
-        assert_eq!(&principal_bytes("User:ANONYMOUS")[..], b"\x00\x00\x05User\x0aANONYMOUS\x00\x00");
+        assert_eq!(&serialize_principal("User:ANONYMOUS")[..], b"\x00\x00\x05User\x0aANONYMOUS\x00\x00");
         for name in ["User:a", "User:CN=x:y", &format!("User:{}", "long".repeat(99))] {
-            assert_eq!(read_principal(&principal_bytes(name)).as_deref(), Some(name));
+            assert_eq!(deserialize_principal(&serialize_principal(name)).as_deref(), Some(name));
         }
         for broken in [&b""[..], b"\x00\x01", b"\x00\x00\x05Us", b"\x00\x00\xff\xff\xff\xff\xff", b"\x00\x00\x00\x00"] {
-            assert_eq!(read_principal(broken), None);
+            assert_eq!(deserialize_principal(broken), None);
         }
     }
 }

@@ -12,7 +12,7 @@ pub struct FetchSession<K, F> {
     id: i32,
     epoch: i32,
     /// The partitions that the broker has in the session.
-    named: OrdMap<K, F>,
+    partitions: OrdMap<K, F>,
 }
 
 /// The session fields for the next fetch request.
@@ -29,24 +29,24 @@ pub struct NextFetch<K, F> {
 
 impl<K, F> Default for FetchSession<K, F> {
     fn default() -> Self {
-        Self { id: 0, epoch: 0, named: OrdMap::new() }
+        Self { id: 0, epoch: 0, partitions: OrdMap::new() }
     }
 }
 
 impl<K: Ord + Clone, F: PartialEq + Clone> FetchSession<K, F> {
     /// Returns whether the broker has a session for this client.
-    pub fn stands(&self) -> bool {
+    pub fn is_established(&self) -> bool {
         self.id != 0
     }
 
     /// Returns whether the session contains any partitions.
-    pub fn names_any(&self) -> bool {
-        !self.named.is_empty()
+    pub fn has_partitions(&self) -> bool {
+        !self.partitions.is_empty()
     }
 
     /// Returns the partitions that the broker has in the session.
-    pub fn named(&self) -> &OrdMap<K, F> {
-        &self.named
+    pub fn partitions(&self) -> &OrdMap<K, F> {
+        &self.partitions
     }
 
     pub fn id(&self) -> i32 {
@@ -56,41 +56,41 @@ impl<K: Ord + Clone, F: PartialEq + Clone> FetchSession<K, F> {
     /// Builds the session fields for a fetch of `wanted`.
     pub fn next(&mut self, wanted: OrdMap<K, F>) -> NextFetch<K, F> {
         let is_full = self.epoch == 0;
-        if !is_full && self.named.is_same(&wanted) {
+        if !is_full && self.partitions.is_same(&wanted) {
             return NextFetch { id: self.id, epoch: self.epoch, named: Vec::new(), forgotten: Vec::new() };
         }
-        let (mut named, mut forgotten) = (Vec::new(), Vec::new());
+        let (mut to_send, mut forgotten) = (Vec::new(), Vec::new());
         if is_full {
-            named = wanted.clone().into_iter().collect();
+            to_send = wanted.clone().into_iter().collect();
         } else {
-            let mut before = self.named.iter().peekable();
-            for (partition, from) in &wanted {
-                while let Some((dropped, _)) = before.next_if(|(before, _)| *before < partition) {
+            let mut previous = self.partitions.iter().peekable();
+            for (partition, params) in &wanted {
+                while let Some((dropped, _)) = previous.next_if(|(old, _)| *old < partition) {
                     forgotten.push(dropped.clone());
                 }
-                let known = before.next_if(|(before, _)| *before == partition).map(|(_, known)| known);
-                if known != Some(from) {
-                    named.push((partition.clone(), from.clone()));
+                let known = previous.next_if(|(old, _)| *old == partition).map(|(_, known)| known);
+                if known != Some(params) {
+                    to_send.push((partition.clone(), params.clone()));
                 }
             }
-            forgotten.extend(before.map(|(dropped, _)| dropped.clone()));
+            forgotten.extend(previous.map(|(dropped, _)| dropped.clone()));
         }
-        self.named = wanted;
-        NextFetch { id: self.id, epoch: self.epoch, named, forgotten }
+        self.partitions = wanted;
+        NextFetch { id: self.id, epoch: self.epoch, named: to_send, forgotten }
     }
 
     /// Like [`FetchSession::next`], for the same partitions as in the last fetch. `changed` must be sorted, and must
     /// include every partition whose parameters have changed.
-    pub fn again(&mut self, mut changed: Vec<(K, F)>) -> NextFetch<K, F> {
-        changed.retain(|(partition, from)| std::mem::replace(&mut self.named[partition], from.clone()) != *from);
+    pub fn next_with_changes(&mut self, mut changed: Vec<(K, F)>) -> NextFetch<K, F> {
+        changed.retain(|(partition, params)| std::mem::replace(&mut self.partitions[partition], params.clone()) != *params);
         if self.epoch == 0 {
-            return self.next(self.named.clone());
+            return self.next(self.partitions.clone());
         }
         NextFetch { id: self.id, epoch: self.epoch, named: changed, forgotten: Vec::new() }
     }
 
     /// Updates the session from a response's session ID and error code.
-    pub fn answered(&mut self, session_id: i32, error: ErrorCode) {
+    pub fn handle_response(&mut self, session_id: i32, error: ErrorCode) {
         match error {
             ErrorCode::NONE if session_id == 0 => *self = Self::default(),
             ErrorCode::NONE => {
@@ -98,49 +98,67 @@ impl<K: Ord + Clone, F: PartialEq + Clone> FetchSession<K, F> {
                 self.epoch = if self.epoch == i32::MAX { 1 } else { self.epoch + 1 };
             }
             ErrorCode::FETCH_SESSION_ID_NOT_FOUND => *self = Self::default(),
-            _ => self.failed(),
+            _ => self.handle_error(),
         }
     }
 
     /// Makes the next fetch close the session and open a new one, because the broker's state is unknown after a
     /// failure.
-    pub fn failed(&mut self) {
+    pub fn handle_error(&mut self) {
         self.epoch = 0;
     }
+
+    #[deprecated(note = "renamed to `is_established`")]
+    pub fn stands(&self) -> bool { self.is_established() }
+
+    #[deprecated(note = "renamed to `has_partitions`")]
+    pub fn names_any(&self) -> bool { self.has_partitions() }
+
+    #[deprecated(note = "renamed to `partitions`")]
+    pub fn named(&self) -> &OrdMap<K, F> { self.partitions() }
+
+    #[deprecated(note = "renamed to `next_with_changes`")]
+    pub fn again(&mut self, changed: Vec<(K, F)>) -> NextFetch<K, F> { self.next_with_changes(changed) }
+
+    #[deprecated(note = "renamed to `handle_response`")]
+    pub fn answered(&mut self, session_id: i32, error: ErrorCode) { self.handle_response(session_id, error) }
+
+    #[deprecated(note = "renamed to `handle_error`")]
+    pub fn failed(&mut self) { self.handle_error() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn from(offsets: &[(i32, i64)]) -> OrdMap<i32, (i64, i32)> {
+    fn fetch_params(offsets: &[(i32, i64)]) -> OrdMap<i32, (i64, i32)> {
         offsets.iter().map(|(partition, offset)| (*partition, (*offset, 0))).collect()
     }
 
     #[test]
     fn lists_only_changed_partitions() {
         let mut session = FetchSession::default();
-        let full = session.next(from(&[(0, 5), (1, 5)]));
+        let full = session.next(fetch_params(&[(0, 5), (1, 5)]));
         assert_eq!((full.id, full.epoch, full.named.len()), (0, 0, 2));
-        session.answered(77, ErrorCode::NONE);
-        let next = session.next(from(&[(0, 6), (1, 5)]));
+        session.handle_response(77, ErrorCode::NONE);
+        let next = session.next(fetch_params(&[(0, 6), (1, 5)]));
         assert_eq!((next.id, next.epoch, next.named, next.forgotten), (77, 1, vec![(0, (6, 0))], vec![]));
-        session.answered(77, ErrorCode::NONE);
-        let next = session.next(from(&[(1, 5)]));
+        session.handle_response(77, ErrorCode::NONE);
+        let next = session.next(fetch_params(&[(1, 5)]));
         assert_eq!((next.epoch, next.named, next.forgotten), (2, vec![], vec![0]));
-        session.answered(0, ErrorCode::INVALID_FETCH_SESSION_EPOCH);
-        assert_eq!((session.next(from(&[(1, 5)])).id, session.epoch), (77, 0));
-        session.answered(0, ErrorCode::FETCH_SESSION_ID_NOT_FOUND);
-        assert!(!session.stands());
+        session.handle_response(0, ErrorCode::INVALID_FETCH_SESSION_EPOCH);
+        assert_eq!((session.next(fetch_params(&[(1, 5)])).id, session.epoch), (77, 0));
+        session.handle_response(0, ErrorCode::FETCH_SESSION_ID_NOT_FOUND);
+        assert!(!session.is_established());
     }
 
     #[test]
     fn repeats_a_fetch_with_new_offsets() {
         let mut session = FetchSession::default();
-        session.next(from(&[(0, 5), (1, 5), (2, 5)]));
-        session.answered(77, ErrorCode::NONE);
-        assert_eq!(session.again(vec![(0, (5, 0)), (2, (6, 0))]).named, [(2, (6, 0))]);
-        session.failed();
-        assert_eq!(session.again(vec![(0, (7, 0))]).named, [(0, (7, 0)), (1, (5, 0)), (2, (6, 0))]);
+        session.next(fetch_params(&[(0, 5), (1, 5), (2, 5)]));
+        session.handle_response(77, ErrorCode::NONE);
+        assert_eq!(session.next_with_changes(vec![(0, (5, 0)), (2, (6, 0))]).named, [(2, (6, 0))]);
+        session.handle_error();
+        assert_eq!(session.next_with_changes(vec![(0, (7, 0))]).named, [(0, (7, 0)), (1, (5, 0)), (2, (6, 0))]);
     }
 }

@@ -1,6 +1,6 @@
 //! What a network client logs when it loses a connection.
 
-use super::{Link, NetworkClient, NodeId};
+use super::{ConnectionState, NetworkClient, NodeId};
 use crate::base::{ConnId, Endpoint, SimDuration};
 use crate::machine::Ctx;
 use crate::machine::logging::{LogSink, Logger, Value, WithLogger, log};
@@ -19,13 +19,13 @@ impl<T> WithLogger for NetworkClient<T> {
 }
 
 impl<T> NetworkClient<T> {
-    pub(super) fn log_disconnect(&self, conn: ConnId, why: Disconnect<'_>, ctx: &mut Ctx<'_>) {
+    pub(super) fn log_disconnect(&self, conn: ConnId, reason: Disconnect<'_>, ctx: &mut Ctx<'_>) {
         if let Some(logger) = self.logger
             && let Some(id) = self.conns.get(&conn)
             && let Some(node) = self.nodes.get(id)
             && let Some(attempt) = &node.attempt
         {
-            log_disconnect(logger, *id, attempt, &node.link, why, ctx);
+            log_disconnect(logger, *id, attempt, &node.state, reason, ctx);
         }
     }
 }
@@ -34,16 +34,16 @@ fn log_disconnect(
     logger: &'static Logger,
     id: NodeId,
     (endpoint, timeout): &(Endpoint, SimDuration),
-    link: &Link,
-    why: Disconnect<'_>,
+    link: &ConnectionState,
+    reason: Disconnect<'_>,
     ctx: &mut Ctx<'_>,
 ) {
     let Some(outbox) = ctx.outbox() else { return };
     let is_unknown = outbox.unknown_hosts.contains(&endpoint.host);
-    let is_connecting = matches!(link, Link::Connecting { .. });
-    let source = || logger.about(&id);
+    let is_connecting = matches!(link, ConnectionState::Connecting { .. });
+    let source = || logger.with_subject(&id);
     let node = || Value::node(id, endpoint, None);
-    match why {
+    match reason {
         Disconnect::ByPeer if is_unknown => log!(
             ctx,
             Warn,

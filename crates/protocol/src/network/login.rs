@@ -16,7 +16,7 @@ pub struct Login {
     password: String,
     /// Caches the salted password for the most recent salt and iteration count, because it takes milliseconds to
     /// compute.
-    salted: Option<((Bytes, i32), Vec<u8>)>,
+    salted_password: Option<((Bytes, i32), Vec<u8>)>,
 }
 
 /// Why a broker rejected a client's login.
@@ -36,35 +36,35 @@ pub(super) enum NextLoginStep {
 
 impl Login {
     pub fn new(mechanism: Mechanism, user: &str, password: &str) -> Self {
-        Self { mechanism, user: user.into(), password: password.into(), salted: None }
+        Self { mechanism, user: user.into(), password: password.into(), salted_password: None }
     }
 
-    /// Handles a response on a new connection. `first` stores SCRAM's first message until the broker responds to it.
-    pub(super) fn next(
+    /// Handles a response on a new connection. `client_first` stores SCRAM's first message until the broker responds to it.
+    pub(super) fn handle_response(
         &mut self,
-        answer: &ResponseKind,
-        first: &mut Option<Box<ClientFirst>>,
+        response: &ResponseKind,
+        client_first: &mut Option<Box<ClientFirst>>,
         rng: &mut Rng,
     ) -> NextLoginStep {
-        let token = match (answer, self.mechanism) {
+        let token = match (response, self.mechanism) {
             (ResponseKind::ApiVersions(_), mechanism) => {
                 let request =
                     SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(mechanism.name()));
                 return NextLoginStep::Send(ApiKey::SaslHandshake, Box::new(request.into()));
             }
             (ResponseKind::SaslHandshake(body), _) if body.error_code != 0 => {
-                return NextLoginStep::Failed(self.refused(body));
+                return NextLoginStep::Failed(self.handshake_failure(body));
             }
             (ResponseKind::SaslHandshake(_), Mechanism::Plain) => format!("\0{}\0{}", self.user, self.password),
             (ResponseKind::SaslHandshake(_), Mechanism::Scram(_)) => {
-                first.insert(Box::new(ClientFirst::new(&self.user, derived(&rng.bytes16())))).text()
+                client_first.insert(Box::new(ClientFirst::new(&self.user, derived(&rng.bytes16())))).text()
             }
             (ResponseKind::SaslAuthenticate(body), _) if body.error_code != 0 => {
                 let message = body.error_message.as_deref().unwrap_or_default().into();
                 return NextLoginStep::Failed(LoginFailure { error: ErrorCode(body.error_code), message });
             }
-            (ResponseKind::SaslAuthenticate(body), mechanism) => match (mechanism, first.take()) {
-                (Mechanism::Scram(scram), Some(first)) => self.prove(scram, *first, &body.auth_bytes),
+            (ResponseKind::SaslAuthenticate(body), mechanism) => match (mechanism, client_first.take()) {
+                (Mechanism::Scram(scram), Some(client_first)) => self.client_final_message(scram, *client_first, &body.auth_bytes),
                 _ => return NextLoginStep::Done,
             },
             (other, _) => panic!("the response type does not match the request: {other:?}"),
@@ -73,23 +73,23 @@ impl Login {
         NextLoginStep::Send(ApiKey::SaslAuthenticate, Box::new(request.into()))
     }
 
-    fn prove(&mut self, scram: Scram, first: ClientFirst, message: &[u8]) -> String {
-        let challenge = Challenge::parse(scram, first, message).expect("simulated brokers send valid SCRAM challenges");
-        let asked = (challenge.salt.clone(), challenge.iterations);
-        self.salted.take_if(|(known, _)| *known != asked);
-        let work_out = || (asked, scram.salted(&self.password, &challenge.salt, challenge.iterations));
-        challenge.prove(&self.salted.get_or_insert_with(work_out).1)
+    fn client_final_message(&mut self, scram: Scram, client_first: ClientFirst, message: &[u8]) -> String {
+        let challenge = Challenge::parse(scram, client_first, message).expect("simulated brokers send valid SCRAM challenges");
+        let params = (challenge.salt.clone(), challenge.iterations);
+        self.salted_password.take_if(|(cached, _)| *cached != params);
+        let compute = || (params, scram.salted(&self.password, &challenge.salt, challenge.iterations));
+        challenge.prove(&self.salted_password.get_or_insert_with(compute).1)
     }
 
-    fn refused(&self, answer: &SaslHandshakeResponse) -> LoginFailure {
-        let (error, name) = (ErrorCode(answer.error_code), self.mechanism.name());
-        let what = match error {
+    fn handshake_failure(&self, response: &SaslHandshakeResponse) -> LoginFailure {
+        let (error, name) = (ErrorCode(response.error_code), self.mechanism.name());
+        let reason = match error {
             ErrorCode::UNSUPPORTED_SASL_MECHANISM => {
                 format!("Client SASL mechanism '{name}' not enabled in the server")
             }
             _ => format!("Unexpected handshake request with client mechanism {name}"),
         };
-        let enabled: Vec<&str> = answer.mechanisms.iter().map(StrBytes::as_str).collect();
-        LoginFailure { error, message: format!("{what}, enabled mechanisms are [{}]", enabled.join(", ")) }
+        let enabled: Vec<&str> = response.mechanisms.iter().map(StrBytes::as_str).collect();
+        LoginFailure { error, message: format!("{reason}, enabled mechanisms are [{}]", enabled.join(", ")) }
     }
 }

@@ -50,7 +50,7 @@ const SETUP_TIMEOUT_MAX: SimDuration = SimDuration::from_secs(30);
 /// A request only expires once it has waited strictly longer than its timeout, in whole milliseconds
 /// (`InFlightRequests`). This lets the client still receive `REQUEST_TIMED_OUT` from a broker that waited for the same
 /// timeout.
-const PATIENCE: SimDuration = SimDuration::from_millis(1);
+const EXPIRY_MARGIN: SimDuration = SimDuration::from_millis(1);
 
 #[derive(Clone, Debug)]
 pub struct NetworkConfig {
@@ -121,7 +121,7 @@ pub struct NetworkClient<T> {
 
 #[derive(Clone, Debug)]
 struct Node<T> {
-    link: Link,
+    state: ConnectionState,
     /// The address and the timeout of the latest connection attempt.
     attempt: Option<(Endpoint, SimDuration)>,
     failures: u32,
@@ -129,10 +129,10 @@ struct Node<T> {
 }
 
 #[derive(Clone, Debug)]
-enum Link {
+enum ConnectionState {
     Down { not_before: SimTime },
     Connecting { conn: ConnId, deadline: SimTime },
-    LoggingIn { conn: ConnId, first: Option<Box<ClientFirst>> },
+    LoggingIn { conn: ConnId, client_first: Option<Box<ClientFirst>> },
     Negotiating { conn: ConnId },
     Ready { conn: ConnId, apis: Arc<Vec<ApiRange>> },
 }
@@ -142,17 +142,17 @@ struct InFlight<T> {
     correlation_id: i32,
     deadline: SimTime,
     /// The owner's context, or `None` for connection setup requests.
-    tied: Option<T>,
+    context: Option<T>,
 }
 
 impl<T> Default for Node<T> {
     fn default() -> Self {
-        let link = Link::Down { not_before: SimTime::ZERO };
-        Self { link, attempt: None, failures: 0, in_flight: VecDeque::with_capacity(1) }
+        let link = ConnectionState::Down { not_before: SimTime::ZERO };
+        Self { state: link, attempt: None, failures: 0, in_flight: VecDeque::with_capacity(1) }
     }
 }
 
-impl Link {
+impl ConnectionState {
     fn conn(&self) -> Option<ConnId> {
         match self {
             Self::Down { .. } => None,
@@ -187,21 +187,21 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Returns the connection to a node, if there is one.
     pub fn connection(&self, node: NodeId) -> Option<ConnId> {
-        self.nodes.get(&node)?.link.conn()
+        self.nodes.get(&node)?.state.conn()
     }
 
     /// Returns whether a request can be sent to `node` now. If there's no connection and the backoff has passed, starts
     /// connecting to `endpoint`.
     pub fn ready(&mut self, node: NodeId, endpoint: &Endpoint, ctx: &mut Ctx<'_>) -> bool {
         let max_in_flight = self.config.max_in_flight;
-        let known = self.nodes.entry(node).or_default();
-        match known.link {
-            Link::Ready { .. } => known.in_flight.len() < max_in_flight && !self.throttled.contains_key(&node),
-            Link::Down { not_before } if not_before <= ctx.now() => {
-                let timeout = exponential_backoff(known.failures + 1, SETUP_TIMEOUT, SETUP_TIMEOUT_MAX, ctx.rng());
+        let entry = self.nodes.entry(node).or_default();
+        match entry.state {
+            ConnectionState::Ready { .. } => entry.in_flight.len() < max_in_flight && !self.throttled.contains_key(&node),
+            ConnectionState::Down { not_before } if not_before <= ctx.now() => {
+                let timeout = exponential_backoff(entry.failures + 1, SETUP_TIMEOUT, SETUP_TIMEOUT_MAX, ctx.rng());
                 let conn = ctx.connect(endpoint.clone());
-                known.attempt = Some((endpoint.clone(), timeout));
-                known.link = Link::Connecting { conn, deadline: ctx.after(timeout) };
+                entry.attempt = Some((endpoint.clone(), timeout));
+                entry.state = ConnectionState::Connecting { conn, deadline: ctx.after(timeout) };
                 self.conns.insert(conn, node);
                 false
             }
@@ -210,7 +210,7 @@ impl<T: Clone> NetworkClient<T> {
     }
 
     /// Sends a request at the highest version that both sides support, and returns its correlation ID. `body` builds
-    /// the request for that version. If `tied` is `None`, no response is expected (`acks=0`).
+    /// the request for that version. If `context` is `None`, no response is expected (`acks=0`).
     ///
     /// # Panics
     /// Panics if the node isn't [`NetworkClient::ready`].
@@ -218,11 +218,11 @@ impl<T: Clone> NetworkClient<T> {
         &mut self,
         node: NodeId,
         api: ApiKey,
-        tied: Option<T>,
+        context: Option<T>,
         ctx: &mut Ctx<'_>,
         body: impl FnOnce(i16) -> RequestKind,
     ) -> i32 {
-        self.send_with(Limits::default(), node, api, tied, ctx, body)
+        self.send_with(Limits::default(), node, api, context, ctx, body)
     }
 
     /// Like [`NetworkClient::send`], but with a custom timeout or maximum version.
@@ -231,41 +231,41 @@ impl<T: Clone> NetworkClient<T> {
         limits: Limits,
         node: NodeId,
         api: ApiKey,
-        tied: Option<T>,
+        context: Option<T>,
         ctx: &mut Ctx<'_>,
         body: impl FnOnce(i16) -> RequestKind,
     ) -> i32 {
         let timeout = limits.timeout.unwrap_or(self.config.request_timeout);
         let ours = client_range(api);
-        let ours = ApiRange { api, min: ours.min, max: limits.version.map_or(ours.max, |most| ours.max.min(most)) };
-        let known = self.nodes.get_mut(&node).expect("requests are only sent to ready nodes");
-        let Link::Ready { conn, apis } = &known.link else {
-            panic!("cannot send a request to a node in state {:?}", known.link)
+        let ours = ApiRange { api, min: ours.min, max: limits.version.map_or(ours.max, |max| ours.max.min(max)) };
+        let entry = self.nodes.get_mut(&node).expect("requests are only sent to ready nodes");
+        let ConnectionState::Ready { conn, apis } = &entry.state else {
+            panic!("cannot send a request to a node in state {:?}", entry.state)
         };
         let version = range_in(apis, api).and_then(|theirs| negotiate(ours, theirs)).unwrap_or(ours.max);
         let conn = *conn;
-        let waits = tied.map(|tied| (Some(tied), ctx.after(timeout + PATIENCE)));
-        self.put(node, conn, api, version, waits, body(version), ctx)
+        let in_flight = context.map(|context| (Some(context), ctx.after(timeout + EXPIRY_MARGIN)));
+        self.do_send(node, conn, api, version, in_flight, body(version), ctx)
     }
 
-    /// Sends a request on a connection and returns its correlation ID. `waits` is the request's context and deadline,
+    /// Sends a request on a connection and returns its correlation ID. `in_flight` is the request's context and deadline,
     /// or `None` if no response is expected.
     #[allow(clippy::too_many_arguments, reason = "the arguments are the parts of one request")]
-    fn put(
+    fn do_send(
         &mut self,
         node: NodeId,
         conn: ConnId,
         api: ApiKey,
         version: i16,
-        waits: Option<(Option<T>, SimTime)>,
+        in_flight: Option<(Option<T>, SimTime)>,
         body: RequestKind,
         ctx: &mut Ctx<'_>,
     ) -> i32 {
         let correlation_id = self.next_correlation_id;
         self.next_correlation_id = correlation_id.wrapping_add(1) & i32::MAX;
-        if let Some((tied, deadline)) = waits {
-            let known = self.nodes.get_mut(&node).expect("the node has a connection");
-            known.in_flight.push_back(InFlight { correlation_id, deadline, tied });
+        if let Some((context, deadline)) = in_flight {
+            let entry = self.nodes.get_mut(&node).expect("the node has a connection");
+            entry.in_flight.push_back(InFlight { correlation_id, deadline, context });
         }
         let client_id = self.config.client_id.clone();
         ctx.send(conn, Message::Request(Arc::new(Request { api, version, correlation_id, client_id, body })));
@@ -278,13 +278,13 @@ impl<T: Clone> NetworkClient<T> {
         self.throttled.retain(|_, until| *until > ctx.now());
         match input {
             Input::Started | Input::Accepted(..) => {}
-            Input::Woken => self.time_out(ctx, &mut events),
-            Input::Connected(conn) => self.connected(conn, ctx),
+            Input::Woken => self.handle_timeouts(ctx, &mut events),
+            Input::Connected(conn) => self.handle_connected(conn, ctx),
             Input::Disconnected(conn) => {
                 self.log_disconnect(conn, Disconnect::ByPeer, ctx);
-                self.disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
+                self.handle_disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
             }
-            Input::Received(conn, message) => self.received(conn, message, ctx, &mut events),
+            Input::Received(conn, message) => self.handle_received(conn, message, ctx, &mut events),
         }
         events
     }
@@ -294,22 +294,22 @@ impl<T: Clone> NetworkClient<T> {
     /// Java's `NetworkClient` has no timer for a request. It only looks for expired requests when `poll` returns, so it can
     /// notice one up to a full `request.timeout.ms` late.
     pub fn block(&mut self, now: SimTime) {
-        self.blocked_until = now + self.config.request_timeout + PATIENCE;
+        self.blocked_until = now + self.config.request_timeout + EXPIRY_MARGIN;
     }
 
     /// Returns from the `poll` that [`NetworkClient::block`] started, and fails the requests that have expired.
     pub fn unblock(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
         let mut events = Vec::new();
         if std::mem::take(&mut self.blocked_until) > ctx.now() {
-            self.time_out(ctx, &mut events);
+            self.handle_timeouts(ctx, &mut events);
         }
         events
     }
 
     /// Returns when the client next needs to be woken up.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let deadlines = self.nodes.values().map(|node| match node.link {
-            Link::Connecting { deadline, .. } => Some(deadline),
+        let deadlines = self.nodes.values().map(|node| match node.state {
+            ConnectionState::Connecting { deadline, .. } => Some(deadline),
             _ => node.in_flight.front().map(|request| request.deadline.max(self.blocked_until)),
         });
         deadlines.fold(self.throttled.values().min().copied(), earlier)
@@ -327,8 +327,8 @@ impl<T: Clone> NetworkClient<T> {
 
     /// Returns when a disconnected node can be retried.
     pub fn retry_at(&self, node: NodeId) -> Option<SimTime> {
-        match self.nodes.get(&node)?.link {
-            Link::Down { not_before } => Some(not_before),
+        match self.nodes.get(&node)?.state {
+            ConnectionState::Down { not_before } => Some(not_before),
             _ => None,
         }
     }
@@ -336,7 +336,7 @@ impl<T: Clone> NetworkClient<T> {
     /// Returns the number of in-flight requests to a node, or `None` if the connection isn't ready.
     pub fn in_flight(&self, node: NodeId) -> Option<usize> {
         match self.nodes.get(&node)? {
-            Node { link: Link::Ready { .. }, in_flight, .. } => Some(in_flight.len()),
+            Node { state: ConnectionState::Ready { .. }, in_flight, .. } => Some(in_flight.len()),
             _ => None,
         }
     }
@@ -344,8 +344,8 @@ impl<T: Clone> NetworkClient<T> {
     /// Returns the versions that a node advertises for an API, or `None` if they aren't known yet or the node doesn't
     /// support the API.
     pub fn advertised(&self, node: NodeId, api: ApiKey) -> Option<ApiRange> {
-        match &self.nodes.get(&node)?.link {
-            Link::Ready { apis, .. } => range_in(apis, api),
+        match &self.nodes.get(&node)?.state {
+            ConnectionState::Ready { apis, .. } => range_in(apis, api),
             _ => None,
         }
     }
@@ -364,16 +364,16 @@ impl<T: Clone> NetworkClient<T> {
     /// Returns whether a node is still connecting or [is full](Self::is_full). Either way, a future input will change
     /// that.
     pub fn is_waiting(&self, node: NodeId) -> bool {
-        match self.nodes.get(&node).map(|node| &node.link) {
-            None | Some(Link::Down { .. }) => false,
-            Some(Link::Ready { .. }) => self.is_full(node),
+        match self.nodes.get(&node).map(|node| &node.state) {
+            None | Some(ConnectionState::Down { .. }) => false,
+            Some(ConnectionState::Ready { .. }) => self.is_full(node),
             Some(_) => true,
         }
     }
 
     /// Closes the connection to a node, if there is one, and silently drops its in-flight requests.
     pub fn disconnect(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
-        if let Some(conn) = self.nodes.remove(&node).and_then(|node| node.link.conn()) {
+        if let Some(conn) = self.nodes.remove(&node).and_then(|node| node.state.conn()) {
             self.conns.remove(&conn);
             ctx.close(conn);
         }
@@ -383,9 +383,9 @@ impl<T: Clone> NetworkClient<T> {
     /// after a backoff.
     pub fn give_up(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
         let mut events = Vec::new();
-        if let Some(conn) = self.nodes.get(&node).and_then(|node| node.link.conn()) {
+        if let Some(conn) = self.nodes.get(&node).and_then(|node| node.state.conn()) {
             ctx.close(conn);
-            self.disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
+            self.handle_disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
         }
         events
     }
@@ -395,7 +395,7 @@ impl<T: Clone> NetworkClient<T> {
         let mut events = Vec::new();
         for conn in self.conns.keys().copied().collect::<Vec<_>>() {
             ctx.close(conn);
-            self.disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
+            self.handle_disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events);
         }
         events
     }
@@ -409,58 +409,58 @@ impl<T: Clone> NetworkClient<T> {
         self.throttled.clear();
     }
 
-    fn connected(&mut self, conn: ConnId, ctx: &mut Ctx<'_>) {
+    fn handle_connected(&mut self, conn: ConnId, ctx: &mut Ctx<'_>) {
         let Some(&id) = self.conns.get(&conn) else { return };
-        self.nodes.get_mut(&id).expect("the node is connecting").link = match self.config.login {
-            Some(_) => Link::LoggingIn { conn, first: None },
-            None => Link::Negotiating { conn },
+        self.nodes.get_mut(&id).expect("the node is connecting").state = match self.config.login {
+            Some(_) => ConnectionState::LoggingIn { conn, client_first: None },
+            None => ConnectionState::Negotiating { conn },
         };
-        self.ask_for_versions(id, conn, ctx);
+        self.send_api_versions(id, conn, ctx);
     }
 
-    fn ask_for_versions(&mut self, id: NodeId, conn: ConnId, ctx: &mut Ctx<'_>) {
+    fn send_api_versions(&mut self, id: NodeId, conn: ConnId, ctx: &mut Ctx<'_>) {
         let request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("apache-kafka-java"))
             .with_client_software_version(StrBytes::from_static_str("4.1.1"));
-        self.set_up(id, conn, ApiKey::ApiVersions, request.into(), ctx);
+        self.send_setup_request(id, conn, ApiKey::ApiVersions, request.into(), ctx);
     }
 
     /// Sends a connection setup request.
-    fn set_up(&mut self, id: NodeId, conn: ConnId, api: ApiKey, body: RequestKind, ctx: &mut Ctx<'_>) {
-        let waits = Some((None, ctx.after(self.config.request_timeout)));
-        self.put(id, conn, api, api.valid_versions().max, waits, body, ctx);
+    fn send_setup_request(&mut self, id: NodeId, conn: ConnId, api: ApiKey, body: RequestKind, ctx: &mut Ctx<'_>) {
+        let in_flight = Some((None, ctx.after(self.config.request_timeout)));
+        self.do_send(id, conn, api, api.valid_versions().max, in_flight, body, ctx);
     }
 
     /// Fails a closed connection's in-flight requests and starts the reconnect backoff.
-    fn disconnected(&mut self, conn: ConnId, why: ErrorCode, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
+    fn handle_disconnected(&mut self, conn: ConnId, error: ErrorCode, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
         let Some(id) = self.conns.remove(&conn) else { return };
         let node = self.nodes.get_mut(&id).expect("the node had a connection");
         node.failures += 1;
         let (backoff, max) = (self.config.reconnect_backoff, self.config.reconnect_backoff_max);
         let wait = exponential_backoff(node.failures, backoff, max, ctx.rng());
-        node.link = Link::Down { not_before: ctx.after(wait) };
-        let failed = std::mem::take(&mut node.in_flight).into_iter().filter_map(|request| request.tied);
-        events.extend(failed.map(|tied| NetEvent::Failed(id, tied, why)));
+        node.state = ConnectionState::Down { not_before: ctx.after(wait) };
+        let failed = std::mem::take(&mut node.in_flight).into_iter().filter_map(|request| request.context);
+        events.extend(failed.map(|context| NetEvent::Failed(id, context, error)));
         events.push(NetEvent::Disconnected(id));
     }
 
-    fn received(&mut self, conn: ConnId, message: Message, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
+    fn handle_received(&mut self, conn: ConnId, message: Message, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
         let (Some(&id), Message::Response(response)) = (self.conns.get(&conn), message) else { return };
         let node = self.nodes.get_mut(&id).expect("the node has a connection");
         let request = node.in_flight.pop_front().expect("every response matches an in-flight request");
         assert_eq!(request.correlation_id, response.correlation_id, "responses must arrive in request order");
-        if let (Link::LoggingIn { first, .. }, Some(login)) = (&mut node.link, &mut self.config.login) {
-            return match login.next(&response.body, first, ctx.rng()) {
-                NextLoginStep::Send(api, body) => self.set_up(id, conn, api, *body, ctx),
+        if let (ConnectionState::LoggingIn { client_first, .. }, Some(login)) = (&mut node.state, &mut self.config.login) {
+            return match login.handle_response(&response.body, client_first, ctx.rng()) {
+                NextLoginStep::Send(api, body) => self.send_setup_request(id, conn, api, *body, ctx),
                 // Kafka's client sends ApiVersions again, because only the authenticator saw the first response.
                 NextLoginStep::Done => {
-                    node.link = Link::Negotiating { conn };
-                    self.ask_for_versions(id, conn, ctx);
+                    node.state = ConnectionState::Negotiating { conn };
+                    self.send_api_versions(id, conn, ctx);
                 }
                 NextLoginStep::Failed(failure) => {
                     self.log_disconnect(conn, Disconnect::LoginFailed(&failure.message), ctx);
                     ctx.close(conn);
-                    self.disconnected(conn, failure.error, ctx, events);
+                    self.handle_disconnected(conn, failure.error, ctx, events);
                     self.login_failure = Some(Box::new(failure));
                 }
             };
@@ -474,33 +474,33 @@ impl<T: Clone> NetworkClient<T> {
             let until = self.throttled.entry(id).or_default();
             *until = ctx.after(wait).max(*until);
         }
-        match (request.tied, &response.body) {
-            (Some(tied), _) => events.push(NetEvent::Response(id, tied, response)),
+        match (request.context, &response.body) {
+            (Some(context), _) => events.push(NetEvent::Response(id, context, response)),
             (None, ResponseKind::ApiVersions(body)) => {
                 node.failures = 0;
-                node.link = Link::Ready { conn, apis: ranges(body) };
-                let said = Some((body.finalized_features_epoch, transaction_version(body)));
-                self.transaction_version = self.transaction_version.max(said);
+                node.state = ConnectionState::Ready { conn, apis: advertised_ranges(body) };
+                let reported = Some((body.finalized_features_epoch, transaction_version(body)));
+                self.transaction_version = self.transaction_version.max(reported);
             }
             (None, body) => panic!("the response type does not match the request: {body:?}"),
         }
     }
 
     /// Closes connections whose setup or oldest request has timed out.
-    fn time_out(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
+    fn handle_timeouts(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
         let now = ctx.now();
-        let late = |node: &Node<T>| match node.link {
-            Link::Connecting { deadline, .. } => deadline <= now,
+        let is_expired = |node: &Node<T>| match node.state {
+            ConnectionState::Connecting { deadline, .. } => deadline <= now,
             _ => node.in_flight.front().is_some_and(|request| request.deadline.max(self.blocked_until) <= now),
         };
-        if !self.nodes.values().any(late) {
+        if !self.nodes.values().any(is_expired) {
             return;
         }
-        let conns: Vec<ConnId> = self.nodes.values().filter(|n| late(n)).filter_map(|n| n.link.conn()).collect();
+        let conns: Vec<ConnId> = self.nodes.values().filter(|n| is_expired(n)).filter_map(|n| n.state.conn()).collect();
         for conn in conns {
             self.log_disconnect(conn, Disconnect::TimedOut, ctx);
             ctx.close(conn);
-            self.disconnected(conn, ErrorCode::REQUEST_TIMED_OUT, ctx, events);
+            self.handle_disconnected(conn, ErrorCode::REQUEST_TIMED_OUT, ctx, events);
         }
     }
 }
@@ -515,7 +515,7 @@ fn transaction_version(response: &ApiVersionsResponse) -> i16 {
     feature.map_or(0, |feature| feature.max_version_level)
 }
 
-fn ranges(response: &ApiVersionsResponse) -> Arc<Vec<ApiRange>> {
+fn advertised_ranges(response: &ApiVersionsResponse) -> Arc<Vec<ApiRange>> {
     let range = |entry: &crate::wire::messages::api_versions_response::ApiVersion| {
         let api = ApiKey::try_from(entry.api_key).ok()?;
         Some(ApiRange { api, min: entry.min_version, max: entry.max_version })

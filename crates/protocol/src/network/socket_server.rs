@@ -52,13 +52,13 @@ pub struct SocketServer {
     apis: &'static [ApiRange],
     connections: OrdMap<ConnId, Connection>,
     /// The connections that are muted until a given time.
-    held: SortedMap<ConnId, (SimTime, AfterHold)>,
+    muted: SortedMap<ConnId, (SimTime, AfterMute)>,
 }
 
 #[derive(Clone, Debug)]
 struct Connection {
     /// The request being handled. Later messages wait in `backlog`.
-    serving: Option<Arc<Request>>,
+    current_request: Option<Arc<Request>>,
     backlog: VecDeque<Message>,
     /// The authenticated user, if any.
     user: Option<Arc<Caller>>,
@@ -69,9 +69,9 @@ struct Connection {
 
 /// What to do with a held connection when its time is up.
 #[derive(Clone, Debug)]
-enum AfterHold {
-    ReadOn,
-    HangUp { answer: Option<Arc<Response>>, reason: String },
+enum AfterMute {
+    ResumeReading,
+    Close { response: Option<Arc<Response>>, reason: String },
 }
 
 /// The connection was closed because it received something that isn't a valid request.
@@ -81,7 +81,7 @@ pub struct HungUp;
 impl SocketServer {
     /// Creates a listener that serves these APIs.
     pub fn new(listener: Endpoint, apis: &'static [ApiRange]) -> Self {
-        Self { listener, apis, connections: OrdMap::new(), held: SortedMap::new() }
+        Self { listener, apis, connections: OrdMap::new(), muted: SortedMap::new() }
     }
 
     pub fn listener(&self) -> &Endpoint {
@@ -121,11 +121,11 @@ impl SocketServer {
 
     /// Returns the request being handled on a connection.
     pub fn request(&self, conn: ConnId) -> Option<&Request> {
-        self.connections.get(&conn)?.serving.as_deref()
+        self.connections.get(&conn)?.current_request.as_deref()
     }
 
     fn unmuted(&self, conn: ConnId) -> Option<&Connection> {
-        self.connections.get(&conn).filter(|connection| connection.serving.is_none() && !self.held.contains_key(&conn))
+        self.connections.get(&conn).filter(|connection| connection.current_request.is_none() && !self.muted.contains_key(&conn))
     }
 
     /// Returns whether a connection is open, unmuted, and has no backlog, so that Kafka would read from its socket.
@@ -148,13 +148,13 @@ impl SocketServer {
     /// Registers a new connection.
     pub fn accept(&mut self, conn: ConnId) {
         let backlog = VecDeque::with_capacity(1);
-        self.connections.insert(conn, Connection { serving: None, backlog, user: None, is_closed: false });
+        self.connections.insert(conn, Connection { current_request: None, backlog, user: None, is_closed: false });
     }
 
     /// Handles the peer closing a connection.
     pub fn disconnected(&mut self, conn: ConnId) {
-        match (self.connections.get_mut(&conn), self.held.get(&conn)) {
-            (Some(connection), Some((_, AfterHold::ReadOn))) if !connection.backlog.is_empty() => {
+        match (self.connections.get_mut(&conn), self.muted.get(&conn)) {
+            (Some(connection), Some((_, AfterMute::ResumeReading))) if !connection.backlog.is_empty() => {
                 connection.is_closed = true
             }
             _ => self.remove(conn),
@@ -163,7 +163,7 @@ impl SocketServer {
 
     fn remove(&mut self, conn: ConnId) {
         self.connections.remove(&conn);
-        self.held.remove(&conn);
+        self.muted.remove(&conn);
     }
 
     /// Queues an incoming message.
@@ -202,11 +202,11 @@ impl SocketServer {
                     return Err(HungUp);
                 }
             };
-            match decoded.and_then(|request| Self::check(self.apis, request)) {
-                Ok(request) => return Ok(Some(connection.serving.insert(request).clone())),
+            match decoded.and_then(|request| Self::validate_request(self.apis, request)) {
+                Ok(request) => return Ok(Some(connection.current_request.insert(request).clone())),
                 Err(FrameError::ApiVersionsVersion(correlation_id)) => {
-                    let answer = api_versions_refusal(correlation_id, self.apis);
-                    ctx.send(conn, Message::Response(Arc::new(answer)));
+                    let response = api_versions_refusal(correlation_id, self.apis);
+                    ctx.send(conn, Message::Response(Arc::new(response)));
                     self.unmute(conn);
                 }
                 Err(error) => {
@@ -218,7 +218,7 @@ impl SocketServer {
     }
 
     /// Applies the checks of [`Request::decode_for`] to a request that didn't arrive as bytes.
-    fn check(apis: &[ApiRange], request: Arc<Request>) -> Result<Arc<Request>, FrameError> {
+    fn validate_request(apis: &[ApiRange], request: Arc<Request>) -> Result<Arc<Request>, FrameError> {
         let range = crate::wire::range_in(apis, request.api).ok_or(FrameError::UnknownApi(request.api as i16))?;
         match (range.min..=range.max).contains(&request.version) {
             true if request.client_id.len() > MAX_STRING_BYTES
@@ -250,31 +250,31 @@ impl SocketServer {
         };
         ctx.send(pending.conn, Message::Response(Arc::new(response)));
         match self.connections.get_mut(&pending.conn) {
-            Some(connection) if !connection.is_closed => connection.serving = None,
+            Some(connection) if !connection.is_closed => connection.current_request = None,
             _ => self.remove(pending.conn),
         }
     }
 
     /// Mutes a connection until the given time.
     pub fn throttle(&mut self, conn: ConnId, until: SimTime) {
-        self.held.insert(conn, (until, AfterHold::ReadOn));
+        self.muted.insert(conn, (until, AfterMute::ResumeReading));
     }
 
     /// Stops reading from a connection. At time `at`, sends the final response, if any, and closes the connection.
-    pub fn hang_up_at(&mut self, conn: ConnId, at: SimTime, answer: Option<Response>, reason: String) {
-        self.held.insert(conn, (at, AfterHold::HangUp { answer: answer.map(Arc::new), reason }));
+    pub fn hang_up_at(&mut self, conn: ConnId, at: SimTime, response: Option<Response>, reason: String) {
+        self.muted.insert(conn, (at, AfterMute::Close { response: response.map(Arc::new), reason }));
     }
 
     /// Returns when the next connection is due to be [released](Self::release).
     pub fn next_deadline(&self) -> Option<SimTime> {
-        self.held.values().map(|(until, _)| *until).min()
+        self.muted.values().map(|(until, _)| *until).min()
     }
 
     /// Releases one held connection whose time is up, if there is one.
     pub fn release(&mut self, ctx: &mut Ctx<'_>) -> Option<ConnId> {
-        let conn = *self.held.iter().find(|(_, (until, _))| *until <= ctx.now())?.0;
-        if let (_, AfterHold::HangUp { answer, reason }) = self.held.remove(&conn)? {
-            answer.into_iter().for_each(|answer| ctx.send(conn, Message::Response(answer)));
+        let conn = *self.muted.iter().find(|(_, (until, _))| *until <= ctx.now())?.0;
+        if let (_, AfterMute::Close { response, reason }) = self.muted.remove(&conn)? {
+            response.into_iter().for_each(|response| ctx.send(conn, Message::Response(response)));
             self.hang_up(conn, reason, ctx);
         }
         Some(conn)
@@ -283,7 +283,7 @@ impl SocketServer {
     /// Unmutes a connection after a request that gets no response.
     pub fn unmute(&mut self, conn: ConnId) {
         match self.connections.get_mut(&conn) {
-            Some(connection) if !(connection.is_closed && connection.backlog.is_empty()) => connection.serving = None,
+            Some(connection) if !(connection.is_closed && connection.backlog.is_empty()) => connection.current_request = None,
             _ => self.remove(conn),
         }
     }

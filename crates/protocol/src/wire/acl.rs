@@ -163,23 +163,23 @@ impl AclFilter {
 
     /// Returns whether the filter selects `acl`.
     pub fn matches(&self, acl: &Acl) -> bool {
-        fn fits(wanted: Option<&StrBytes>, found: &StrBytes) -> bool {
+        fn matches_optional(wanted: Option<&StrBytes>, found: &StrBytes) -> bool {
             wanted.is_none_or(|wanted| wanted == found)
         }
-        fn is<T: PartialEq>(wanted: T, any: T, found: T) -> bool {
+        fn matches_or_any<T: PartialEq>(wanted: T, any: T, found: T) -> bool {
             wanted == any || wanted == found
         }
-        let is_named = match (&self.name, self.pattern) {
+        let name_matches = match (&self.name, self.pattern) {
             (None, PatternType::Any | PatternType::Match) => true,
             (Some(name), PatternType::Match) => acl.covers(name),
-            (name, pattern) => fits(name.as_ref(), &acl.name) && is(pattern, PatternType::Any, acl.pattern),
+            (name, pattern) => matches_optional(name.as_ref(), &acl.name) && matches_or_any(pattern, PatternType::Any, acl.pattern),
         };
-        is_named
-            && is(self.resource, AclResource::Any, acl.resource)
-            && fits(self.principal.as_ref(), &acl.principal)
-            && fits(self.host.as_ref(), &acl.host)
-            && is(self.operation, AclOperation::Any, acl.operation)
-            && is(self.permission, AclPermission::Any, acl.permission)
+        name_matches
+            && matches_or_any(self.resource, AclResource::Any, acl.resource)
+            && matches_optional(self.principal.as_ref(), &acl.principal)
+            && matches_optional(self.host.as_ref(), &acl.host)
+            && matches_or_any(self.operation, AclOperation::Any, acl.operation)
+            && matches_or_any(self.permission, AclPermission::Any, acl.permission)
     }
 }
 
@@ -209,20 +209,20 @@ mod tests {
             acl("orders", PatternType::Prefixed),
             acl("other", PatternType::Literal),
         ];
-        let found = |name: Option<&'static str>, pattern| {
+        let matching = |name: Option<&'static str>, pattern| {
             let filter = AclFilter { name: name.map(StrBytes::from_static_str), pattern, ..AclFilter::ANY };
             (0..acls.len()).filter(|n| filter.matches(&acls[*n])).collect::<Vec<_>>()
         };
-        assert_eq!(found(Some("orders"), PatternType::Literal), [0]);
-        assert_eq!(found(Some("orders"), PatternType::Any), [0, 3]);
-        assert_eq!(found(Some("orders"), PatternType::Match), [0, 1, 2, 3]);
-        assert_eq!(found(None, PatternType::Prefixed), [1, 3]);
-        assert_eq!(found(None, PatternType::Any).len(), 5);
+        assert_eq!(matching(Some("orders"), PatternType::Literal), [0]);
+        assert_eq!(matching(Some("orders"), PatternType::Any), [0, 3]);
+        assert_eq!(matching(Some("orders"), PatternType::Match), [0, 1, 2, 3]);
+        assert_eq!(matching(None, PatternType::Prefixed), [1, 3]);
+        assert_eq!(matching(None, PatternType::Any).len(), 5);
     }
 
     #[test]
     fn a_filter_checks_every_field_it_specifies() {
-        let own = acl("orders", PatternType::Literal);
+        let binding = acl("orders", PatternType::Literal);
         let any = AclFilter::ANY;
         let others = [
             AclFilter { resource: AclResource::Group, ..any.clone() },
@@ -231,7 +231,7 @@ mod tests {
             AclFilter { operation: AclOperation::Write, ..any.clone() },
             AclFilter { permission: AclPermission::Deny, ..any.clone() },
         ];
-        assert!(any.matches(&own) && !others.iter().any(|other| other.matches(&own)));
+        assert!(any.matches(&binding) && !others.iter().any(|other| other.matches(&binding)));
         assert_eq!(
             (AclOperation::of(12), AclOperation::of(99)),
             (AclOperation::IdempotentWrite, AclOperation::Unknown)

@@ -142,8 +142,8 @@ pub const CONTROLLER_APIS: &[ApiRange] = &[
 /// in that mode, capped at 3.9's versions, plus two APIs that the controller handles.
 pub fn zookeeper_broker_apis() -> &'static [ApiRange] {
     static APIS: OnceLock<Vec<ApiRange>> = OnceLock::new();
-    let older = |it: &ApiRange| {
-        let max = match it.api {
+    let cap_to_3_9 = |supported: &ApiRange| {
+        let max = match supported.api {
             ApiKey::DescribeQuorum
             | ApiKey::UnregisterBroker
             | ApiKey::ListConfigResources
@@ -159,13 +159,13 @@ pub fn zookeeper_broker_apis() -> &'static [ApiRange] {
             ApiKey::EndTxn | ApiKey::TxnOffsetCommit => 4,
             ApiKey::UpdateFeatures | ApiKey::DescribeCluster | ApiKey::ListTransactions => 1,
             ApiKey::AlterPartitionReassignments | ApiKey::ConsumerGroupHeartbeat | ApiKey::ConsumerGroupDescribe => 0,
-            _ => it.max,
+            _ => supported.max,
         };
-        Some(ApiRange { max, ..*it })
+        Some(ApiRange { max, ..*supported })
     };
     APIS.get_or_init(|| {
-        let of_controller = [range(ApiKey::AlterPartition, 2, 3), range(ApiKey::AllocateProducerIds, 0, 0)];
-        let mut apis: Vec<ApiRange> = BROKER_APIS.iter().filter_map(older).chain(of_controller).collect();
+        let controller_apis = [range(ApiKey::AlterPartition, 2, 3), range(ApiKey::AllocateProducerIds, 0, 0)];
+        let mut apis: Vec<ApiRange> = BROKER_APIS.iter().filter_map(cap_to_3_9).chain(controller_apis).collect();
         apis.order_by_key(|it| it.api as i16);
         apis
     })
@@ -210,10 +210,10 @@ pub fn api_versions(apis: &[ApiRange]) -> Vec<ApiVersion> {
 /// Builds the response to an ApiVersions request with an unsupported version. It uses version 0, and contains
 /// `UNSUPPORTED_VERSION` and the supported range of ApiVersions, so that the client can retry (KIP-511).
 pub fn api_versions_refusal(correlation_id: i32, apis: &[ApiRange]) -> Response {
-    let own = range_in(apis, ApiKey::ApiVersions).expect("every listener serves ApiVersions");
+    let supported = range_in(apis, ApiKey::ApiVersions).expect("every listener serves ApiVersions");
     let body = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UNSUPPORTED_VERSION.0)
-        .with_api_keys(api_versions(&[own]));
+        .with_api_keys(api_versions(&[supported]));
     Response { api: ApiKey::ApiVersions, version: 0, correlation_id, body: ResponseKind::ApiVersions(body) }
 }
 

@@ -39,8 +39,8 @@ pub fn with_records(
     put(&mut out, ATTRIBUTES, &(header.attributes & !DELETE_HORIZON | horizon).to_be_bytes());
     put(&mut out, BASE_TIMESTAMP, &base.to_be_bytes());
     if header.attributes & APPEND_TIME == 0 {
-        let youngest = kept.iter().map(|(_, record)| record.timestamp_ms).max().unwrap_or(base);
-        put(&mut out, MAX_TIMESTAMP, &youngest.to_be_bytes());
+        let max_timestamp = kept.iter().map(|(_, record)| record.timestamp_ms).max().unwrap_or(base);
+        put(&mut out, MAX_TIMESTAMP, &max_timestamp.to_be_bytes());
     }
     put(&mut out, RECORD_COUNT, &(kept.len() as i32).to_be_bytes());
     Ok(seal(out))
@@ -62,22 +62,22 @@ mod tests {
     use super::*;
 
     fn record(timestamp_ms: i64, key: &str, value: Option<&str>) -> Record {
-        let own = |text: &str| Bytes::copy_from_slice(text.as_bytes());
-        Record { timestamp_ms, key: Some(own(key)), value: value.map(own), headers: vec![("h".into(), None)] }
+        let to_bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
+        Record { timestamp_ms, key: Some(to_bytes(key)), value: value.map(to_bytes), headers: vec![("h".into(), None)] }
     }
 
     #[test]
     fn a_cleaned_batch_keeps_its_offsets_producer_and_remaining_records() {
-        let all = [record(100, "a", Some("1")), record(90, "b", None), record(120, "a", Some("2"))];
+        let records = [record(100, "a", Some("1")), record(90, "b", None), record(120, "a", Some("2"))];
         let producer = ProducerStamp { producer_id: 7, epoch: 1, base_sequence: 40 };
         for codec in [Compression::None, Compression::Gzip, Compression::Lz4] {
-            let batch = stamp(&in_transaction(&build_with(all.iter(), codec, codec.default_level(), producer)), 50, 3);
+            let batch = stamp(&in_transaction(&build_with(records.iter(), codec, codec.default_level(), producer)), 50, 3);
             let before = check_crc(&batch).unwrap();
             for horizon in [None, Some(5_000)] {
                 let kept = decode(&batch).unwrap().split_off(1);
                 let cleaned = with_records(&batch, &kept[..1], horizon).unwrap();
                 let after = check_crc(&cleaned).unwrap();
-                assert_eq!(decode(&cleaned).unwrap(), [(51, all[1].clone())]);
+                assert_eq!(decode(&cleaned).unwrap(), [(51, records[1].clone())]);
                 assert_eq!((after.delete_horizon_ms(), after.max_timestamp_ms), (horizon, 90));
                 assert_eq!((after.base_offset, after.last_offset(), after.leader_epoch), (50, 52, 3));
                 assert_eq!((after.producer_id, after.producer_epoch, after.base_sequence), (7, 1, 40));

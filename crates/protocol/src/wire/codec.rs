@@ -44,7 +44,7 @@ pub(super) trait Structure {
     }
 }
 
-const FIELD: &str = "fields.rs has every field of the definition";
+const MISSING_FIELD: &str = "fields.rs has every field of the definition";
 
 /// The longest string that Kafka reads or writes, even in versions whose encoding could hold more.
 pub const MAX_STRING_BYTES: usize = i16::MAX as usize;
@@ -82,11 +82,11 @@ impl<'a> Writer<'a> {
     }
 
     fn fields(&mut self, definitions: &Fields, fields: &dyn Structure) {
-        let Some(_) = self.out else { return self.count(definitions, fields) };
+        let Some(_) = self.out else { return self.measure(definitions, fields) };
         let mut tagged = Vec::new();
         for (n, definition) in definitions.iter().enumerate() {
             if definition.versions.contains(&self.version) {
-                let field = fields.field(n).expect(FIELD);
+                let field = fields.field(n).expect(MISSING_FIELD);
                 match definition.tag_at(self.version) {
                     None => field.write(definition, self),
                     Some(_) if field.is_default(definition) => {}
@@ -95,44 +95,44 @@ impl<'a> Writer<'a> {
             }
         }
         if self.flexible {
-            let unknown = self.tags(tagged.len(), fields);
+            let unknown = self.write_tag_count(tagged.len(), fields);
             tagged.order();
             for (tag, n) in tagged {
-                self.tagged(tag, &definitions[n], fields.field(n).expect(FIELD));
+                self.write_tagged_field(tag, &definitions[n], fields.field(n).expect(MISSING_FIELD));
             }
-            self.unknown(unknown);
+            self.write_unknown_tags(unknown);
         }
     }
 
     /// Measures the fields. Most are fixed-width numbers, so their values don't need to be read.
-    fn count(&mut self, definitions: &Fields, fields: &dyn Structure) {
-        let (counted, mut tags) = (definitions.counted(self.version), 0);
-        self.size += counted.width;
-        for n in &counted.others {
-            let (definition, field) = (&definitions[*n], fields.field(*n).expect(FIELD));
+    fn measure(&mut self, definitions: &Fields, fields: &dyn Structure) {
+        let (layout, mut tags) = (definitions.sizes_at(self.version), 0);
+        self.size += layout.fixed_size;
+        for n in &layout.variable_fields {
+            let (definition, field) = (&definitions[*n], fields.field(*n).expect(MISSING_FIELD));
             match definition.tag_at(self.version) {
                 None => field.write(definition, self),
                 Some(_) if field.is_default(definition) => {}
                 Some(tag) => {
                     tags += 1;
-                    self.tagged(tag, definition, field);
+                    self.write_tagged_field(tag, definition, field);
                 }
             }
         }
         if self.flexible {
-            let unknown = self.tags(tags, fields);
-            self.unknown(unknown);
+            let unknown = self.write_tag_count(tags, fields);
+            self.write_unknown_tags(unknown);
         }
     }
 
     /// Writes the number of tagged fields, and returns the ones that aren't in the definition.
-    fn tags<'f>(&mut self, known: usize, fields: &'f dyn Structure) -> Option<&'f BTreeMap<i32, Bytes>> {
+    fn write_tag_count<'f>(&mut self, known: usize, fields: &'f dyn Structure) -> Option<&'f BTreeMap<i32, Bytes>> {
         let unknown = fields.unknown().filter(|unknown| !unknown.is_empty());
         self.unsigned_varint(known + unknown.map_or(0, BTreeMap::len));
         unknown
     }
 
-    fn unknown(&mut self, unknown: Option<&BTreeMap<i32, Bytes>>) {
+    fn write_unknown_tags(&mut self, unknown: Option<&BTreeMap<i32, Bytes>>) {
         for (tag, bytes) in unknown.into_iter().flatten() {
             self.unsigned_varint(*tag as usize);
             self.unsigned_varint(bytes.len());
@@ -141,11 +141,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes a field's tag, size, and value.
-    fn tagged(&mut self, tag: u32, definition: &Definition, field: &dyn Item) {
-        let mut count = Writer { out: None, size: 0, ..*self };
-        field.write(definition, &mut count);
-        let size = count.size;
-        self.fits &= count.fits;
+    fn write_tagged_field(&mut self, tag: u32, definition: &Definition, field: &dyn Item) {
+        let mut measurer = Writer { out: None, size: 0, ..*self };
+        field.write(definition, &mut measurer);
+        let size = measurer.size;
+        self.fits &= measurer.fits;
         self.unsigned_varint(tag as usize);
         self.unsigned_varint(size);
         match self.out {
@@ -166,12 +166,12 @@ impl<'a> Writer<'a> {
     }
 
     fn unsigned_varint(&mut self, value: usize) {
-        let mut left = value as u32;
-        while left >= 0x80 {
-            self.put(&[left as u8 | 0x80]);
-            left >>= 7;
+        let mut rest = value as u32;
+        while rest >= 0x80 {
+            self.put(&[rest as u8 | 0x80]);
+            rest >>= 7;
         }
-        self.put(&[left as u8]);
+        self.put(&[rest as u8]);
     }
 
     /// Writes a length or null, either in compact form or in `width` bytes.
@@ -198,7 +198,7 @@ impl<'a> Writer<'a> {
 /// Reads a message from a frame without its length prefix.
 pub(super) struct Reader {
     frame: Bytes,
-    at: usize,
+    position: usize,
     version: i16,
     flexible: bool,
     /// How many more array elements and tagged fields the frame may have.
@@ -207,12 +207,12 @@ pub(super) struct Reader {
 
 impl Reader {
     pub(super) fn new(frame: Bytes) -> Self {
-        Self { frame, at: 0, version: 0, flexible: false, entries_left: usize::MAX }
+        Self { frame, position: 0, version: 0, flexible: false, entries_left: usize::MAX }
     }
 
     /// Returns the unread bytes.
     pub(super) fn rest(&self) -> Bytes {
-        self.frame.slice(self.at..)
+        self.frame.slice(self.position..)
     }
 
     /// Reads a message at `version` into `fields`, which must be empty.
@@ -238,43 +238,43 @@ impl Reader {
         let version = self.version;
         for (n, definition) in definitions.iter().enumerate() {
             if definition.versions.contains(&version) && definition.tag_at(version).is_none() {
-                fields.field_mut(n).expect(FIELD).read(definition, self)?;
+                fields.field_mut(n).expect(MISSING_FIELD).read(definition, self)?;
             }
         }
         if !self.flexible {
             return Ok(());
         }
         for _ in 0..self.unsigned_varint()? {
-            self.spend(1)?;
+            self.consume_entries(1)?;
             let (tag, length) = (self.unsigned_varint()?, self.unsigned_varint()? as usize);
-            let start = self.at;
+            let start = self.position;
             match definitions.iter().position(|definition| definition.tag_at(version) == Some(tag)) {
-                Some(n) => fields.field_mut(n).expect(FIELD).read(&definitions[n], self)?,
+                Some(n) => fields.field_mut(n).expect(MISSING_FIELD).read(&definitions[n], self)?,
                 None => {
                     let bytes = self.take(length)?;
                     fields.unknown_mut().and_then(|unknown| unknown.insert(tag as i32, bytes));
                 }
             }
-            if self.at != start + length {
-                return Err(self.wrong("a tagged field has another length than it says"));
+            if self.position != start + length {
+                return Err(self.malformed("a tagged field has another length than it says"));
             }
         }
         Ok(())
     }
 
     fn take(&mut self, length: usize) -> Result<Bytes, FrameError> {
-        let end = self.at.checked_add(length).filter(|end| *end <= self.frame.len());
-        let end = end.ok_or_else(|| self.wrong("the frame ends too early"))?;
-        let bytes = self.frame.slice(self.at..end);
-        self.at = end;
+        let end = self.position.checked_add(length).filter(|end| *end <= self.frame.len());
+        let end = end.ok_or_else(|| self.malformed("the frame ends too early"))?;
+        let bytes = self.frame.slice(self.position..end);
+        self.position = end;
         Ok(bytes)
     }
 
     fn int(&mut self, width: usize) -> Result<i64, FrameError> {
-        let Some(bytes) = self.frame.get(self.at..self.at + width) else {
-            return Err(self.wrong("the frame ends too early"));
+        let Some(bytes) = self.frame.get(self.position..self.position + width) else {
+            return Err(self.malformed("the frame ends too early"));
         };
-        self.at += width;
+        self.position += width;
         let sign = if bytes[0] & 0x80 != 0 { -1 } else { 0 };
         Ok(bytes.iter().fold(sign, |value, byte| value << 8 | i64::from(*byte)))
     }
@@ -288,33 +288,33 @@ impl Reader {
                 return Ok(value);
             }
         }
-        Err(self.wrong("a number is too long"))
+        Err(self.malformed("a number is too long"))
     }
 
     /// Reads a length, or `None` for null. The compact form stores the length plus one, with 0 for null. The
     /// `width`-byte form uses a negative number for null.
     fn length(&mut self, definition: &Definition, width: usize) -> Result<Option<usize>, FrameError> {
-        let compact = self.flexible && definition.may_be_compact;
-        let length = if compact { i64::from(self.unsigned_varint()?) - 1 } else { self.int(width)? };
+        let is_compact = self.flexible && definition.may_be_compact;
+        let length = if is_compact { i64::from(self.unsigned_varint()?) - 1 } else { self.int(width)? };
         match usize::try_from(length) {
             Ok(length) => Ok(Some(length)),
             Err(_) if definition.nullable.contains(&self.version) => Ok(None),
-            Err(_) if definition.array => Err(self.wrong("null where an array must be")),
-            Err(_) => Err(self.wrong("null where a value must be")),
+            Err(_) if definition.is_array => Err(self.malformed("null where an array must be")),
+            Err(_) => Err(self.malformed("null where a value must be")),
         }
     }
 
     /// Reads an array's length. Every element takes at least one byte, which bounds the length.
-    fn count(&mut self, definition: &Definition) -> Result<Option<usize>, FrameError> {
+    fn array_length(&mut self, definition: &Definition) -> Result<Option<usize>, FrameError> {
         let count = self.length(definition, 4)?;
-        if count.is_some_and(|count| count > self.frame.len() - self.at) {
-            return Err(self.wrong("an array is longer than its frame"));
+        if count.is_some_and(|count| count > self.frame.len() - self.position) {
+            return Err(self.malformed("an array is longer than its frame"));
         }
-        self.spend(count.unwrap_or(0))?;
+        self.consume_entries(count.unwrap_or(0))?;
         Ok(count)
     }
 
-    fn spend(&mut self, entries: usize) -> Result<(), FrameError> {
+    fn consume_entries(&mut self, entries: usize) -> Result<(), FrameError> {
         self.entries_left = self.entries_left.checked_sub(entries).ok_or(FrameError::TooManyEntries)?;
         Ok(())
     }
@@ -327,13 +327,13 @@ impl Reader {
     fn text(&mut self, definition: &Definition) -> Result<Option<StrBytes>, FrameError> {
         let Some(bytes) = self.bytes(definition, 2)? else { return Ok(None) };
         if bytes.len() > MAX_STRING_BYTES {
-            return Err(self.wrong("a string is longer than 32,767 bytes"));
+            return Err(self.malformed("a string is longer than 32,767 bytes"));
         }
-        StrBytes::from_utf8(bytes).map(Some).map_err(|_| self.wrong("a text is not UTF-8"))
+        StrBytes::from_utf8(bytes).map(Some).map_err(|_| self.malformed("a text is not UTF-8"))
     }
 
-    fn wrong(&self, why: &str) -> FrameError {
-        FrameError::Malformed(format!("{why}, at byte {}", self.at))
+    fn malformed(&self, reason: &str) -> FrameError {
+        FrameError::Malformed(format!("{reason}, at byte {}", self.position))
     }
 }
 
@@ -352,8 +352,8 @@ impl<T: Structure> Item for T {
 }
 
 fn all_default(fields: &dyn Structure, definitions: &[Definition]) -> bool {
-    let mut all = definitions.iter().enumerate();
-    all.all(|(n, definition)| fields.field(n).expect(FIELD).is_default(definition))
+    let mut indexed = definitions.iter().enumerate();
+    indexed.all(|(n, definition)| fields.field(n).expect(MISSING_FIELD).is_default(definition))
         && fields.unknown().is_none_or(BTreeMap::is_empty)
 }
 
@@ -387,7 +387,7 @@ impl<T: Item + Default> Item for Vec<T> {
     }
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
-        for _ in 0..input.count(definition)?.unwrap_or_default() {
+        for _ in 0..input.array_length(definition)?.unwrap_or_default() {
             self.push(T::default());
             self.last_mut().expect("an element was just pushed").read(definition, input)?;
         }
@@ -409,7 +409,7 @@ impl<T: Item + Default> Item for Option<Vec<T>> {
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
         *self = None;
-        let Some(count) = input.count(definition)? else { return Ok(()) };
+        let Some(count) = input.array_length(definition)? else { return Ok(()) };
         let elements = self.insert(Vec::new());
         for _ in 0..count {
             elements.push(T::default());

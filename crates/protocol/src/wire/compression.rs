@@ -76,9 +76,9 @@ impl Compression {
     pub fn compress(self, plain: &[u8], level: i32) -> Vec<u8> {
         match self {
             Self::None => plain.to_vec(),
-            Self::Gzip => gzip(plain, level),
-            Self::Snappy => snappy(plain),
-            Self::Lz4 => lz4(plain),
+            Self::Gzip => compress_gzip(plain, level),
+            Self::Snappy => compress_snappy(plain),
+            Self::Lz4 => compress_lz4(plain),
             Self::Zstd => ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest),
         }
     }
@@ -87,14 +87,14 @@ impl Compression {
     ///
     /// # Errors
     /// Fails if the data is corrupt or expands to more than [`MAX_DECOMPRESSED`].
-    pub fn decompress(self, packed: &[u8]) -> Result<Vec<u8>, BatchError> {
-        let damaged = |why: String| BatchError::Decompress(self, why);
+    pub fn decompress(self, compressed: &[u8]) -> Result<Vec<u8>, BatchError> {
+        let to_error = |reason: String| BatchError::Decompress(self, reason);
         match self {
-            Self::None => Ok(packed.to_vec()),
-            Self::Gzip => read_all(flate2::read::MultiGzDecoder::new(packed)).map_err(damaged),
-            Self::Snappy => unsnappy(packed).map_err(damaged),
-            Self::Lz4 => unlz4(packed).map_err(damaged),
-            Self::Zstd => unzstd(packed).map_err(damaged),
+            Self::None => Ok(compressed.to_vec()),
+            Self::Gzip => read_all(flate2::read::MultiGzDecoder::new(compressed)).map_err(to_error),
+            Self::Snappy => decompress_snappy(compressed).map_err(to_error),
+            Self::Lz4 => decompress_lz4(compressed).map_err(to_error),
+            Self::Zstd => decompress_zstd(compressed).map_err(to_error),
         }
     }
 }
@@ -106,7 +106,7 @@ impl fmt::Display for Compression {
 }
 
 const TOO_LARGE: &str = "the records come to more than 128 MiB";
-const CUT_SHORT: &str = "the compressed records are cut short";
+const TRUNCATED: &str = "the compressed records are cut short";
 
 fn read_all(reader: impl Read) -> Result<Vec<u8>, String> {
     let mut plain = Vec::new();
@@ -115,7 +115,7 @@ fn read_all(reader: impl Read) -> Result<Vec<u8>, String> {
 }
 
 /// Matches `java.util.zip.GZIPOutputStream`: no file name, no timestamp, and an "unknown" OS.
-fn gzip(plain: &[u8], level: i32) -> Vec<u8> {
+fn compress_gzip(plain: &[u8], level: i32) -> Vec<u8> {
     const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
     let level = u32::try_from(level).map_or(flate2::Compression::default(), flate2::Compression::new);
     let mut encoder = flate2::write::DeflateEncoder::new(HEADER.to_vec(), level);
@@ -129,40 +129,40 @@ fn gzip(plain: &[u8], level: i32) -> Vec<u8> {
 }
 
 /// The header that snappy-java's `SnappyOutputStream` writes: magic bytes, version, and minimum compatible version.
-const XERIAL: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
-const XERIAL_NAME: usize = 8;
+const XERIAL_HEADER: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
+const XERIAL_MAGIC_LEN: usize = 8;
 /// The uncompressed size of a snappy block.
-const SNAPPY_BLOCK: usize = 32 << 10;
+const SNAPPY_BLOCK_SIZE: usize = 32 << 10;
 
-fn snappy(plain: &[u8]) -> Vec<u8> {
-    let mut out = XERIAL.to_vec();
+fn compress_snappy(plain: &[u8]) -> Vec<u8> {
+    let mut out = XERIAL_HEADER.to_vec();
     let mut encoder = snap::raw::Encoder::new();
-    for block in plain.chunks(SNAPPY_BLOCK) {
-        let packed = encoder.compress_vec(block).expect("a block is shorter than snappy's limit");
-        out.put_u32(packed.len() as u32);
-        out.extend(packed);
+    for block in plain.chunks(SNAPPY_BLOCK_SIZE) {
+        let compressed = encoder.compress_vec(block).expect("a block is shorter than snappy's limit");
+        out.put_u32(compressed.len() as u32);
+        out.extend(compressed);
     }
     out
 }
 
 /// Reads the xerial framing. Like `SnappyInputStream`, treats input without the header as a single snappy block.
-fn unsnappy(packed: &[u8]) -> Result<Vec<u8>, String> {
+fn decompress_snappy(compressed: &[u8]) -> Result<Vec<u8>, String> {
     let mut plain = Vec::new();
-    if !packed.starts_with(&XERIAL[..XERIAL_NAME]) {
-        unsnap(packed, &mut plain)?;
+    if !compressed.starts_with(&XERIAL_HEADER[..XERIAL_MAGIC_LEN]) {
+        decompress_snappy_block(compressed, &mut plain)?;
         return Ok(plain);
     }
-    let mut rest = packed.get(XERIAL.len()..).ok_or(CUT_SHORT)?;
+    let mut rest = compressed.get(XERIAL_HEADER.len()..).ok_or(TRUNCATED)?;
     while !rest.is_empty() {
-        let (length, behind) = rest.split_first_chunk::<4>().ok_or(CUT_SHORT)?;
+        let (length, after) = rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
         let length = u32::from_be_bytes(*length) as usize;
-        unsnap(behind.get(..length).ok_or(CUT_SHORT)?, &mut plain)?;
-        rest = &behind[length..];
+        decompress_snappy_block(after.get(..length).ok_or(TRUNCATED)?, &mut plain)?;
+        rest = &after[length..];
     }
     Ok(plain)
 }
 
-fn unsnap(block: &[u8], plain: &mut Vec<u8>) -> Result<(), String> {
+fn decompress_snappy_block(block: &[u8], plain: &mut Vec<u8>) -> Result<(), String> {
     let length = snap::raw::decompress_len(block).map_err(|e| e.to_string())?;
     let start = plain.len();
     if length > MAX_DECOMPRESSED - start {
@@ -170,7 +170,7 @@ fn unsnap(block: &[u8], plain: &mut Vec<u8>) -> Result<(), String> {
     }
     // Snappy expands 3 bytes to at most 64, so don't allocate for a larger claim.
     if length / 32 > block.len() {
-        return Err(CUT_SHORT.into());
+        return Err(TRUNCATED.into());
     }
     plain.resize(start + length, 0);
     snap::raw::Decoder::new().decompress(block, &mut plain[start..]).map_err(|e| e.to_string())?;
@@ -181,22 +181,22 @@ const LZ4_MAGIC: u32 = 0x184d_2204;
 /// Version 1, independent blocks, no checksums, and no content size (`Lz4BlockOutputStream.FLG`).
 const LZ4_FLAGS: u8 = 0x60;
 /// The block descriptor: blocks of up to 64 KiB.
-const LZ4_BLOCKS: u8 = 0x40;
-const LZ4_BLOCK: usize = 64 << 10;
+const LZ4_BLOCK_DESCRIPTOR: u8 = 0x40;
+const LZ4_BLOCK_SIZE: usize = 64 << 10;
 /// The bit in a block's length that marks the block as uncompressed.
-const LZ4_PLAIN: u32 = 1 << 31;
+const LZ4_UNCOMPRESSED_BIT: u32 = 1 << 31;
 
-fn lz4(plain: &[u8]) -> Vec<u8> {
+fn compress_lz4(plain: &[u8]) -> Vec<u8> {
     let mut out = Vec::new();
     out.put_u32_le(LZ4_MAGIC);
-    out.extend([LZ4_FLAGS, LZ4_BLOCKS, lz4_header_check(&[LZ4_FLAGS, LZ4_BLOCKS])]);
-    for block in plain.chunks(LZ4_BLOCK) {
-        let packed = lz4_flex::block::compress(block);
-        if packed.len() < block.len() {
-            out.put_u32_le(packed.len() as u32);
-            out.extend(packed);
+    out.extend([LZ4_FLAGS, LZ4_BLOCK_DESCRIPTOR, lz4_header_checksum(&[LZ4_FLAGS, LZ4_BLOCK_DESCRIPTOR])]);
+    for block in plain.chunks(LZ4_BLOCK_SIZE) {
+        let compressed = lz4_flex::block::compress(block);
+        if compressed.len() < block.len() {
+            out.put_u32_le(compressed.len() as u32);
+            out.extend(compressed);
         } else {
-            out.put_u32_le(block.len() as u32 | LZ4_PLAIN);
+            out.put_u32_le(block.len() as u32 | LZ4_UNCOMPRESSED_BIT);
             out.extend(block);
         }
     }
@@ -204,86 +204,86 @@ fn lz4(plain: &[u8]) -> Vec<u8> {
     out
 }
 
-fn lz4_header_check(descriptor: &[u8]) -> u8 {
+fn lz4_header_checksum(descriptor: &[u8]) -> u8 {
     (xxhash_rust::xxh32::xxh32(descriptor, 0) >> 8) as u8
 }
 
 /// The block settings from a frame's header.
 struct Lz4Frame {
-    max_block: usize,
-    checked_blocks: bool,
+    max_block_size: usize,
+    has_block_checksums: bool,
 }
 
-fn unlz4(packed: &[u8]) -> Result<Vec<u8>, String> {
-    let (frame, mut rest) = lz4_header(packed)?;
+fn decompress_lz4(compressed: &[u8]) -> Result<Vec<u8>, String> {
+    let (frame, mut rest) = read_lz4_header(compressed)?;
     let mut plain = Vec::new();
     loop {
-        let (length, behind) = rest.split_first_chunk::<4>().ok_or(CUT_SHORT)?;
+        let (length, after) = rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
         let word = u32::from_le_bytes(*length);
-        let length = (word & !LZ4_PLAIN) as usize;
+        let length = (word & !LZ4_UNCOMPRESSED_BIT) as usize;
         // Like `Lz4BlockInputStream`, ignore the content checksum that may follow.
         if length == 0 {
             return Ok(plain);
         }
-        if length > frame.max_block {
-            return Err(format!("Block size {length} exceeded max: {}", frame.max_block));
+        if length > frame.max_block_size {
+            return Err(format!("Block size {length} exceeded max: {}", frame.max_block_size));
         }
-        let block = behind.get(..length).ok_or(CUT_SHORT)?;
-        if word & LZ4_PLAIN == 0 {
-            unlz4_block(block, frame.max_block, &mut plain)?;
+        let block = after.get(..length).ok_or(TRUNCATED)?;
+        if word & LZ4_UNCOMPRESSED_BIT == 0 {
+            decompress_lz4_block(block, frame.max_block_size, &mut plain)?;
         } else {
             plain.extend_from_slice(block);
         }
         if plain.len() > MAX_DECOMPRESSED {
             return Err(TOO_LARGE.into());
         }
-        rest = &behind[length..];
-        if frame.checked_blocks {
-            let (check, behind) = rest.split_first_chunk::<4>().ok_or(CUT_SHORT)?;
-            if u32::from_le_bytes(*check) != xxhash_rust::xxh32::xxh32(block, 0) {
+        rest = &after[length..];
+        if frame.has_block_checksums {
+            let (checksum, after) = rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
+            if u32::from_le_bytes(*checksum) != xxhash_rust::xxh32::xxh32(block, 0) {
                 return Err("Block checksum mismatch".into());
             }
-            rest = behind;
+            rest = after;
         }
     }
 }
 
-fn unlz4_block(block: &[u8], max_block: usize, plain: &mut Vec<u8>) -> Result<(), String> {
+fn decompress_lz4_block(block: &[u8], max_block_size: usize, plain: &mut Vec<u8>) -> Result<(), String> {
     let start = plain.len();
     // LZ4 expands one byte to at most 255.
-    plain.resize(start + max_block.min(block.len() * 255), 0);
+    plain.resize(start + max_block_size.min(block.len() * 255), 0);
     let length = lz4_flex::block::decompress_into(block, &mut plain[start..]).map_err(|e| e.to_string())?;
     plain.truncate(start + length);
     Ok(())
 }
 
 /// Reads a frame's header, accepting only the features that Kafka supports (`Lz4BlockInputStream`).
-fn lz4_header(packed: &[u8]) -> Result<(Lz4Frame, &[u8]), String> {
-    let (magic, rest) = packed.split_first_chunk::<4>().ok_or(CUT_SHORT)?;
+fn read_lz4_header(compressed: &[u8]) -> Result<(Lz4Frame, &[u8]), String> {
+    let (magic, rest) = compressed.split_first_chunk::<4>().ok_or(TRUNCATED)?;
     if u32::from_le_bytes(*magic) != LZ4_MAGIC {
         return Err("Stream unsupported (invalid magic bytes)".into());
     }
-    let [flags, blocks] = *rest.first_chunk::<2>().ok_or(CUT_SHORT)?;
-    if flags >> 6 != 1 || flags & 0x20 == 0 || flags & 0x02 != 0 || blocks & 0x8f != 0 {
+    let [flags, block_descriptor] = *rest.first_chunk::<2>().ok_or(TRUNCATED)?;
+    if flags >> 6 != 1 || flags & 0x20 == 0 || flags & 0x02 != 0 || block_descriptor & 0x8f != 0 {
         return Err("an lz4 frame of a kind that Kafka does not read".into());
     }
-    let max_block = match blocks >> 4 {
+    let max_block_size = match block_descriptor >> 4 {
         size @ 4..=7 => 1 << (2 * size + 8),
         size => return Err(format!("Block size value {size} must be between 4 and 7")),
     };
     let length = if flags & 0x08 == 0 { 2 } else { 10 };
-    let descriptor = rest.get(..length).ok_or(CUT_SHORT)?;
-    let check = *rest.get(length).ok_or(CUT_SHORT)?;
-    if check != lz4_header_check(descriptor) {
+    let descriptor = rest.get(..length).ok_or(TRUNCATED)?;
+    let checksum = *rest.get(length).ok_or(TRUNCATED)?;
+    if checksum != lz4_header_checksum(descriptor) {
         return Err("Stream frame descriptor corrupted".into());
     }
-    Ok((Lz4Frame { max_block, checked_blocks: flags & 0x10 != 0 }, &rest[length + 1..]))
+    Ok((Lz4Frame { max_block_size, has_block_checksums: flags & 0x10 != 0 }, &rest[length + 1..]))
 }
 
-fn unzstd(packed: &[u8]) -> Result<Vec<u8>, String> {
+fn decompress_zstd(compressed: &[u8]) -> Result<Vec<u8>, String> {
     let mut decoder = FrameDecoder::new();
     decoder.set_max_window_size(MAX_DECOMPRESSED as u64);
-    read_all(StreamingDecoder::new_with_decoder(packed, decoder).map_err(|e| e.to_string())?)
+    read_all(StreamingDecoder::new_with_decoder(compressed, decoder).map_err(|e| e.to_string())?)
 }
 
 #[cfg(test)]
@@ -304,14 +304,14 @@ mod tests {
         for codec in CODECS {
             assert_eq!(Compression::of_attributes(codec.id()), Some(codec));
             for plain in samples() {
-                let packed = codec.compress(&plain, codec.default_level());
-                assert_eq!(codec.decompress(&packed).as_deref(), Ok(&plain[..]), "{codec}, {} bytes", plain.len());
+                let compressed = codec.compress(&plain, codec.default_level());
+                assert_eq!(codec.decompress(&compressed).as_deref(), Ok(&plain[..]), "{codec}, {} bytes", plain.len());
             }
         }
         assert_eq!(Compression::of_attributes(5), None);
         let text = b"the same, the same, the same, the same, the same, the same, the same".repeat(20);
         assert!(CODECS[1..].iter().all(|codec| codec.compress(&text, codec.default_level()).len() < text.len() / 2));
-        assert!(gzip(&text, 9).len() <= gzip(&text, 1).len());
+        assert!(compress_gzip(&text, 9).len() <= compress_gzip(&text, 1).len());
     }
 
     #[test]
@@ -319,9 +319,9 @@ mod tests {
         let mut rng = Rng::stream(2, "damage");
         for codec in &CODECS[1..] {
             for plain in samples().into_iter().filter(|plain| plain.len() < 200_000) {
-                let packed = codec.compress(&plain, codec.default_level());
+                let compressed = codec.compress(&plain, codec.default_level());
                 for _ in 0..60 {
-                    let mut damaged = packed.clone();
+                    let mut damaged = compressed.clone();
                     for _ in 0..=rng.below(3) {
                         let at = rng.below(damaged.len() as u64) as usize;
                         match rng.below(3) {
@@ -337,7 +337,7 @@ mod tests {
                 for _ in 0..20 {
                     let noise: Vec<u8> = (0..rng.below(300)).map(|_| rng.below(256) as u8).collect();
                     drop(codec.decompress(&noise));
-                    drop(codec.decompress(&[&packed[..packed.len().min(20)], &noise].concat()));
+                    drop(codec.decompress(&[&compressed[..compressed.len().min(20)], &noise].concat()));
                 }
             }
         }
@@ -347,11 +347,11 @@ mod tests {
     fn rejects_a_decompression_bomb() {
         let bomb = vec![0; MAX_DECOMPRESSED + 1];
         for codec in [Compression::Gzip, Compression::Lz4] {
-            let packed = codec.compress(&bomb, 1);
-            assert_eq!(codec.decompress(&packed), Err(BatchError::Decompress(codec, TOO_LARGE.into())), "{codec}");
+            let compressed = codec.compress(&bomb, 1);
+            assert_eq!(codec.decompress(&compressed), Err(BatchError::Decompress(codec, TOO_LARGE.into())), "{codec}");
         }
         // A tiny block that claims to contain gigabytes.
-        let claim = [&XERIAL[..], &[0, 0, 0, 6, 0xff, 0xff, 0xff, 0xff, 0x0f, 0]].concat();
+        let claim = [&XERIAL_HEADER[..], &[0, 0, 0, 6, 0xff, 0xff, 0xff, 0xff, 0x0f, 0]].concat();
         assert!(Compression::Snappy.decompress(&claim).is_err());
         // A frame whose window is larger than Kafka's decoders accept.
         assert!(Compression::Zstd.decompress(&[0x28, 0xb5, 0x2f, 0xfd, 0, 0xf8, 1, 0, 0]).is_err());

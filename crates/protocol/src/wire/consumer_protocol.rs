@@ -50,7 +50,7 @@ impl Subscription {
     /// # Panics
     /// Panics if the version is negative or a name is longer than 32,767 bytes.
     pub fn encode(&self, version: i16) -> Bytes {
-        let mut out = begin(version);
+        let mut out = start_message(version);
         let mut topics: Vec<&str> = self.topics.iter().map(|topic| &**topic).collect();
         topics.order();
         put_length(&mut out, topics.len());
@@ -80,7 +80,7 @@ impl Subscription {
     pub fn decode(bytes: &Bytes) -> Result<Self, ConsumerProtocolError> {
         let mut reader = Reader { rest: bytes.clone(), what: "subscription" };
         let version = reader.version()?;
-        let count = reader.array("topics")?;
+        let count = reader.array_length("topics")?;
         let topics = (0..count).map(|_| reader.text("topics element")).collect::<Result<_, _>>()?;
         let user_data = reader.user_data()?;
         let owned_partitions = if version >= 1 { reader.partitions("ownedPartitions")? } else { Vec::new() };
@@ -111,7 +111,7 @@ impl Assignment {
     /// # Panics
     /// Panics if the version is negative or a topic name is longer than 32,767 bytes.
     pub fn encode(&self, version: i16) -> Bytes {
-        let mut out = begin(version);
+        let mut out = start_message(version);
         put_partitions(&mut out, &self.partitions);
         put_user_data(&mut out, self.user_data.as_ref());
         out.freeze()
@@ -129,7 +129,7 @@ impl Assignment {
     }
 }
 
-fn begin(version: i16) -> BytesMut {
+fn start_message(version: i16) -> BytesMut {
     assert!(version >= 0, "the consumer protocol version must not be negative: {version}");
     let mut out = BytesMut::with_capacity(64);
     out.put_i16(version.min(CONSUMER_PROTOCOL_VERSION));
@@ -158,16 +158,16 @@ fn put_user_data(out: &mut BytesMut, data: Option<&Bytes>) {
 /// Writes partitions as `[topic [partition]]`, with topics ordered by first appearance.
 pub fn put_partitions<'a>(out: &mut BytesMut, partitions: impl IntoIterator<Item = &'a TopicPartition>) {
     let mut groups: Vec<(&str, Vec<i32>)> = Vec::new();
-    let mut places: SortedMap<&str, usize> = SortedMap::new();
+    let mut positions: SortedMap<&str, usize> = SortedMap::new();
     for tp in partitions {
-        let place = match groups.last() {
+        let position = match groups.last() {
             Some((topic, _)) if *topic == &*tp.topic => groups.len() - 1,
-            _ => *places.entry(&tp.topic).or_insert(groups.len()),
+            _ => *positions.entry(&tp.topic).or_insert(groups.len()),
         };
-        if place == groups.len() {
+        if position == groups.len() {
             groups.push((&tp.topic, Vec::new()));
         }
-        groups[place].1.push(tp.partition);
+        groups[position].1.push(tp.partition);
     }
     put_length(out, groups.len());
     for (topic, partitions) in groups {
@@ -203,7 +203,7 @@ impl Reader {
     }
 
     fn text(&mut self, field: &str) -> Result<Arc<str>, ConsumerProtocolError> {
-        self.nullable_text()?.ok_or_else(|| null(field))
+        self.nullable_text()?.ok_or_else(|| null_field_error(field))
     }
 
     fn nullable_text(&mut self) -> Result<Option<Arc<str>>, ConsumerProtocolError> {
@@ -220,21 +220,21 @@ impl Reader {
 
     /// Reads partitions in the form `[topic [partition]]`.
     pub fn partitions(&mut self, field: &str) -> Result<Vec<TopicPartition>, ConsumerProtocolError> {
-        let mut found = Vec::new();
-        for _ in 0..self.array(field)? {
+        let mut partitions = Vec::new();
+        for _ in 0..self.array_length(field)? {
             let topic = self.text("topic")?;
-            let count = self.array("partitions")?;
-            found.reserve(count);
+            let count = self.array_length("partitions")?;
+            partitions.reserve(count);
             for _ in 0..count {
-                found.push(TopicPartition { topic: topic.clone(), partition: self.int()? });
+                partitions.push(TopicPartition { topic: topic.clone(), partition: self.int()? });
             }
         }
-        Ok(found)
+        Ok(partitions)
     }
 
     /// Reads an array's length. Every element takes at least one byte, which bounds the length.
-    fn array(&mut self, field: &str) -> Result<usize, ConsumerProtocolError> {
-        let count = usize::try_from(self.int()?).map_err(|_| null(field))?;
+    fn array_length(&mut self, field: &str) -> Result<usize, ConsumerProtocolError> {
+        let count = usize::try_from(self.int()?).map_err(|_| null_field_error(field))?;
         if count > self.rest.len() {
             let text = format!(
                 "Tried to allocate a collection of size {count}, but there are only {} bytes remaining.",
@@ -246,9 +246,9 @@ impl Reader {
     }
 
     fn take(&mut self, length: usize) -> Result<Bytes, ConsumerProtocolError> {
-        let there = self.rest.len();
-        if length > there {
-            let text = format!("Error reading byte array of {length} byte(s): only {there} byte(s) available");
+        let available = self.rest.len();
+        if length > available {
+            let text = format!("Error reading byte array of {length} byte(s): only {available} byte(s) available");
             return Err(ConsumerProtocolError(text));
         }
         Ok(self.rest.split_to(length))
@@ -259,7 +259,7 @@ impl Reader {
     }
 }
 
-fn null(field: &str) -> ConsumerProtocolError {
+fn null_field_error(field: &str) -> ConsumerProtocolError {
     ConsumerProtocolError(format!("non-nullable field {field} was serialized as null"))
 }
 
@@ -273,7 +273,7 @@ mod tests {
     use kafka_protocol::messages::{ConsumerProtocolAssignment, ConsumerProtocolSubscription};
     use kafka_protocol::protocol::Encodable;
 
-    fn drawn(rng: &mut Rng) -> Subscription {
+    fn random_subscription(rng: &mut Rng) -> Subscription {
         let topics: Vec<Arc<str>> = (0..rng.below(4)).map(|n| format!("topic-{n}").into()).collect();
         let owned = topics.iter().flat_map(|topic| (0..3).map(|p| TopicPartition::new(topic.clone(), p)));
         Subscription {
@@ -285,7 +285,7 @@ mod tests {
         }
     }
 
-    fn crates_subscription(s: &Subscription, version: i16) -> Bytes {
+    fn encode_subscription_with_crate(s: &Subscription, version: i16) -> Bytes {
         let owned = by_topic(&s.owned_partitions).into_iter().map(|(topic, partitions)| {
             OwnedPartitions::default().with_topic(StrBytes::from(topic.to_string()).into()).with_partitions(partitions)
         });
@@ -295,10 +295,10 @@ mod tests {
             .with_owned_partitions(owned.collect())
             .with_generation_id(s.generation_id.unwrap_or(-1))
             .with_rack_id(s.rack_id.as_ref().map(|rack| StrBytes::from(rack.to_string())));
-        written(&message, version)
+        encode_with_crate(&message, version)
     }
 
-    fn written(message: &impl Encodable, version: i16) -> Bytes {
+    fn encode_with_crate(message: &impl Encodable, version: i16) -> Bytes {
         let mut out = BytesMut::new();
         out.put_i16(version);
         message.encode(&mut out, version).expect("the message has this version");
@@ -309,9 +309,9 @@ mod tests {
     fn encoding_matches_the_protocol_crate_and_round_trips() {
         let mut rng = Rng::stream(1, "consumer protocol");
         for n in 0..400 {
-            let (version, subscription) = (n % 4, drawn(&mut rng));
+            let (version, subscription) = (n % 4, random_subscription(&mut rng));
             let bytes = subscription.encode(version);
-            assert_eq!(bytes, crates_subscription(&subscription, version));
+            assert_eq!(bytes, encode_subscription_with_crate(&subscription, version));
             let mut expected = subscription.clone();
             if version < 1 {
                 expected.owned_partitions.clear();
@@ -329,7 +329,7 @@ mod tests {
             let message = ConsumerProtocolAssignment::default()
                 .with_assigned_partitions(partitions.collect())
                 .with_user_data(assignment.user_data.clone());
-            assert_eq!(assignment.encode(version), written(&message, version));
+            assert_eq!(assignment.encode(version), encode_with_crate(&message, version));
             assert_eq!(Assignment::decode(&assignment.encode(version)), Ok(assignment));
         }
     }
@@ -344,7 +344,7 @@ mod tests {
 
     fn unhex(digits: &str) -> Bytes {
         let digits: Vec<u8> = digits.bytes().filter(|digit| *digit != b' ').collect();
-        let byte = |two: &[u8]| u8::from_str_radix(std::str::from_utf8(two).expect("ASCII"), 16).expect("hex digits");
+        let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).expect("ASCII"), 16).expect("hex digits");
         digits.chunks(2).map(byte).collect()
     }
 
@@ -389,7 +389,7 @@ mod tests {
     fn truncated_or_random_input_never_panics() {
         let mut rng = Rng::stream(2, "consumer protocol");
         for _ in 0..2_000 {
-            let mut bytes = drawn(&mut rng).encode(3).to_vec();
+            let mut bytes = random_subscription(&mut rng).encode(3).to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = rng.below(256) as u8;
             bytes.truncate(rng.below(bytes.len() as u64 + 1) as usize);

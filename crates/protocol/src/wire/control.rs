@@ -36,44 +36,44 @@ pub fn leader_change(
     granting: &[i32],
     formatted: Option<&VotersRecord>,
 ) -> Bytes {
-    let listed = |ids: &[i32]| ids.iter().map(|id| Voter::default().with_voter_id(*id)).collect::<Vec<_>>();
+    let to_voters = |ids: &[i32]| ids.iter().map(|id| Voter::default().with_voter_id(*id)).collect::<Vec<_>>();
     let message = LeaderChangeMessage::default()
         .with_version(LEADER_CHANGE_VERSION)
         .with_leader_id(BrokerId(leader))
-        .with_voters(listed(voters))
-        .with_granting_voters(listed(granting));
-    let mut records = vec![(LEADER_CHANGE, encoded(&message, LEADER_CHANGE_VERSION))];
-    records.extend(formatted.into_iter().flat_map(dynamic_quorum));
-    control_batch_of(timestamp_ms, records)
+        .with_voters(to_voters(voters))
+        .with_granting_voters(to_voters(granting));
+    let mut records = vec![(LEADER_CHANGE, encode_message(&message, LEADER_CHANGE_VERSION))];
+    records.extend(formatted.into_iter().flat_map(dynamic_quorum_records));
+    control_batch_from_records(timestamp_ms, records)
 }
 
 /// Builds the batch that makes a quorum dynamic. It contains `kraft.version` and the voters.
 pub fn kraft_version(timestamp_ms: i64, voters: &VotersRecord) -> Bytes {
-    control_batch_of(timestamp_ms, dynamic_quorum(voters).into())
+    control_batch_from_records(timestamp_ms, dynamic_quorum_records(voters).into())
 }
 
-fn dynamic_quorum(voters: &VotersRecord) -> [(i16, Bytes); 2] {
+fn dynamic_quorum_records(voters: &VotersRecord) -> [(i16, Bytes); 2] {
     // The record version, `kraft.version`, and no tagged fields.
-    [(KRAFT_VERSION, Bytes::from_static(&[0, 0, 0, 1, 0])), (VOTERS, encoded(voters, 0))]
+    [(KRAFT_VERSION, Bytes::from_static(&[0, 0, 0, 1, 0])), (VOTERS, encode_message(voters, 0))]
 }
 
 /// Builds a batch with a new voter set.
 pub fn voters(timestamp_ms: i64, voters: &VotersRecord) -> Bytes {
-    control_batch(timestamp_ms, VOTERS, encoded(voters, 0))
+    control_batch(timestamp_ms, VOTERS, encode_message(voters, 0))
 }
 
 /// Builds the first batch of a snapshot (KIP-630). `timestamp_ms` is the timestamp of the last record that the snapshot
 /// covers. For a dynamic quorum, the batch also lists the voters.
 pub fn snapshot_header(timestamp_ms: i64, voters: Option<&VotersRecord>) -> Bytes {
     let message = SnapshotHeaderRecord::default().with_last_contained_log_timestamp(timestamp_ms);
-    let mut records = vec![(SNAPSHOT_HEADER, encoded(&message, 0))];
-    records.extend(voters.into_iter().flat_map(dynamic_quorum));
-    control_batch_of(timestamp_ms, records)
+    let mut records = vec![(SNAPSHOT_HEADER, encode_message(&message, 0))];
+    records.extend(voters.into_iter().flat_map(dynamic_quorum_records));
+    control_batch_from_records(timestamp_ms, records)
 }
 
 /// Builds the last batch of a snapshot.
 pub fn snapshot_footer(timestamp_ms: i64) -> Bytes {
-    batch(timestamp_ms, SNAPSHOT_FOOTER, &SnapshotFooterRecord::default(), 0)
+    message_batch(timestamp_ms, SNAPSHOT_FOOTER, &SnapshotFooterRecord::default(), 0)
 }
 
 /// Builds the marker that commits or aborts a producer's transaction.
@@ -90,22 +90,22 @@ pub fn end_transaction(
     records::in_transaction(&records::restamp(&marker, ProducerStamp { producer_id, epoch, base_sequence: -1 }))
 }
 
-fn encoded(message: &impl Encodable, version: i16) -> Bytes {
+fn encode_message(message: &impl Encodable, version: i16) -> Bytes {
     let mut value = BytesMut::new();
     message.encode(&mut value, version).expect("every field exists at its version");
     value.freeze()
 }
 
-fn batch(timestamp_ms: i64, kind: i16, message: &impl Encodable, version: i16) -> Bytes {
-    control_batch(timestamp_ms, kind, encoded(message, version))
+fn message_batch(timestamp_ms: i64, kind: i16, message: &impl Encodable, version: i16) -> Bytes {
+    control_batch(timestamp_ms, kind, encode_message(message, version))
 }
 
 fn control_batch(timestamp_ms: i64, kind: i16, value: Bytes) -> Bytes {
-    control_batch_of(timestamp_ms, vec![(kind, value)])
+    control_batch_from_records(timestamp_ms, vec![(kind, value)])
 }
 
 /// Builds a batch of control records from types and values.
-fn control_batch_of(timestamp_ms: i64, records: Vec<(i16, Bytes)>) -> Bytes {
+fn control_batch_from_records(timestamp_ms: i64, records: Vec<(i16, Bytes)>) -> Bytes {
     let record = |(kind, value): (i16, Bytes)| {
         let mut key = BytesMut::with_capacity(4);
         key.put_i16(KEY_VERSION);
@@ -157,7 +157,7 @@ pub fn read(record: &Record) -> Result<Control, BatchError> {
         return Err(invalid);
     }
     let (_, kind) = (key.get_i16(), key.get_i16());
-    let read = match kind {
+    let decoded = match kind {
         ABORT | COMMIT if value.len() >= 6 => {
             value.advance(2);
             Ok(Control::EndTransaction { is_commit: kind == COMMIT, coordinator_epoch: value.get_i32() })
@@ -174,7 +174,7 @@ pub fn read(record: &Record) -> Result<Control, BatchError> {
         SNAPSHOT_FOOTER => SnapshotFooterRecord::decode(&mut value, 0).map(Control::SnapshotFooter),
         other => Ok(Control::Other(other)),
     };
-    read.map_err(|_| invalid)
+    decoded.map_err(|_| invalid)
 }
 
 /// Returns `Some(true)` for a commit marker, `Some(false)` for an abort marker, and `None` for anything else.
@@ -209,10 +209,10 @@ mod tests {
 
     #[test]
     fn transaction_marker_matches_kafka() {
-        let kafkas = "0000000000000001000000420000000502f4b9201f00300000000000000000000007d000000000000007d0000000000000004d\
+        let expected = "0000000000000001000000420000000502f4b9201f00300000000000000000000007d000000000000007d0000000000000004d\
                       0003ffffffff000000012000000008000000010c00000000000900";
         let marker = end_transaction(2_000, (77, 3), true, 9);
-        assert_eq!(hex(&records::stamp(&marker, 1, 5)), kafkas);
+        assert_eq!(hex(&records::stamp(&marker, 1, 5)), expected);
         let (_, record) = records::decode(&marker).unwrap().remove(0);
         assert_eq!(read(&record), Ok(Control::EndTransaction { is_commit: true, coordinator_epoch: 9 }));
     }
@@ -234,10 +234,10 @@ mod tests {
     #[test]
     fn leader_change_matches_kafka() {
         // The first batch of a new 4.1.1 controller's metadata log.
-        let kafkas = "00000000000000000000004f00000001021899191e002000000000000001a1fd8745ac000001a1fd8745acffffffffffff\
+        let expected = "00000000000000000000004f00000001021899191e002000000000000001a1fd8745ac000001a1fd8745acffffffffffff\
                       ffffffffffffffff000000013a0000000800000002260000000000650200000065000200000065000000";
         let batch = leader_change(0x0000_01a1_fd87_45ac, 101, &[101], &[101], None);
-        assert_eq!(hex(&records::stamp(&batch, 0, 1)), kafkas);
+        assert_eq!(hex(&records::stamp(&batch, 0, 1)), expected);
         let message = read_leader_change(&batch).unwrap().unwrap();
         assert_eq!((message.leader_id.0, message.voters.len()), (101, 1));
         assert_eq!(read_leader_change(&records::build(&[Record::default()])), Ok(None));

@@ -46,12 +46,12 @@ pub fn error_response(request: &RequestKind, version: i16, error: ErrorCode, mes
             ResponseKind::AssignReplicasToDirs(AssignReplicasToDirsResponse::default().with_error_code(code))
         }
         RequestKind::ControllerRegistration(_) => {
-            let answer = ControllerRegistrationResponse::default().with_error_code(code).with_error_message(text());
-            ResponseKind::ControllerRegistration(answer)
+            let response = ControllerRegistrationResponse::default().with_error_code(code).with_error_message(text());
+            ResponseKind::ControllerRegistration(response)
         }
         RequestKind::UnregisterBroker(_) => {
-            let answer = UnregisterBrokerResponse::default().with_error_code(code).with_error_message(text());
-            ResponseKind::UnregisterBroker(answer)
+            let response = UnregisterBrokerResponse::default().with_error_code(code).with_error_message(text());
+            ResponseKind::UnregisterBroker(response)
         }
         RequestKind::AddRaftVoter(_) => {
             AddRaftVoterResponse::default().with_error_code(code).with_error_message(text()).into()
@@ -60,29 +60,29 @@ pub fn error_response(request: &RequestKind, version: i16, error: ErrorCode, mes
             RemoveRaftVoterResponse::default().with_error_code(code).with_error_message(text()).into()
         }
         RequestKind::UpdateFeatures(_) => {
-            let answer = UpdateFeaturesResponse::default().with_error_code(code).with_error_message(text());
-            ResponseKind::UpdateFeatures(answer)
+            let response = UpdateFeaturesResponse::default().with_error_code(code).with_error_message(text());
+            ResponseKind::UpdateFeatures(response)
         }
         RequestKind::DescribeQuorum(_) => {
             ResponseKind::DescribeQuorum(DescribeQuorumResponse::default().with_error_code(code))
         }
         RequestKind::ListPartitionReassignments(_) => {
-            let answer = ListPartitionReassignmentsResponse::default().with_error_code(code).with_error_message(text());
-            ResponseKind::ListPartitionReassignments(answer)
+            let response = ListPartitionReassignmentsResponse::default().with_error_code(code).with_error_message(text());
+            ResponseKind::ListPartitionReassignments(response)
         }
-        RequestKind::AlterClientQuotas(body) => alter_quotas(body, error),
+        RequestKind::AlterClientQuotas(body) => alter_quotas_error(body, error),
         RequestKind::AlterUserScramCredentials(body) => {
             let deleted = body.deletions.iter().map(|deletion| &deletion.name);
-            let users: SortedSet<&StrBytes> = deleted.chain(body.upsertions.iter().map(|new| &new.name)).collect();
+            let users: SortedSet<&StrBytes> = deleted.chain(body.upsertions.iter().map(|upsertion| &upsertion.name)).collect();
             let result = AlterUserScramCredentialsResult::default().with_error_code(code).with_error_message(text());
             let results = users.into_iter().map(|user| result.clone().with_user(user.clone()));
             AlterUserScramCredentialsResponse::default().with_results(results.collect()).into()
         }
-        other => for_each_item(other, version, code, &text),
+        other => fail_each_item(other, version, code, &text),
     }
 }
 
-fn for_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn() -> Option<StrBytes>) -> ResponseKind {
+fn fail_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn() -> Option<StrBytes>) -> ResponseKind {
     match request {
         RequestKind::CreateTopics(body) => {
             let topic = |topic: &kafka_protocol::messages::create_topics_request::CreatableTopic| {
@@ -98,9 +98,9 @@ fn for_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn()
         }
         RequestKind::DeleteTopics(body) => {
             let result = || delete_topics_response::DeletableTopicResult::default().with_error_code(code);
-            let named = body.topic_names.iter().map(|name| result().with_name(Some(name.clone())));
+            let by_name = body.topic_names.iter().map(|name| result().with_name(Some(name.clone())));
             let by_state = body.topics.iter().map(|t| result().with_name(t.name.clone()).with_topic_id(t.topic_id));
-            let responses = if version >= 6 { by_state.collect() } else { named.collect() };
+            let responses = if version >= 6 { by_state.collect() } else { by_name.collect() };
             ResponseKind::DeleteTopics(DeleteTopicsResponse::default().with_responses(responses))
         }
         RequestKind::CreatePartitions(body) => {
@@ -124,8 +124,8 @@ fn for_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn()
             let results = body.filters.iter().map(|_| result()).collect();
             ResponseKind::DeleteAcls(DeleteAclsResponse::default().with_filter_results(results))
         }
-        RequestKind::ElectLeaders(body) => elect_leaders(body, version, code, text),
-        RequestKind::AlterPartitionReassignments(body) => alter_reassignments(body, code, text),
+        RequestKind::ElectLeaders(body) => elect_leaders_error(body, version, code, text),
+        RequestKind::AlterPartitionReassignments(body) => alter_reassignments_error(body, code, text),
         RequestKind::AlterConfigs(body) => {
             let resource = |r: &kafka_protocol::messages::alter_configs_request::AlterConfigsResource| {
                 alter_configs_response::AlterConfigsResourceResponse::default()
@@ -156,7 +156,7 @@ fn for_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn()
 }
 
 /// Kafka always uses the code's default message here, regardless of the cause.
-fn alter_quotas(body: &AlterClientQuotasRequest, error: ErrorCode) -> ResponseKind {
+fn alter_quotas_error(body: &AlterClientQuotasRequest, error: ErrorCode) -> ResponseKind {
     let entries = body.entries.iter().map(|entry| {
         let entity = entry.entity.iter().map(|part| {
             alter_client_quotas_response::EntityData::default()
@@ -171,7 +171,7 @@ fn alter_quotas(body: &AlterClientQuotasRequest, error: ErrorCode) -> ResponseKi
     AlterClientQuotasResponse::default().with_entries(entries.collect()).into()
 }
 
-fn elect_leaders(
+fn elect_leaders_error(
     body: &kafka_protocol::messages::ElectLeadersRequest,
     version: i16,
     code: i16,
@@ -189,12 +189,12 @@ fn elect_leaders(
             .with_partition_result(topic.partitions.iter().map(result).collect())
     };
     let results = body.topic_partitions.iter().flatten().map(topic).collect();
-    let answer = ElectLeadersResponse::default().with_replica_election_results(results);
+    let response = ElectLeadersResponse::default().with_replica_election_results(results);
     // The top-level error code was added in version 1.
-    ResponseKind::ElectLeaders(if version >= 1 { answer.with_error_code(code) } else { answer })
+    ResponseKind::ElectLeaders(if version >= 1 { response.with_error_code(code) } else { response })
 }
 
-fn alter_reassignments(
+fn alter_reassignments_error(
     body: &kafka_protocol::messages::AlterPartitionReassignmentsRequest,
     code: i16,
     text: &dyn Fn() -> Option<StrBytes>,
@@ -210,11 +210,11 @@ fn alter_reassignments(
             .with_name(topic.name.clone())
             .with_partitions(topic.partitions.iter().map(partition).collect())
     };
-    let answer = AlterPartitionReassignmentsResponse::default()
+    let response = AlterPartitionReassignmentsResponse::default()
         .with_error_code(code)
         .with_error_message(text())
         .with_responses(body.topics.iter().map(topic).collect());
-    ResponseKind::AlterPartitionReassignments(answer)
+    ResponseKind::AlterPartitionReassignments(response)
 }
 
 #[cfg(test)]
@@ -224,7 +224,7 @@ mod tests {
 
     /// The Raft APIs, which an inactive controller handles on its own, and the two APIs that every controller always
     /// handles.
-    const NEVER_REFUSED_SO: [ApiKey; 8] = [
+    const APIS_WITHOUT_ERROR_RESPONSE: [ApiKey; 8] = [
         ApiKey::Fetch,
         ApiKey::ApiVersions,
         ApiKey::Vote,
@@ -237,11 +237,11 @@ mod tests {
 
     #[test]
     fn every_controller_request_has_an_error_response() {
-        for range in CONTROLLER_APIS.iter().filter(|range| !NEVER_REFUSED_SO.contains(&range.api)) {
+        for range in CONTROLLER_APIS.iter().filter(|range| !APIS_WITHOUT_ERROR_RESPONSE.contains(&range.api)) {
             let request = RequestKind::empty(range.api).expect("a controller speaks it");
             for version in range.min..=range.max {
-                let refused = error_response(&request, version, ErrorCode::NOT_CONTROLLER, None);
-                assert_eq!(refused.message().0, range.api as i16);
+                let response = error_response(&request, version, ErrorCode::NOT_CONTROLLER, None);
+                assert_eq!(response.message().0, range.api as i16);
             }
         }
     }

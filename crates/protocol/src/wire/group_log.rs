@@ -123,28 +123,28 @@ impl GroupRecord {
 
     /// Returns whether every string with a 16-bit length prefix is at most 32,767 bytes.
     pub fn fits(&self) -> bool {
-        let short = |text: &str| text.len() <= i16::MAX as usize;
+        let is_short = |text: &str| text.len() <= i16::MAX as usize;
         match self {
             Self::OffsetCommit(key, value) => {
-                short(&key.group) && short(&key.topic) && value.as_ref().is_none_or(|value| short(&value.metadata))
+                is_short(&key.group) && is_short(&key.topic) && value.as_ref().is_none_or(|value| is_short(&value.metadata))
             }
             Self::GroupMetadata(key, value) => {
-                let Some(value) = value else { return short(&key.group) };
-                let of_group =
+                let Some(value) = value else { return is_short(&key.group) };
+                let group_strings =
                     [Some(&key.group), Some(&value.protocol_type), value.protocol.as_ref(), value.leader.as_ref()];
-                let of_members = value.members.iter().flat_map(|member| {
-                    let always = [&member.member_id, &member.client_id, &member.client_host];
-                    always.into_iter().chain(&member.group_instance_id)
+                let member_strings = value.members.iter().flat_map(|member| {
+                    let required = [&member.member_id, &member.client_id, &member.client_host];
+                    required.into_iter().chain(&member.group_instance_id)
                 });
-                of_group.into_iter().flatten().chain(of_members).all(|text| short(text))
+                group_strings.into_iter().flatten().chain(member_strings).all(|text| is_short(text))
             }
             // In the newer record types, only the keys use the non-flexible encoding.
-            Self::ConsumerGroupMemberMetadata(key, _) => short(&key.group_id) && short(&key.member_id),
-            Self::ConsumerGroupTargetAssignmentMember(key, _) => short(&key.group_id) && short(&key.member_id),
-            Self::ConsumerGroupCurrentMemberAssignment(key, _) => short(&key.group_id) && short(&key.member_id),
-            Self::ConsumerGroupRegularExpression(key, _) => short(&key.group_id) && short(&key.regular_expression),
-            Self::Share(key, _) => short(&key.group_id) && short(&key.member_id),
-            _ => short(self.group()),
+            Self::ConsumerGroupMemberMetadata(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
+            Self::ConsumerGroupTargetAssignmentMember(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
+            Self::ConsumerGroupCurrentMemberAssignment(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
+            Self::ConsumerGroupRegularExpression(key, _) => is_short(&key.group_id) && is_short(&key.regular_expression),
+            Self::Share(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
+            _ => is_short(self.group()),
         }
     }
 
@@ -254,7 +254,7 @@ mod tests {
     }
 
     /// Returns one record of each type that consumer groups use.
-    fn of_consumer_groups() -> Vec<GroupRecord> {
+    fn consumer_group_records() -> Vec<GroupRecord> {
         let (group_id, member_id) = (text("g"), text("m"));
         let partitions = vec![TopicPartitions { topic_id: Uuid::from_u128(9), partitions: vec![0, 7] }];
         let protocol = ClassicProtocol { name: text("range"), metadata: Bytes::from_static(&[0, 3]) };
@@ -301,7 +301,7 @@ mod tests {
         let GroupRecord::OffsetCommit(key, _) = offset(-1) else { unreachable!("an offset") };
         let tombstone = GroupRecord::GroupMetadata(GroupMetadataKey { group: text("") }, None);
         let classic = [offset(-1), group(), GroupRecord::OffsetCommit(key, None), tombstone];
-        classic.into_iter().chain(of_consumer_groups()).collect()
+        classic.into_iter().chain(consumer_group_records()).collect()
     }
 
     #[test]

@@ -52,7 +52,7 @@ impl HttpRequest {
 
     /// Sets a header, replacing any with the same name.
     pub fn with_header(mut self, name: &str, value: &str) -> Self {
-        set(&mut self.headers, name, value);
+        set_header(&mut self.headers, name, value);
         self
     }
 
@@ -66,20 +66,20 @@ impl HttpRequest {
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {
-        header(&self.headers, name)
+        find_header(&self.headers, name)
     }
 
     /// Returns the decoded path segments.
     pub fn segments(&self) -> Vec<String> {
         let path = self.target.split('?').next().unwrap_or_default();
-        path.split('/').filter(|segment| !segment.is_empty()).map(percent_decoded).collect()
+        path.split('/').filter(|segment| !segment.is_empty()).map(percent_decode).collect()
     }
 
     /// Returns the first value of a query parameter, decoded.
     pub fn query(&self, name: &str) -> Option<String> {
         let mut pairs =
             self.target.split_once('?')?.1.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-        pairs.find(|(key, _)| *key == name).map(|(_, value)| percent_decoded(&value.replace('+', " ")))
+        pairs.find(|(key, _)| *key == name).map(|(_, value)| percent_decode(&value.replace('+', " ")))
     }
 
     /// Parses the body as JSON.
@@ -98,7 +98,7 @@ impl HttpRequest {
     /// Returns the request's wire format.
     pub fn bytes(&self) -> Bytes {
         let length = (!self.body.is_empty()).then_some(self.body.len());
-        whole(head(format!("{} HTTP/1.1", self.summary()), &self.headers, length), &self.body)
+        join_head_and_body(format_head(format!("{} HTTP/1.1", self.summary()), &self.headers, length), &self.body)
     }
 
     /// Parses the request at the start of `bytes`, and returns it with its length. Returns `None` if it's incomplete.
@@ -109,9 +109,9 @@ impl HttpRequest {
         let Some(end) = find(bytes, b"\r\n\r\n") else { return Ok(None) };
         let head = std::str::from_utf8(&bytes[..end]).map_err(|_| "invalid request head: expected UTF-8 text")?;
         let mut lines = head.split("\r\n");
-        let first = lines.next().unwrap_or_default();
-        let [method, target, "HTTP/1.1" | "HTTP/1.0"] = first.split(' ').collect::<Vec<_>>()[..] else {
-            return Err(format!("invalid request line `{first}`"));
+        let request_line = lines.next().unwrap_or_default();
+        let [method, target, "HTTP/1.1" | "HTTP/1.0"] = request_line.split(' ').collect::<Vec<_>>()[..] else {
+            return Err(format!("invalid request line `{request_line}`"));
         };
         let mut request = Self::new(method, target);
         let (mut length, mut is_chunked) = (0, false);
@@ -126,13 +126,13 @@ impl HttpRequest {
             }
         }
         let rest = &bytes[end + 4..];
-        let body = if is_chunked { chunks(rest)? } else { rest.get(..length).map(|body| (body.to_vec(), length)) };
+        let body = if is_chunked { decode_chunked(rest)? } else { rest.get(..length).map(|body| (body.to_vec(), length)) };
         Ok(body.map(|(body, used)| (request.with_body(body), end + 4 + used)))
     }
 }
 
 /// Decodes a chunked body, and returns it with its encoded length. Returns `None` until the last chunk has arrived.
-fn chunks(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>, String> {
+fn decode_chunked(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>, String> {
     let (mut body, mut at) = (Vec::new(), 0);
     loop {
         let Some(end) = find(&bytes[at..], b"\r\n") else { return Ok(None) };
@@ -162,12 +162,12 @@ impl HttpResponse {
 
     /// Sets a header, replacing any with the same name.
     pub fn with_header(mut self, name: &str, value: &str) -> Self {
-        set(&mut self.headers, name, value);
+        set_header(&mut self.headers, name, value);
         self
     }
 
     pub fn header(&self, name: &str) -> Option<&str> {
-        header(&self.headers, name)
+        find_header(&self.headers, name)
     }
 
     pub fn text(&self) -> String {
@@ -181,12 +181,12 @@ impl HttpResponse {
 
     /// Returns the status line and headers, including the blank line after them.
     pub fn head(&self) -> String {
-        head(format!("HTTP/1.1 {}", self.summary()), &self.headers, (self.status != 204).then_some(self.body.len()))
+        format_head(format!("HTTP/1.1 {}", self.summary()), &self.headers, (self.status != 204).then_some(self.body.len()))
     }
 
     /// Returns the response's wire format.
     pub fn bytes(&self) -> Bytes {
-        whole(self.head(), &self.body)
+        join_head_and_body(self.head(), &self.body)
     }
 }
 
@@ -244,7 +244,7 @@ pub fn percent_encoded(text: &str) -> String {
     out
 }
 
-fn percent_decoded(text: &str) -> String {
+fn percent_decode(text: &str) -> String {
     let (mut out, mut at) = (Vec::new(), 0);
     while let Some(byte) = text.as_bytes().get(at) {
         let digits = text.get(at + 1..at + 3).filter(|_| *byte == b'%');
@@ -279,17 +279,17 @@ pub fn reason(status: u16) -> &'static str {
     }
 }
 
-fn header<'a>(headers: &'a Headers, name: &str) -> Option<&'a str> {
+fn find_header<'a>(headers: &'a Headers, name: &str) -> Option<&'a str> {
     headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
 }
 
-fn set(headers: &mut Headers, name: &str, value: &str) {
+fn set_header(headers: &mut Headers, name: &str, value: &str) {
     headers.retain(|(key, _)| !key.eq_ignore_ascii_case(name));
     headers.push((name.to_owned(), value.to_owned()));
 }
 
-fn head(first: String, headers: &Headers, length: Option<usize>) -> String {
-    let mut head = first + "\r\n";
+fn format_head(start_line: String, headers: &Headers, length: Option<usize>) -> String {
+    let mut head = start_line + "\r\n";
     for (name, value) in headers {
         let _ = write!(head, "{name}: {value}\r\n");
     }
@@ -299,10 +299,10 @@ fn head(first: String, headers: &Headers, length: Option<usize>) -> String {
     head + "\r\n"
 }
 
-fn whole(head: String, body: &[u8]) -> Bytes {
+fn join_head_and_body(head: String, body: &[u8]) -> Bytes {
     [head.as_bytes(), body].concat().into()
 }
 
-fn find(bytes: &[u8], wanted: &[u8]) -> Option<usize> {
-    bytes.windows(wanted.len()).position(|window| window == wanted)
+fn find(bytes: &[u8], needle: &[u8]) -> Option<usize> {
+    bytes.windows(needle.len()).position(|window| window == needle)
 }

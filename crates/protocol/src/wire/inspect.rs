@@ -39,7 +39,7 @@ pub enum Value {
 /// # Errors
 /// Says where and why parsing failed.
 pub fn request(frame: &[u8]) -> Result<(Vec<Field>, Vec<Field>), FrameError> {
-    Reader { frame, at: 0 }.request()
+    Reader { frame, position: 0 }.request()
 }
 
 /// Parses a response frame for `api` at `version`, without its length prefix, into header and body fields.
@@ -47,7 +47,7 @@ pub fn request(frame: &[u8]) -> Result<(Vec<Field>, Vec<Field>), FrameError> {
 /// # Errors
 /// Says where and why parsing failed.
 pub fn response(frame: &[u8], api: ApiKey, version: i16) -> Result<(Vec<Field>, Vec<Field>), FrameError> {
-    let mut reader = Reader { frame, at: 0 };
+    let mut reader = Reader { frame, position: 0 };
     let header = reader.message((RESPONSE_HEADER, Direction::Header), api.response_header_version(version))?;
     let body = reader.message((api as i16, Direction::Response), version)?;
     Ok((header, body))
@@ -62,7 +62,7 @@ pub fn control(frame: &[u8], message: &ControlMessage) -> Result<(Vec<Field>, Ve
         true => (RESPONSE_HEADER, HEADER_VERSIONS.1, Direction::Response),
         false => (REQUEST_HEADER, HEADER_VERSIONS.0, Direction::Request),
     };
-    let mut reader = Reader { frame, at: 0 };
+    let mut reader = Reader { frame, position: 0 };
     let header = reader.message((header, Direction::Header), header_version)?;
     Ok((header, reader.message((message.api(), direction), message.version())?))
 }
@@ -72,7 +72,7 @@ pub fn control(frame: &[u8], message: &ControlMessage) -> Result<(Vec<Field>, Ve
 /// # Errors
 /// Says where and why parsing failed.
 pub fn request_body(bytes: &[u8], api_key: i16, version: i16) -> Result<Vec<Field>, FrameError> {
-    Reader { frame: bytes, at: 0 }.message((api_key, Direction::Request), version)
+    Reader { frame: bytes, position: 0 }.message((api_key, Direction::Request), version)
 }
 
 /// Parses a response body that has no header. Trailing bytes are ignored.
@@ -80,7 +80,7 @@ pub fn request_body(bytes: &[u8], api_key: i16, version: i16) -> Result<Vec<Fiel
 /// # Errors
 /// Says where and why parsing failed.
 pub fn response_body(bytes: &[u8], api_key: i16, version: i16) -> Result<Vec<Field>, FrameError> {
-    Reader { frame: bytes, at: 0 }.message((api_key, Direction::Response), version)
+    Reader { frame: bytes, position: 0 }.message((api_key, Direction::Response), version)
 }
 
 /// Parses a coordinator record's key into its record type and fields.
@@ -88,7 +88,7 @@ pub fn response_body(bytes: &[u8], api_key: i16, version: i16) -> Result<Vec<Fie
 /// # Errors
 /// Says where and why parsing failed. Returns [`FrameError::UnknownApi`] for an unknown record type.
 pub fn coordinator_key(bytes: &[u8]) -> Result<(i16, Vec<Field>), FrameError> {
-    let mut reader = Reader { frame: bytes, at: 0 };
+    let mut reader = Reader { frame: bytes, position: 0 };
     let kind = reader.int(2)? as i16;
     Ok((kind, reader.message((kind, Direction::Key), 0)?))
 }
@@ -98,7 +98,7 @@ pub fn coordinator_key(bytes: &[u8]) -> Result<(i16, Vec<Field>), FrameError> {
 /// # Errors
 /// Says where and why parsing failed.
 pub fn coordinator_value(bytes: &[u8], kind: i16) -> Result<(i16, Vec<Field>), FrameError> {
-    let mut reader = Reader { frame: bytes, at: 0 };
+    let mut reader = Reader { frame: bytes, position: 0 };
     let version = reader.int(2)? as i16;
     Ok((version, reader.message((kind, Direction::Value), version)?))
 }
@@ -106,7 +106,7 @@ pub fn coordinator_value(bytes: &[u8], kind: i16) -> Result<(i16, Vec<Field>), F
 /// A cursor over a frame.
 struct Reader<'a> {
     frame: &'a [u8],
-    at: usize,
+    position: usize,
 }
 
 impl Reader<'_> {
@@ -140,13 +140,13 @@ impl Reader<'_> {
         if flexible {
             for _ in 0..self.unsigned_varint()? {
                 let (tag, length) = (self.unsigned_varint()?, self.unsigned_varint()? as usize);
-                let start = self.at;
+                let start = self.position;
                 match definitions.iter().find(|d| d.tag_at(version) == Some(tag)) {
                     Some(definition) => fields.push(self.field(definition, version, flexible)?),
                     None => drop(self.take(length)?),
                 }
-                if self.at != start + length {
-                    return Err(self.wrong("a tagged field has another length than it says"));
+                if self.position != start + length {
+                    return Err(self.malformed("a tagged field has another length than it says"));
                 }
             }
         }
@@ -154,16 +154,16 @@ impl Reader<'_> {
     }
 
     fn field(&mut self, definition: &'static Definition, version: i16, flexible: bool) -> Result<Field, FrameError> {
-        let start = self.at;
+        let start = self.position;
         let flexible = flexible && definition.may_be_compact;
         let nullable = definition.nullable.contains(&version);
-        let value = if definition.array {
+        let value = if definition.is_array {
             match self.length(4, flexible)? {
                 None if nullable => Value::Null,
-                None => return Err(self.wrong("null where an array must be")),
+                None => return Err(self.malformed("null where an array must be")),
                 // Every element takes at least one byte.
-                Some(count) if count > self.frame.len() - self.at => {
-                    return Err(self.wrong("an array is longer than its frame"));
+                Some(count) if count > self.frame.len() - self.position => {
+                    return Err(self.malformed("an array is longer than its frame"));
                 }
                 Some(count) => {
                     let elements = (0..count).map(|_| self.element(definition, version, flexible));
@@ -175,13 +175,13 @@ impl Reader<'_> {
         } else {
             self.value(definition, version, flexible, nullable)?
         };
-        Ok(Field { name: definition.name, range: start..self.at, value })
+        Ok(Field { name: definition.name, range: start..self.position, value })
     }
 
     fn element(&mut self, definition: &'static Definition, version: i16, flexible: bool) -> Result<Field, FrameError> {
-        let start = self.at;
+        let start = self.position;
         let value = self.value(definition, version, flexible, false)?;
-        Ok(Field { name: "", range: start..self.at, value })
+        Ok(Field { name: "", range: start..self.position, value })
     }
 
     fn value(
@@ -201,14 +201,14 @@ impl Reader<'_> {
             Kind::Text | Kind::Bytes | Kind::Records => {
                 let width = if definition.kind == Kind::Text { 2 } else { 4 };
                 let Some(length) = self.length(width, flexible)? else {
-                    return if nullable { Ok(Value::Null) } else { Err(self.wrong("null where a value must be")) };
+                    return if nullable { Ok(Value::Null) } else { Err(self.malformed("null where a value must be")) };
                 };
-                let start = self.at;
+                let start = self.position;
                 let bytes = self.take(length)?;
                 match definition.kind {
                     Kind::Text => match std::str::from_utf8(bytes) {
                         Ok(text) => Value::Text(text.to_string()),
-                        Err(_) => return Err(self.wrong("a text is not UTF-8")),
+                        Err(_) => return Err(self.malformed("a text is not UTF-8")),
                     },
                     Kind::Records => Value::Records(start..start + length),
                     _ => Value::Bytes(start..start + length),
@@ -233,7 +233,7 @@ impl Reader<'_> {
                 return Ok(value);
             }
         }
-        Err(self.wrong("a number is too long"))
+        Err(self.malformed("a number is too long"))
     }
 
     fn int(&mut self, width: usize) -> Result<i64, FrameError> {
@@ -243,15 +243,15 @@ impl Reader<'_> {
     }
 
     fn take(&mut self, length: usize) -> Result<&[u8], FrameError> {
-        let end = self.at.checked_add(length).filter(|end| *end <= self.frame.len());
-        let end = end.ok_or_else(|| self.wrong("the frame ends too early"))?;
-        let bytes = &self.frame[self.at..end];
-        self.at = end;
+        let end = self.position.checked_add(length).filter(|end| *end <= self.frame.len());
+        let end = end.ok_or_else(|| self.malformed("the frame ends too early"))?;
+        let bytes = &self.frame[self.position..end];
+        self.position = end;
         Ok(bytes)
     }
 
-    fn wrong(&self, why: &str) -> FrameError {
-        FrameError::Malformed(format!("{why}, at byte {}", self.at))
+    fn malformed(&self, reason: &str) -> FrameError {
+        FrameError::Malformed(format!("{reason}, at byte {}", self.position))
     }
 }
 
@@ -276,8 +276,8 @@ mod tests {
     fn rejects_impossible_lengths() {
         // A Metadata v1 request that claims two billion topics.
         let huge = b"\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff";
-        let Err(FrameError::Malformed(why)) = request(huge) else { panic!("refused") };
-        assert!(why.contains("an array is longer than its frame"), "{why}");
+        let Err(FrameError::Malformed(reason)) = request(huge) else { panic!("refused") };
+        assert!(reason.contains("an array is longer than its frame"), "{reason}");
         for frame in [&b"\0\x12\0\x03\0\0\0\x01\0\x05ab"[..], b"\0\x03\0\x01\0\0\0\x01\xff\xff\0\0\0\x01\xff\xff"] {
             assert!(matches!(request(frame), Err(FrameError::Malformed(_))));
         }

@@ -55,8 +55,8 @@ pub struct Response {
     pub body: ResponseKind,
 }
 
-const HEADER_OF_REQUEST: (i16, Direction) = (REQUEST_HEADER, Direction::Header);
-const HEADER_OF_RESPONSE: (i16, Direction) = (RESPONSE_HEADER, Direction::Header);
+const REQUEST_HEADER_SCHEMA: (i16, Direction) = (REQUEST_HEADER, Direction::Header);
+const RESPONSE_HEADER_SCHEMA: (i16, Direction) = (RESPONSE_HEADER, Direction::Header);
 
 /// The limit on a request's array elements and tagged fields, in total. Kafka has none, but an element that takes two
 /// bytes on the wire takes a hundred times that in memory, along with its part of the response.
@@ -88,7 +88,7 @@ impl fmt::Display for FrameError {
             Self::UnknownApi(key) => write!(f, "API key {key} is not served"),
             Self::UnsupportedVersion(key, version) => write!(f, "API key {key} is not served at version {version}"),
             Self::ApiVersionsVersion(_) => write!(f, "ApiVersions at a version that is not served"),
-            Self::Malformed(why) => write!(f, "the frame does not parse: {why}"),
+            Self::Malformed(reason) => write!(f, "the frame does not parse: {reason}"),
             Self::TooManyEntries => {
                 write!(f, "the request has more than {MAX_REQUEST_ENTRIES} entries, which is the simulation's limit")
             }
@@ -100,20 +100,20 @@ impl std::error::Error for FrameError {}
 
 impl Request {
     /// Writes the header, or only measures it, and returns its size.
-    fn header(&self, out: Option<&mut BytesMut>) -> usize {
+    fn write_header(&self, out: Option<&mut BytesMut>) -> usize {
         let mut header = RequestHeader::default();
         header.request_api_key = self.api as i16;
         header.request_api_version = self.version;
         header.correlation_id = self.correlation_id;
         header.client_id = Some(self.client_id.clone());
-        Writer::message(HEADER_OF_REQUEST, self.api.request_header_version(self.version), &header, out).size
+        Writer::message(REQUEST_HEADER_SCHEMA, self.api.request_header_version(self.version), &header, out).size
     }
 
     /// Returns the request's wire format, including the length prefix.
     pub fn frame(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(self.size());
         out.put_i32(0);
-        self.header(Some(&mut out));
+        self.write_header(Some(&mut out));
         self.body.encode(&mut out, self.version);
         finish_frame(out)
     }
@@ -122,7 +122,7 @@ impl Request {
     pub fn size(&self) -> usize {
         // The header has the API, version, correlation ID, client ID, and from v2, a count of tagged fields.
         let header = 10 + self.client_id.len() + usize::from(self.api.request_header_version(self.version) >= 2);
-        debug_assert_eq!(header, self.header(None));
+        debug_assert_eq!(header, self.write_header(None));
         4 + header + self.body.size(self.version)
     }
 
@@ -143,7 +143,7 @@ impl Request {
         let range = range_in(apis, api).ok_or(FrameError::UnknownApi(key))?;
         let (mut input, mut header) = (Reader::new(frame.clone()), RequestHeader::default());
         input.entries_left = MAX_REQUEST_ENTRIES;
-        input.message(HEADER_OF_REQUEST, api.request_header_version(version), &mut header)?;
+        input.message(REQUEST_HEADER_SCHEMA, api.request_header_version(version), &mut header)?;
         if !(range.min..=range.max).contains(&version) {
             return Err(match api {
                 ApiKey::ApiVersions => FrameError::ApiVersionsVersion(correlation_id),
@@ -160,7 +160,7 @@ impl Response {
     pub fn frame(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(self.size());
         out.put_i32(0);
-        self.header(Some(&mut out));
+        self.write_header(Some(&mut out));
         self.body.encode(&mut out, self.version);
         finish_frame(out)
     }
@@ -169,22 +169,22 @@ impl Response {
     pub fn size(&self) -> usize {
         // The header has the correlation ID and, from v1, a count of tagged fields.
         let header = 4 + usize::from(self.api.response_header_version(self.version) >= 1);
-        debug_assert_eq!(header, self.header(None));
+        debug_assert_eq!(header, self.write_header(None));
         4 + header + self.body.size(self.version)
     }
 
     /// Decodes a frame, without its length prefix, as a response for `api` at `version`.
     pub fn decode(frame: &Bytes, api: ApiKey, version: i16) -> Result<Self, FrameError> {
         let (mut input, mut header) = (Reader::new(frame.clone()), ResponseHeader::default());
-        input.message(HEADER_OF_RESPONSE, api.response_header_version(version), &mut header)?;
+        input.message(RESPONSE_HEADER_SCHEMA, api.response_header_version(version), &mut header)?;
         let body = ResponseKind::decode(api, &mut input, version)?;
         Ok(Self { api, version, correlation_id: header.correlation_id, body })
     }
 
     /// Writes the header, or only measures it, and returns its size.
-    fn header(&self, out: Option<&mut BytesMut>) -> usize {
+    fn write_header(&self, out: Option<&mut BytesMut>) -> usize {
         let header = ResponseHeader::default().with_correlation_id(self.correlation_id);
-        Writer::message(HEADER_OF_RESPONSE, self.api.response_header_version(self.version), &header, out).size
+        Writer::message(RESPONSE_HEADER_SCHEMA, self.api.response_header_version(self.version), &header, out).size
     }
 }
 

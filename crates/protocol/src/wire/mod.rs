@@ -48,8 +48,6 @@ mod transaction_log;
 pub mod transaction_records;
 pub mod zookeeper;
 
-#[deprecated(note = "renamed to `ErrorHandling`")]
-pub use self::ErrorHandling as Treatment;
 pub use api::{
     ApiRange, BROKER_APIS, CONTROLLER_APIS, all_apis, api_key_name, api_name, api_range, api_versions,
     api_versions_refusal, client_range, is_share_api, negotiate, range_in, zookeeper_broker_apis,

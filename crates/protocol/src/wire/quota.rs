@@ -54,12 +54,12 @@ impl QuotaEntity {
 /// Matches `kafka-configs.sh`: `user-principal 'alice', the default client-id`.
 impl fmt::Display for QuotaEntity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let part = |(kind, word)| match self.get(kind)? {
-            Some(name) => Some(format!("{word} '{name}'")),
-            None => Some(format!("the default {word}")),
+        let part = |(kind, label)| match self.get(kind)? {
+            Some(name) => Some(format!("{label} '{name}'")),
+            None => Some(format!("the default {label}")),
         };
-        let words = [(USER, "user-principal"), (CLIENT_ID, CLIENT_ID), (IP, IP)];
-        f.write_str(&words.into_iter().filter_map(part).collect::<Vec<_>>().join(", "))
+        let labels = [(USER, "user-principal"), (CLIENT_ID, CLIENT_ID), (IP, IP)];
+        f.write_str(&labels.into_iter().filter_map(part).collect::<Vec<_>>().join(", "))
     }
 }
 

@@ -121,7 +121,7 @@ impl Wire for Uuid {
 
 impl Wire for StrBytes {
     fn put(&self, out: &mut BytesMut, format: Format) {
-        put_length(out, Some(self.len()), Length::OfText, format);
+        put_length(out, Some(self.len()), LengthKind::String, format);
         out.put_slice(self.as_bytes());
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
@@ -133,22 +133,22 @@ impl Wire for Option<StrBytes> {
     fn put(&self, out: &mut BytesMut, format: Format) {
         match self {
             Some(text) => text.put(out, format),
-            None => put_length(out, None, Length::OfText, format),
+            None => put_length(out, None, LengthKind::String, format),
         }
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
-        let Some(length) = get_length(input, Length::OfText, format)? else { return Ok(None) };
+        let Some(length) = get_length(input, LengthKind::String, format)? else { return Ok(None) };
         StrBytes::from_utf8(input.split_to(length)).map(Some).map_err(|_| RecordError::NotUtf8)
     }
 }
 
 impl Wire for Bytes {
     fn put(&self, out: &mut BytesMut, format: Format) {
-        put_length(out, Some(self.len()), Length::OfOthers, format);
+        put_length(out, Some(self.len()), LengthKind::BytesOrArray, format);
         out.put_slice(self);
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
-        let length = get_length(input, Length::OfOthers, format)?.ok_or(RecordError::Length)?;
+        let length = get_length(input, LengthKind::BytesOrArray, format)?.ok_or(RecordError::Length)?;
         Ok(input.split_to(length))
     }
 }
@@ -172,7 +172,7 @@ pub(super) use nullable_structure;
 
 impl<T: Wire> Wire for Vec<T> {
     fn put(&self, out: &mut BytesMut, format: Format) {
-        put_length(out, Some(self.len()), Length::OfOthers, format);
+        put_length(out, Some(self.len()), LengthKind::BytesOrArray, format);
         self.iter().for_each(|element| element.put(out, format));
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
@@ -184,11 +184,11 @@ impl<T: Wire> Wire for Option<Vec<T>> {
     fn put(&self, out: &mut BytesMut, format: Format) {
         match self {
             Some(elements) => elements.put(out, format),
-            None => put_length(out, None, Length::OfOthers, format),
+            None => put_length(out, None, LengthKind::BytesOrArray, format),
         }
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
-        let Some(length) = get_length(input, Length::OfOthers, format)? else { return Ok(None) };
+        let Some(length) = get_length(input, LengthKind::BytesOrArray, format)? else { return Ok(None) };
         (0..length).map(|_| T::get(input, format)).collect::<Result<_, _>>().map(Some)
     }
 }
@@ -223,7 +223,7 @@ impl Tags {
 pub(super) fn read_tags(
     input: &mut Bytes,
     format: Format,
-    mut take: impl FnMut(u32, &mut Bytes) -> Result<(), RecordError>,
+    mut read_field: impl FnMut(u32, &mut Bytes) -> Result<(), RecordError>,
 ) -> Result<(), RecordError> {
     if !format.flexible {
         return Ok(());
@@ -233,45 +233,45 @@ pub(super) fn read_tags(
         if size > input.len() {
             return Err(RecordError::Truncated);
         }
-        take(tag, &mut input.split_to(size))?;
+        read_field(tag, &mut input.split_to(size))?;
     }
     Ok(())
 }
 
 /// Returns whether a field exists at the version being written. Panics if a non-default value would be lost, because
 /// that's a bug.
-pub(super) fn only_in(there: bool, is_default: bool, field: &str) -> bool {
-    assert!(there || is_default, "the record sets {field}, which does not exist at this version");
-    there
+pub(super) fn only_in(exists: bool, is_default: bool, field: &str) -> bool {
+    assert!(exists || is_default, "the record sets {field}, which does not exist at this version");
+    exists
 }
 
 /// What a length measures, which determines its width in the older encoding.
 #[derive(Clone, Copy)]
-enum Length {
+enum LengthKind {
     /// A string's bytes (16 bits).
-    OfText,
+    String,
     /// Raw bytes or array elements (32 bits).
-    OfOthers,
+    BytesOrArray,
 }
 
-fn put_length(out: &mut BytesMut, length: Option<usize>, kind: Length, format: Format) {
+fn put_length(out: &mut BytesMut, length: Option<usize>, kind: LengthKind, format: Format) {
     match kind {
         _ if format.flexible => put_varint(out, length.map_or(0, |length| length as u32 + 1)),
-        Length::OfText => {
-            let fits = |length| i16::try_from(length).expect("a string has at most 32,767 bytes");
-            out.put_i16(length.map_or(-1, fits));
+        LengthKind::String => {
+            let to_i16 = |length| i16::try_from(length).expect("a string has at most 32,767 bytes");
+            out.put_i16(length.map_or(-1, to_i16));
         }
-        Length::OfOthers => out.put_i32(length.map_or(-1, |length| length as i32)),
+        LengthKind::BytesOrArray => out.put_i32(length.map_or(-1, |length| length as i32)),
     }
 }
 
 /// Reads a length. Each item takes at least one byte, so a length that exceeds the input is rejected before anything is
 /// allocated.
-fn get_length(input: &mut Bytes, kind: Length, format: Format) -> Result<Option<usize>, RecordError> {
+fn get_length(input: &mut Bytes, kind: LengthKind, format: Format) -> Result<Option<usize>, RecordError> {
     let length = match kind {
         _ if format.flexible => i64::from(get_varint(input)?) - 1,
-        Length::OfText => i64::from(i16::get(input, format)?),
-        Length::OfOthers => i64::from(i32::get(input, format)?),
+        LengthKind::String => i64::from(i16::get(input, format)?),
+        LengthKind::BytesOrArray => i64::from(i32::get(input, format)?),
     };
     match usize::try_from(length) {
         Ok(length) if length > input.len() => Err(RecordError::Truncated),

@@ -31,7 +31,7 @@ pub(super) const DELETE_HORIZON: i16 = 1 << 6;
 const BASE_OFFSET: usize = 0;
 const LENGTH: usize = 8;
 const LEADER_EPOCH: usize = 12;
-const MAGIC_AT: usize = 16;
+const MAGIC_OFFSET: usize = 16;
 const CRC: usize = 17;
 pub(super) const ATTRIBUTES: usize = 21;
 const LAST_OFFSET_DELTA: usize = 23;
@@ -170,9 +170,9 @@ impl fmt::Display for BatchError {
             Self::Crc { stored, computed } => {
                 write!(f, "Record is corrupt (stored crc = {stored}, computed crc = {computed})")
             }
-            Self::Record(why) => f.write_str(why),
+            Self::Record(reason) => f.write_str(reason),
             Self::Codec(id) => write!(f, "Unknown compression type id: {id}"),
-            Self::Decompress(codec, why) => write!(f, "records compressed with {codec} do not decompress: {why}"),
+            Self::Decompress(codec, reason) => write!(f, "records compressed with {codec} do not decompress: {reason}"),
         }
     }
 }
@@ -189,10 +189,10 @@ pub fn header(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     if length < MIN_LENGTH {
         return Err(BatchError::BadLength(length));
     }
-    if bytes.len() <= MAGIC_AT {
+    if bytes.len() <= MAGIC_OFFSET {
         return Err(BatchError::Truncated);
     }
-    let magic = bytes[MAGIC_AT] as i8;
+    let magic = bytes[MAGIC_OFFSET] as i8;
     if magic != MAGIC {
         return Err(BatchError::Magic(magic));
     }
@@ -230,7 +230,7 @@ pub fn check_crc(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
 pub fn stamp(batch: &Bytes, base_offset: i64, leader_epoch: i32) -> Bytes {
     let mut out = BytesMut::from(&batch[..]);
     out[BASE_OFFSET..LENGTH].copy_from_slice(&base_offset.to_be_bytes());
-    out[LEADER_EPOCH..MAGIC_AT].copy_from_slice(&leader_epoch.to_be_bytes());
+    out[LEADER_EPOCH..MAGIC_OFFSET].copy_from_slice(&leader_epoch.to_be_bytes());
     out.freeze()
 }
 
@@ -277,14 +277,14 @@ pub fn build_with<'a>(
     }
     let base_timestamp_ms = base_timestamp_ms.expect("a batch has at least one record");
     if compression != Compression::None {
-        let packed = compression.compress(&out[HEADER_LEN..], level);
+        let compressed = compression.compress(&out[HEADER_LEN..], level);
         out.truncate(HEADER_LEN);
-        out.extend_from_slice(&packed);
+        out.extend_from_slice(&compressed);
     }
     let length = (out.len() - LOG_OVERHEAD) as i32;
     put(&mut out, LENGTH, &length.to_be_bytes());
     put(&mut out, LEADER_EPOCH, &(-1i32).to_be_bytes());
-    put(&mut out, MAGIC_AT, &MAGIC.to_be_bytes());
+    put(&mut out, MAGIC_OFFSET, &MAGIC.to_be_bytes());
     put(&mut out, ATTRIBUTES, &compression.id().to_be_bytes());
     put(&mut out, LAST_OFFSET_DELTA, &(count - 1).to_be_bytes());
     put(&mut out, BASE_TIMESTAMP, &base_timestamp_ms.to_be_bytes());
@@ -356,12 +356,12 @@ pub fn record_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> 
 }
 
 fn fields_size(record: &Record) -> usize {
-    let bytes = |b: Option<usize>| b.map_or(1, |length| varint_size(length as i64) + length);
-    let header =
-        |(key, value): &(String, Option<Bytes>)| bytes(Some(key.len())) + bytes(value.as_ref().map(Bytes::len));
+    let field_size = |b: Option<usize>| b.map_or(1, |length| varint_size(length as i64) + length);
+    let header_size =
+        |(key, value): &(String, Option<Bytes>)| field_size(Some(key.len())) + field_size(value.as_ref().map(Bytes::len));
     let (key, value) = (record.key.as_ref().map(Bytes::len), record.value.as_ref().map(Bytes::len));
-    let headers: usize = record.headers.iter().map(header).sum();
-    bytes(key) + bytes(value) + varint_size(record.headers.len() as i64) + headers
+    let headers: usize = record.headers.iter().map(header_size).sum();
+    field_size(key) + field_size(value) + varint_size(record.headers.len() as i64) + headers
 }
 
 /// Decodes a batch's records and their offsets.
@@ -371,18 +371,18 @@ pub fn decode(batch: &Bytes) -> Result<Vec<(i64, Record)>, BatchError> {
         Compression::None => batch.slice(HEADER_LEN..header.size),
         codec => codec.decompress(&batch[HEADER_LEN..header.size])?.into(),
     };
-    let own = |part: Option<&[u8]>| part.map(|part| records.slice_ref(part));
-    let mut found = Vec::new();
+    let to_bytes = |part: Option<&[u8]>| part.map(|part| records.slice_ref(part));
+    let mut decoded = Vec::new();
     let mut rest = &records[..];
     for _ in 0..header.record_count {
         let mut headers = Vec::new();
-        let seen = get_record(&mut rest, |key, value| headers.push((key.to_owned(), own(value))))?;
-        let timestamp_ms = seen.timestamp_ms(&header);
-        let record = Record { timestamp_ms, key: own(seen.key), value: own(seen.value), headers };
-        found.push((header.base_offset.wrapping_add(seen.offset_delta), record));
+        let parsed = get_record(&mut rest, |key, value| headers.push((key.to_owned(), to_bytes(value))))?;
+        let timestamp_ms = parsed.timestamp_ms(&header);
+        let record = Record { timestamp_ms, key: to_bytes(parsed.key), value: to_bytes(parsed.value), headers };
+        decoded.push((header.base_offset.wrapping_add(parsed.offset_delta), record));
     }
-    nothing_follows(rest)?;
-    Ok(found)
+    check_no_trailing_bytes(rest)?;
+    Ok(decoded)
 }
 
 /// Returns the batch recompressed with the given codec and level, and with the log append time if there is one.
@@ -395,12 +395,12 @@ pub fn rewritten(
     append_time_ms: Option<i64>,
 ) -> Result<Bytes, BatchError> {
     let header = header(batch)?;
-    let (own, packed) = (header.compression()?, &batch[HEADER_LEN..header.size]);
+    let (current_codec, compressed) = (header.compression()?, &batch[HEADER_LEN..header.size]);
     let mut out = BytesMut::from(&batch[..HEADER_LEN]);
-    if own == codec {
-        out.extend_from_slice(packed);
+    if current_codec == codec {
+        out.extend_from_slice(compressed);
     } else {
-        out.extend_from_slice(&codec.compress(&own.decompress(packed)?, level));
+        out.extend_from_slice(&codec.compress(&current_codec.decompress(compressed)?, level));
     }
     let mut attributes = header.attributes & !CODEC | codec.id();
     if let Some(append_time_ms) = append_time_ms {
@@ -413,7 +413,7 @@ pub fn rewritten(
 
 /// Checks that a batch's records parse and match its record count, without keeping them.
 pub fn check_records(batch: &[u8]) -> Result<(), BatchError> {
-    look_at_records(batch, |_, _| {})
+    for_each_record(batch, |_, _| {})
 }
 
 /// A record borrowed from its batch.
@@ -425,27 +425,27 @@ pub struct RecordRef<'a> {
     pub value: Option<&'a [u8]>,
 }
 
-/// Calls `seen` with each record and its offset, stopping at the first malformed record.
+/// Calls `visit` with each record and its offset, stopping at the first malformed record.
 ///
 /// # Errors
 /// Fails if a record is malformed or the record count is wrong.
-pub fn look_at_records(batch: &[u8], mut seen: impl FnMut(i64, RecordRef<'_>)) -> Result<(), BatchError> {
+pub fn for_each_record(batch: &[u8], mut visit: impl FnMut(i64, RecordRef<'_>)) -> Result<(), BatchError> {
     let header = header(batch)?;
-    let packed = &batch[HEADER_LEN..header.size];
-    let unpacked = match header.compression()? {
+    let compressed = &batch[HEADER_LEN..header.size];
+    let decompressed = match header.compression()? {
         Compression::None => None,
-        codec => Some(codec.decompress(packed)?),
+        codec => Some(codec.decompress(compressed)?),
     };
-    let mut rest = unpacked.as_deref().unwrap_or(packed);
+    let mut rest = decompressed.as_deref().unwrap_or(compressed);
     for _ in 0..header.record_count {
         let record = get_record(&mut rest, |_, _| {})?;
         let (timestamp_ms, key, value) = (record.timestamp_ms(&header), record.key, record.value);
-        seen(header.base_offset.wrapping_add(record.offset_delta), RecordRef { timestamp_ms, key, value });
+        visit(header.base_offset.wrapping_add(record.offset_delta), RecordRef { timestamp_ms, key, value });
     }
-    nothing_follows(rest)
+    check_no_trailing_bytes(rest)
 }
 
-fn nothing_follows(rest: &[u8]) -> Result<(), BatchError> {
+fn check_no_trailing_bytes(rest: &[u8]) -> Result<(), BatchError> {
     if rest.is_empty() { Ok(()) } else { Err(BatchError::Record("bytes follow the last record")) }
 }
 
@@ -478,10 +478,10 @@ impl ParsedRecord<'_> {
     }
 }
 
-/// Parses the next record, and passes each of its headers to `header`.
+/// Parses the next record, and passes each of its headers to `on_header`.
 fn get_record<'a>(
     rest: &mut &'a [u8],
-    mut header: impl FnMut(&'a str, Option<&'a [u8]>),
+    mut on_header: impl FnMut(&'a str, Option<&'a [u8]>),
 ) -> Result<ParsedRecord<'a>, BatchError> {
     let length = get_varint(rest)?;
     if length < 0 || length as usize > rest.len() {
@@ -498,7 +498,7 @@ fn get_record<'a>(
     for _ in 0..get_varint(&mut body)? {
         let key = get_bytes(&mut body)?.ok_or(BatchError::Record("a header has no key"))?;
         let key = std::str::from_utf8(key).map_err(|_| BatchError::Record("a header key is not UTF-8"))?;
-        header(key, get_bytes(&mut body)?);
+        on_header(key, get_bytes(&mut body)?);
     }
     if !body.is_empty() {
         return Err(BatchError::Record("bytes follow a record's headers"));
@@ -581,19 +581,19 @@ mod tests {
         };
         let records: Vec<Record> = (0..3).map(record).collect();
         for compression in [Compression::None, Compression::Gzip] {
-            let sound = build_with(records.iter(), compression, 6, ProducerStamp::NONE);
-            assert_eq!(check_records(&sound), Ok(()));
-            let mut wrong = 0;
-            for at in 0..sound.len() {
+            let valid = build_with(records.iter(), compression, 6, ProducerStamp::NONE);
+            assert_eq!(check_records(&valid), Ok(()));
+            let mut rejected = 0;
+            for at in 0..valid.len() {
                 for bit in 0..8 {
-                    let mut damaged = sound.to_vec();
+                    let mut damaged = valid.to_vec();
                     damaged[at] ^= 1 << bit;
-                    let found = check_records(&damaged);
-                    assert_eq!(found, decode(&damaged.into()).map(drop), "bit {bit} of byte {at}");
-                    wrong += usize::from(found.is_err());
+                    let result = check_records(&damaged);
+                    assert_eq!(result, decode(&damaged.into()).map(drop), "bit {bit} of byte {at}");
+                    rejected += usize::from(result.is_err());
                 }
             }
-            assert!(wrong > 100, "{wrong} of the damaged batches are refused");
+            assert!(rejected > 100, "{rejected} of the damaged batches are refused");
         }
     }
 }

@@ -16,7 +16,7 @@ pub(super) struct Definition {
     pub(super) name: &'static str,
     /// The field's type, or its element type if it's an array.
     pub(super) kind: Kind,
-    pub(super) array: bool,
+    pub(super) is_array: bool,
     /// The versions in which the field exists.
     pub(super) versions: Versions,
     /// The versions in which the field can be null.
@@ -33,35 +33,35 @@ pub(super) struct Definition {
 /// The fields of a message or struct, in order.
 #[derive(Debug)]
 pub(super) struct Fields {
-    all: Vec<Definition>,
+    definitions: Vec<Definition>,
     last_version: i16,
-    counted: OnceLock<Vec<FieldSizes>>,
+    sizes: OnceLock<Vec<FieldSizes>>,
 }
 
 /// Precomputed size information for the fields at one version.
 #[derive(Debug)]
 pub(super) struct FieldSizes {
     /// The total size of the fixed-width fields.
-    pub(super) width: usize,
+    pub(super) fixed_size: usize,
     /// The indexes of the remaining fields.
-    pub(super) others: Vec<usize>,
+    pub(super) variable_fields: Vec<usize>,
 }
 
 impl Fields {
     /// Returns the size information for a valid version. It's computed when the first message is measured.
-    pub(super) fn counted(&self, version: i16) -> &FieldSizes {
-        let at = |version: i16| {
-            let here = self.iter().enumerate().filter(|(_, field)| field.versions.contains(&version));
-            let (mut width, mut others) = (0, Vec::new());
-            for (n, field) in here {
+    pub(super) fn sizes_at(&self, version: i16) -> &FieldSizes {
+        let compute = |version: i16| {
+            let present = self.iter().enumerate().filter(|(_, field)| field.versions.contains(&version));
+            let (mut fixed_size, mut variable_fields) = (0, Vec::new());
+            for (n, field) in present {
                 match field.width().filter(|_| field.tag_at(version).is_none()) {
-                    Some(of_it) => width += of_it,
-                    None => others.push(n),
+                    Some(width) => fixed_size += width,
+                    None => variable_fields.push(n),
                 }
             }
-            FieldSizes { width, others }
+            FieldSizes { fixed_size, variable_fields }
         };
-        &self.counted.get_or_init(|| (0..=self.last_version).map(at).collect())[version as usize]
+        &self.sizes.get_or_init(|| (0..=self.last_version).map(compute).collect())[version as usize]
     }
 }
 
@@ -69,7 +69,7 @@ impl Deref for Fields {
     type Target = [Definition];
 
     fn deref(&self) -> &[Definition] {
-        &self.all
+        &self.definitions
     }
 }
 
@@ -77,7 +77,7 @@ impl Definition {
     /// Returns the field's size, if it's fixed.
     pub(super) fn width(&self) -> Option<usize> {
         match self.kind {
-            _ if self.array => None,
+            _ if self.is_array => None,
             Kind::Bool => Some(1),
             Kind::Int(width) => Some(width),
             Kind::UInt16 => Some(2),
@@ -136,11 +136,11 @@ pub(super) const RESPONSE_HEADER: i16 = -2;
 /// Returns a message's definition, if Kafka has one.
 pub(super) fn schema(message: (i16, Direction)) -> Option<&'static Schema> {
     let (key, direction) = message;
-    schemas().get(place(key))?[direction as usize].as_ref()
+    schemas().get(table_index(key))?[direction as usize].as_ref()
 }
 
 /// Returns an API's index in the table. The headers come first.
-fn place(key: i16) -> usize {
+fn table_index(key: i16) -> usize {
     usize::try_from(i32::from(key) - i32::from(RESPONSE_HEADER)).unwrap_or(usize::MAX)
 }
 
@@ -166,11 +166,11 @@ fn schemas() -> &'static [[Option<Schema>; 5]] {
                 "value" => Direction::Value,
                 _ => Direction::Header,
             };
-            let valid = versions(valid);
-            let fields = fields(&mut lines, 1, *valid.end());
-            let schema = Schema { fields, valid, flexible: versions(flexible) };
-            schemas.resize_with(schemas.len().max(place(key) + 1), Default::default);
-            schemas[place(key)][direction as usize] = Some(schema);
+            let valid = parse_versions(valid);
+            let fields = parse_fields(&mut lines, 1, *valid.end());
+            let schema = Schema { fields, valid, flexible: parse_versions(flexible) };
+            schemas.resize_with(schemas.len().max(table_index(key) + 1), Default::default);
+            schemas[table_index(key)][direction as usize] = Some(schema);
         }
         schemas
     })
@@ -178,40 +178,40 @@ fn schemas() -> &'static [[Option<Schema>; 5]] {
 
 /// Parses the fields that are indented by `depth` spaces. Each line is `Name type versions`, followed by optional
 /// attributes.
-fn fields(lines: &mut std::iter::Peekable<std::str::Lines<'static>>, depth: usize, last_version: i16) -> Fields {
-    let mut all = Vec::new();
+fn parse_fields(lines: &mut std::iter::Peekable<std::str::Lines<'static>>, depth: usize, last_version: i16) -> Fields {
+    let mut definitions = Vec::new();
     while let Some(line) = lines.next_if(|line| line.len() - line.trim_start().len() == depth) {
         let mut words = line.trim_start().split(' ');
         let mut next = || words.next().unwrap_or_default();
         let (name, kind) = (next(), next());
-        let array = kind.starts_with("[]");
+        let is_array = kind.starts_with("[]");
         let mut definition = Definition {
             name,
-            kind: kind_of(kind.trim_start_matches("[]")),
-            array,
-            versions: versions(next()),
-            nullable: versions("none"),
+            kind: parse_kind(kind.trim_start_matches("[]")),
+            is_array,
+            versions: parse_versions(next()),
+            nullable: parse_versions("none"),
             tag: None,
             default: 0,
             may_be_compact: true,
-            fields: Fields { all: Vec::new(), last_version, counted: OnceLock::new() },
+            fields: Fields { definitions: Vec::new(), last_version, sizes: OnceLock::new() },
         };
         loop {
             match next() {
-                "null" => definition.nullable = versions(next()),
-                "tag" => definition.tag = Some((next().parse().expect("a tag"), versions(next()))),
+                "null" => definition.nullable = parse_versions(next()),
+                "tag" => definition.tag = Some((next().parse().expect("a tag"), parse_versions(next()))),
                 "default" => definition.default = next().parse().expect("a number"),
                 "flexible" => definition.may_be_compact = next() != "none",
                 _ => break,
             }
         }
-        definition.fields = fields(lines, depth + 1, last_version);
-        all.push(definition);
+        definition.fields = parse_fields(lines, depth + 1, last_version);
+        definitions.push(definition);
     }
-    Fields { all, last_version, counted: OnceLock::new() }
+    Fields { definitions, last_version, sizes: OnceLock::new() }
 }
 
-fn kind_of(name: &str) -> Kind {
+fn parse_kind(name: &str) -> Kind {
     match name {
         "bool" => Kind::Bool,
         "int8" => Kind::Int(1),
@@ -230,7 +230,7 @@ fn kind_of(name: &str) -> Kind {
 
 /// Parses a version range: `3+`, `0-12`, `4`, or `none`.
 #[expect(clippy::reversed_empty_ranges, reason = "an empty range means no versions")]
-fn versions(text: &str) -> Versions {
+fn parse_versions(text: &str) -> Versions {
     let number = |text: &str| text.parse().expect("a version");
     match text.split_once('-') {
         Some((first, last)) => number(first)..=number(last),

@@ -11,7 +11,7 @@ const GROUP_KEY: i8 = 0;
 
 /// Returns the topics in a request, or `None` if its API can't be filtered by topic.
 pub fn topics(request: &RequestKind) -> Option<Vec<NamedTopic<'_>>> {
-    fn named(name: &super::TopicName) -> NamedTopic<'_> {
+    fn by_name(name: &super::TopicName) -> NamedTopic<'_> {
         (name.as_str(), Uuid::nil())
     }
     Some(match request {
@@ -22,23 +22,23 @@ pub fn topics(request: &RequestKind) -> Option<Vec<NamedTopic<'_>>> {
             body.topics.iter().map(|it| ("", it.topic_id)).collect()
         }
         RequestKind::Metadata(body) => {
-            body.topics.iter().flatten().map(|it| it.name.as_ref().map_or(("", it.topic_id), named)).collect()
+            body.topics.iter().flatten().map(|it| it.name.as_ref().map_or(("", it.topic_id), by_name)).collect()
         }
         RequestKind::OffsetFetch(body) => {
-            let of_groups = body.groups.iter().flat_map(|it| it.topics.iter().flatten()).map(|it| &it.name);
-            body.topics.iter().flatten().map(|it| &it.name).chain(of_groups).map(named).collect()
+            let group_topics = body.groups.iter().flat_map(|it| it.topics.iter().flatten()).map(|it| &it.name);
+            body.topics.iter().flatten().map(|it| &it.name).chain(group_topics).map(by_name).collect()
         }
         RequestKind::DeleteTopics(body) => {
-            let newer = body.topics.iter().map(|it| it.name.as_ref().map_or(("", it.topic_id), named));
-            body.topic_names.iter().map(named).chain(newer).collect()
+            let newer = body.topics.iter().map(|it| it.name.as_ref().map_or(("", it.topic_id), by_name));
+            body.topic_names.iter().map(by_name).chain(newer).collect()
         }
-        RequestKind::ListOffsets(body) => body.topics.iter().map(|it| named(&it.name)).collect(),
-        RequestKind::OffsetForLeaderEpoch(body) => body.topics.iter().map(|it| named(&it.topic)).collect(),
-        RequestKind::AddPartitionsToTxn(body) => body.v3_and_below_topics.iter().map(|it| named(&it.name)).collect(),
-        RequestKind::TxnOffsetCommit(body) => body.topics.iter().map(|it| named(&it.name)).collect(),
-        RequestKind::CreateTopics(body) => body.topics.iter().map(|it| named(&it.name)).collect(),
-        RequestKind::CreatePartitions(body) => body.topics.iter().map(|it| named(&it.name)).collect(),
-        RequestKind::DeleteRecords(body) => body.topics.iter().map(|it| named(&it.name)).collect(),
+        RequestKind::ListOffsets(body) => body.topics.iter().map(|it| by_name(&it.name)).collect(),
+        RequestKind::OffsetForLeaderEpoch(body) => body.topics.iter().map(|it| by_name(&it.topic)).collect(),
+        RequestKind::AddPartitionsToTxn(body) => body.v3_and_below_topics.iter().map(|it| by_name(&it.name)).collect(),
+        RequestKind::TxnOffsetCommit(body) => body.topics.iter().map(|it| by_name(&it.name)).collect(),
+        RequestKind::CreateTopics(body) => body.topics.iter().map(|it| by_name(&it.name)).collect(),
+        RequestKind::CreatePartitions(body) => body.topics.iter().map(|it| by_name(&it.name)).collect(),
+        RequestKind::DeleteRecords(body) => body.topics.iter().map(|it| by_name(&it.name)).collect(),
         _ => return None,
     })
 }

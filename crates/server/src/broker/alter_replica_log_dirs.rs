@@ -5,7 +5,7 @@
 //! this future replica has caught up, the broker reports its directory to the controller. It replaces the current log
 //! when the controller responds.
 
-use super::rate::Flow;
+use super::rate::Rate;
 use super::{Broker, BrokerProcess, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::cluster::Resource;
@@ -23,10 +23,10 @@ use crate::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind, TopicN
 use uuid::Uuid;
 
 /// The minimum interval between two chunks of a move.
-const PIECE: SimDuration = SimDuration::from_millis(1);
+const MIN_CHUNK_INTERVAL: SimDuration = SimDuration::from_millis(1);
 
 /// The directory assignments to report to the controller.
-type Assigned = SortedMap<TopicPartition, usize>;
+type DirAssignments = SortedMap<TopicPartition, usize>;
 
 /// A broker's log directories and the replica moves between them.
 #[derive(Clone, Debug)]
@@ -37,28 +37,28 @@ pub(super) struct LogDirs {
     pub(super) offline: SortedSet<TopicPartition>,
     /// The preferred directories for replicas that the broker doesn't host yet.
     preferred: SortedMap<TopicPartition, usize>,
-    copied: Flow,
+    copy_rate: Rate,
     /// When the next chunk is due to be copied.
-    next_piece: Option<SimTime>,
-    channel: ControllerChannel<Assigned>,
-    unsent: Assigned,
-    in_flight: bool,
+    next_chunk_at: Option<SimTime>,
+    channel: ControllerChannel<DirAssignments>,
+    unsent: DirAssignments,
+    is_in_flight: bool,
     not_before: SimTime,
 }
 
 impl LogDirs {
-    pub(super) fn new(broker: i32, first: Uuid, disk: &Disk, request_timeout: SimDuration) -> Self {
-        let distance = |dir: usize| dir as u128 + (u128::from(disk.generation(dir)) << 32);
-        let id = |dir| Uuid::from_u128(first.as_u128().wrapping_add(distance(dir)));
+    pub(super) fn new(broker: i32, first_id: Uuid, disk: &Disk, request_timeout: SimDuration) -> Self {
+        let id_offset = |dir: usize| dir as u128 + (u128::from(disk.generation(dir)) << 32);
+        let id = |dir| Uuid::from_u128(first_id.as_u128().wrapping_add(id_offset(dir)));
         Self {
             ids: (0..disk.dirs().len().max(1)).map(id).collect(),
             offline: SortedSet::new(),
             preferred: SortedMap::new(),
-            copied: Flow::default(),
-            next_piece: None,
+            copy_rate: Rate::default(),
+            next_chunk_at: None,
             channel: ControllerChannel::new(broker, request_timeout, None),
             unsent: SortedMap::new(),
-            in_flight: false,
+            is_in_flight: false,
             not_before: SimTime::ZERO,
         }
     }
@@ -70,7 +70,7 @@ impl LogDirs {
     /// Resumes any unfinished moves found on the disk.
     pub(super) fn resume_moves(&mut self, disk: &Disk, now: SimTime) {
         if disk.moves().next().is_some() {
-            self.next_piece.get_or_insert(now);
+            self.next_chunk_at.get_or_insert(now);
         }
     }
 
@@ -83,13 +83,12 @@ impl LogDirs {
     }
 
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let retry = (!self.unsent.is_empty() && !self.in_flight).then_some(self.not_before);
+        let retry = (!self.unsent.is_empty() && !self.is_in_flight).then_some(self.not_before);
         earlier(self.channel.next_deadline(leader), retry)
     }
 
-    /// Returns when the next chunk is due to be copied.
-    pub(super) fn next_piece(&self) -> Option<SimTime> {
-        self.next_piece
+    pub(super) fn next_chunk_at(&self) -> Option<SimTime> {
+        self.next_chunk_at
     }
 
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
@@ -104,13 +103,13 @@ impl Broker {
         request: &AlterReplicaLogDirsRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let may = self.authorize(pending.conn, AclOperation::Alter, Resource::Cluster);
+        let authorized = self.authorize(pending.conn, AclOperation::Alter, Resource::Cluster);
         let mut results: SortedMap<TopicName, Vec<AlterReplicaLogDirPartitionResult>> = SortedMap::new();
         for dir in &request.dirs {
             for topic in &dir.topics {
                 for partition in &topic.partitions {
                     let tp = TopicPartition::new(&**topic.name, *partition);
-                    let moved = may.and_then(|()| self.move_log(&tp, &dir.path, serving));
+                    let moved = authorized.and_then(|()| self.move_log(&tp, &dir.path, serving));
                     let error = moved.err().unwrap_or(ErrorCode::NONE);
                     let result = AlterReplicaLogDirPartitionResult::default()
                         .with_partition_index(*partition)
@@ -137,7 +136,7 @@ impl Broker {
             return Err(ErrorCode::REPLICA_NOT_AVAILABLE);
         }
         serving.disk.begin_move(tp, to);
-        self.log_dirs.next_piece.get_or_insert(serving.ctx.now());
+        self.log_dirs.next_chunk_at.get_or_insert(serving.ctx.now());
         Ok(())
     }
 
@@ -150,15 +149,15 @@ impl Broker {
         while !disk.try_write(dir, 1) && disk.online_dirs().next().is_some() {
             dir = disk.emptiest_dir_for(tp);
         }
-        disk.put_into(tp, dir);
+        disk.assign_dir(tp, dir);
     }
 
     /// Reports a log's directory to the controller if it differs from the one in the metadata.
-    pub(super) fn report_dir(&mut self, tp: &TopicPartition, known: Option<Uuid>, disk: &Disk) {
+    pub(super) fn report_dir(&mut self, tp: &TopicPartition, metadata_dir_id: Option<Uuid>, disk: &Disk) {
         let dir = disk.dir_of(tp);
         // With a single directory, the registration already tells the controller, unless the disk has been replaced.
         let may_differ = disk.dirs().len() > 1 || disk.generation(dir) > 0;
-        if may_differ && self.zookeeper.is_none() && known != Some(self.log_dirs.id(dir)) {
+        if may_differ && self.zookeeper.is_none() && metadata_dir_id != Some(self.log_dirs.id(dir)) {
             self.assign_dir(tp.clone(), dir);
         }
     }
@@ -167,7 +166,7 @@ impl Broker {
     ///
     /// The controller won't elect a replica that it believes is on a lost disk. A real broker takes long enough to
     /// start that the assignments arrive first.
-    pub(super) fn ask_to_be_unfenced(&mut self, now: SimTime) {
+    pub(super) fn maybe_request_unfence(&mut self, now: SimTime) {
         if self.lifecycle.state() == BrokerProcess::Recovery && self.log_dirs.unsent.is_empty() {
             self.lifecycle.set_ready_to_unfence(now);
         }
@@ -175,75 +174,75 @@ impl Broker {
 
     fn assign_dir(&mut self, tp: TopicPartition, dir: usize) {
         self.log_dirs.unsent.insert(tp, dir);
-        self.polled = None;
+        self.last_poll = None;
     }
 
     /// Copies the next chunk of every moving log, if one is due.
     pub(super) fn copy_logs(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
-        if self.log_dirs.next_piece.is_none_or(|at| at > now) {
+        if self.log_dirs.next_chunk_at.is_none_or(|at| at > now) {
             return;
         }
-        let (limit, at_most) = (self.config.log_dirs_throttle, self.config.replica_fetch_max_bytes.max(1) as usize);
+        let (limit, max_bytes) = (self.config.log_dirs_throttle, self.config.replica_fetch_max_bytes.max(1) as usize);
         let moving: Vec<(TopicPartition, usize)> =
-            serving.disk.moves().map(|(tp, known)| (tp.clone(), known.to)).collect();
+            serving.disk.moves().map(|(tp, log_move)| (tp.clone(), log_move.to)).collect();
         let mut work = IoWork::default();
-        let mut waits = SimDuration::ZERO;
+        let mut backoff = SimDuration::ZERO;
         for (tp, to) in &moving {
-            if self.log_dirs.copied.exceeds(&limit, now) {
-                waits = self.config.replica_fetch_backoff;
+            if self.log_dirs.copy_rate.exceeds(&limit, now) {
+                backoff = self.config.replica_fetch_backoff;
                 break;
             }
             if !serving.disk.try_write(*to, 1) || serving.disk.is_offline(serving.disk.dir_of(tp)) {
                 continue;
             }
-            match serving.disk.copy_on(tp, at_most) {
+            match serving.disk.advance_move(tp, max_bytes) {
                 Some(size) => {
                     (work.read, work.written) = (work.read + size, work.written + size);
-                    self.log_dirs.copied.record(size, limit.windows, now);
+                    self.log_dirs.copy_rate.record(size, limit.windows, now);
                 }
                 // In ZooKeeper mode, the controller doesn't track directories.
-                None if self.zookeeper.is_some() => serving.disk.put_into(tp, *to),
+                None if self.zookeeper.is_some() => serving.disk.assign_dir(tp, *to),
                 // The future replica has caught up and stays caught up, so report its directory to the controller.
-                None if self.log_dirs.in_flight => waits = waits.max(PIECE),
+                None if self.log_dirs.is_in_flight => backoff = backoff.max(MIN_CHUNK_INTERVAL),
                 None => self.assign_dir(tp.clone(), *to),
             }
         }
-        let pause = serving.disk.cost(&work).max(waits).max(PIECE);
-        let has_asked = !self.log_dirs.unsent.is_empty();
-        let pause = if has_asked { pause.max(self.config.replica_fetch_backoff) } else { pause };
-        self.log_dirs.next_piece = (!moving.is_empty()).then(|| now + pause);
+        let pause = serving.disk.cost(&work).max(backoff).max(MIN_CHUNK_INTERVAL);
+        let has_unsent = !self.log_dirs.unsent.is_empty();
+        let pause = if has_unsent { pause.max(self.config.replica_fetch_backoff) } else { pause };
+        self.log_dirs.next_chunk_at = (!moving.is_empty()).then(|| now + pause);
     }
 
     /// Sends pending directory assignments to the controller, unless a request is already in flight.
-    pub(super) fn send_log_dirs(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(super) fn send_dir_assignments(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
         let dirs = &mut self.log_dirs;
         if let Some(epoch) = self.lifecycle.epoch()
-            && !dirs.in_flight
+            && !dirs.is_in_flight
             && !dirs.unsent.is_empty()
             && dirs.not_before <= now
         {
             let sent = std::mem::take(&mut dirs.unsent);
             let topic_id = |tp: &TopicPartition| self.metadata.topics().by_name(&tp.topic).map(|topic| topic.id);
-            let body = RequestKind::AssignReplicasToDirs(request(self.id, epoch, &sent, &dirs.ids, topic_id));
-            dirs.in_flight = true;
+            let body = RequestKind::AssignReplicasToDirs(assign_replicas_request(self.id, epoch, &sent, &dirs.ids, topic_id));
+            dirs.is_in_flight = true;
             dirs.channel.enqueue(sent, ApiKey::AssignReplicasToDirs, body, now);
         }
         let events = self.log_dirs.channel.poll(serving.leader, serving.ctx);
-        self.log_dirs_events(events, serving);
+        self.handle_log_dirs_events(events, serving);
     }
 
-    pub(super) fn log_dirs_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_log_dirs_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         let events = self.log_dirs.channel.handle(input, serving.ctx);
-        self.log_dirs_events(events, serving);
+        self.handle_log_dirs_events(events, serving);
     }
 
-    fn log_dirs_events(&mut self, events: Vec<ChannelEvent<Assigned>>, serving: &mut Serving<'_, '_>) {
+    fn handle_log_dirs_events(&mut self, events: Vec<ChannelEvent<DirAssignments>>, serving: &mut Serving<'_, '_>) {
         for event in events {
             let ChannelEvent::Answered(sent, response) = event else { continue };
             let ResponseKind::AssignReplicasToDirs(body) = &response.body else { continue };
-            self.log_dirs.in_flight = false;
+            self.log_dirs.is_in_flight = false;
             if ErrorCode(body.error_code) != ErrorCode::NONE {
                 // Retry all of the assignments after a backoff.
                 let unsent = &mut self.log_dirs.unsent;
@@ -253,27 +252,27 @@ impl Broker {
                 self.log_dirs.not_before = serving.ctx.after(self.config.replica_fetch_backoff);
                 continue;
             }
-            self.ask_to_be_unfenced(serving.ctx.now());
+            self.maybe_request_unfence(serving.ctx.now());
             for (tp, dir) in sent {
-                let arrived = serving.disk.moves().any(|(moving, known)| *moving == tp && known.to == dir);
+                let is_move_done = serving.disk.moves().any(|(moving, log_move)| *moving == tp && log_move.to == dir);
                 // Any records appended in the meantime are copied instantly.
-                if arrived {
-                    serving.disk.put_into(&tp, dir);
+                if is_move_done {
+                    serving.disk.assign_dir(&tp, dir);
                 }
             }
         }
     }
 }
 
-fn request(
+fn assign_replicas_request(
     broker: i32,
     epoch: i64,
-    assigned: &Assigned,
+    assignments: &DirAssignments,
     ids: &[Uuid],
     topic_id: impl Fn(&TopicPartition) -> Option<Uuid>,
 ) -> AssignReplicasToDirsRequest {
     let mut directories: SortedMap<usize, SortedMap<Uuid, Vec<PartitionData>>> = SortedMap::new();
-    for (tp, dir) in assigned {
+    for (tp, dir) in assignments {
         if let Some(topic) = topic_id(tp) {
             let partition = PartitionData::default().with_partition_index(tp.partition);
             directories.entry(*dir).or_default().entry(topic).or_default().push(partition);

@@ -8,12 +8,12 @@ use crate::wire::messages::ApiVersionsRequest;
 impl Broker {
     pub(super) fn api_versions(&self, pending: &Pending, request: &ApiVersionsRequest) -> Served {
         let features = self.metadata.features();
-        let mut answer = features.api_versions(self.server.apis(), pending.version, request, self.metadata_offset());
+        let mut response = features.api_versions(self.server.apis(), pending.version, request, self.metadata_offset());
         if self.zookeeper.is_some() {
-            answer.supported_features.clear();
-            answer.finalized_features.clear();
-            answer.finalized_features_epoch = answer.finalized_features_epoch.min(0);
+            response.supported_features.clear();
+            response.finalized_features.clear();
+            response.finalized_features_epoch = response.finalized_features_epoch.min(0);
         }
-        Served::Now(ResponseKind::ApiVersions(answer))
+        Served::Now(ResponseKind::ApiVersions(response))
     }
 }

@@ -47,14 +47,14 @@ impl AutoTopicCreation {
 
 impl Broker {
     /// Requests topics on behalf of a client, with the default partition count and replication factor.
-    pub(super) fn auto_create(
+    pub(super) fn auto_create_topics(
         &mut self,
         topics: Vec<Arc<str>>,
-        (pending, asked_by): (&Pending, &Request),
+        (pending, client_request): (&Pending, &Request),
         serving: &mut Serving<'_, '_>,
     ) {
-        let new: Vec<Arc<str>> = topics.into_iter().filter(|t| !self.auto_topics.in_flight.contains(t)).collect();
-        if new.is_empty() {
+        let new_topics: Vec<Arc<str>> = topics.into_iter().filter(|t| !self.auto_topics.in_flight.contains(t)).collect();
+        if new_topics.is_empty() {
             return;
         }
         let topic = |name: &Arc<str>| {
@@ -65,42 +65,42 @@ impl Broker {
         };
         let request = CreateTopicsRequest::default()
             .with_timeout_ms(self.config.request_timeout.as_millis() as i32)
-            .with_topics(new.iter().map(topic).collect());
+            .with_topics(new_topics.iter().map(topic).collect());
         let version = api_range(ApiKey::CreateTopics).expect("brokers support CreateTopics").max;
         let inner = Request {
             api: ApiKey::CreateTopics,
             version,
-            correlation_id: asked_by.correlation_id,
-            client_id: asked_by.client_id.clone(),
+            correlation_id: client_request.correlation_id,
+            client_id: client_request.client_id.clone(),
             body: RequestKind::CreateTopics(request),
         };
-        self.auto_topics.in_flight.extend(new.iter().cloned());
+        self.auto_topics.in_flight.extend(new_topics.iter().cloned());
         if self.zookeeper.is_some() {
             return self.create_in_zookeeper(inner.body);
         }
-        let sealed = envelope::seal(&inner, &self.server.caller(pending.conn));
-        self.auto_topics.channel.enqueue(new, ApiKey::Envelope, sealed, serving.ctx.now());
+        let envelope_request = envelope::seal(&inner, &self.server.caller(pending.conn));
+        self.auto_topics.channel.enqueue(new_topics, ApiKey::Envelope, envelope_request, serving.ctx.now());
     }
 
     /// Requests a coordinator's internal topic, which has its own settings.
     ///
     /// The controller rejects the topic if there are fewer brokers than its replication factor. Groups or transactions
     /// are then unavailable.
-    pub(super) fn create_coordinators_topic(&mut self, name: &'static str, serving: &mut Serving<'_, '_>) {
+    pub(super) fn create_coordinator_topic(&mut self, name: &'static str, serving: &mut Serving<'_, '_>) {
         let topic = match name {
             TRANSACTIONS_TOPIC => self.transactions_topic(),
             SHARE_STATE_TOPIC => self.share_state_topic(),
             _ => self.offsets_topic(),
         };
-        self.create_own_topic(name, topic, serving.ctx);
+        self.create_internal_topic(name, topic, serving.ctx);
     }
 
     /// Requests a topic that the broker itself needs.
-    pub(super) fn create_own_topic(&mut self, name: &str, topic: CreatableTopic, ctx: &Ctx<'_>) {
+    pub(super) fn create_internal_topic(&mut self, name: &str, topic: CreatableTopic, ctx: &Ctx<'_>) {
         if !self.auto_topics.in_flight.insert(name.into()) {
             return;
         }
-        self.polled = None;
+        self.last_poll = None;
         let request = CreateTopicsRequest::default()
             .with_timeout_ms(self.config.request_timeout.as_millis() as i32)
             .with_topics(vec![topic.with_name(TopicName(super::str_bytes(name)))]);
@@ -120,9 +120,9 @@ impl Broker {
     }
 
     /// Handles the result of creating topics in ZooKeeper.
-    pub(super) fn auto_created(&mut self, answer: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
-        tell_refusals(answer, serving);
-        let done: SortedSet<&str> = answer.topics.iter().map(|done| &**done.name).collect();
+    pub(super) fn handle_auto_create_response(&mut self, response: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
+        report_rejections(response, serving);
+        let done: SortedSet<&str> = response.topics.iter().map(|done| &**done.name).collect();
         self.auto_topics.in_flight.retain(|topic| !done.contains(&&**topic));
     }
 
@@ -133,7 +133,7 @@ impl Broker {
             ("cleanup.policy", "compact".to_owned()),
             ("segment.bytes", settings.segment_bytes.to_string()),
         ];
-        topic_with(settings.partitions, settings.replication_factor, configs)
+        internal_topic(settings.partitions, settings.replication_factor, configs)
     }
 
     fn transactions_topic(&self) -> CreatableTopic {
@@ -145,27 +145,27 @@ impl Broker {
             ("cleanup.policy", "compact".to_owned()),
             ("segment.bytes", settings.segment_bytes.to_string()),
         ];
-        topic_with(settings.partitions, settings.replication_factor, configs)
+        internal_topic(settings.partitions, settings.replication_factor, configs)
     }
 
-    pub(super) fn auto_topics_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_auto_topics_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         let events = self.auto_topics.channel.handle(input, serving.ctx);
-        self.auto_topics_events(events, serving);
+        self.handle_auto_topics_events(events, serving);
     }
 
     pub(super) fn send_auto_topics(&mut self, serving: &mut Serving<'_, '_>) {
         let events = self.auto_topics.channel.poll(serving.leader, serving.ctx);
-        self.auto_topics_events(events, serving);
+        self.handle_auto_topics_events(events, serving);
     }
 
     /// Clears the in-flight topics regardless of the outcome, so they can be requested again. Successful creations show
     /// up in the metadata log.
-    fn auto_topics_events(&mut self, events: Vec<ChannelEvent<Vec<Arc<str>>>>, serving: &mut Serving<'_, '_>) {
+    fn handle_auto_topics_events(&mut self, events: Vec<ChannelEvent<Vec<Arc<str>>>>, serving: &mut Serving<'_, '_>) {
         for event in events {
             if let ChannelEvent::Answered(_, response) = &event
-                && let ResponseKind::CreateTopics(answer) = &response.body
+                && let ResponseKind::CreateTopics(body) = &response.body
             {
-                tell_refusals(answer, serving);
+                report_rejections(body, serving);
             }
             let (ChannelEvent::Answered(topics, _) | ChannelEvent::TimedOut(topics)) = event;
             let topics: SortedSet<Arc<str>> = topics.into_iter().collect();
@@ -175,7 +175,7 @@ impl Broker {
 }
 
 /// Builds a coordinator's internal topic, without its name.
-pub(super) fn topic_with(
+pub(super) fn internal_topic(
     partitions: i32,
     replication_factor: i16,
     configs: impl IntoIterator<Item = (&'static str, String)>,
@@ -183,18 +183,18 @@ pub(super) fn topic_with(
     CreatableTopic::default()
         .with_num_partitions(partitions)
         .with_replication_factor(replication_factor)
-        .with_configs(configs.into_iter().map(config).collect())
+        .with_configs(configs.into_iter().map(topic_config).collect())
 }
 
-fn config((name, value): (&'static str, String)) -> CreatableTopicConfig {
+fn topic_config((name, value): (&'static str, String)) -> CreatableTopicConfig {
     CreatableTopicConfig::default()
         .with_name(StrBytes::from_static_str(name))
         .with_value(Some(StrBytes::from_string(value)))
 }
 
 /// Traces the topics that the controller failed to create. Losing a race with another broker isn't a failure.
-fn tell_refusals(answer: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
-    for topic in &answer.topics {
+fn report_rejections(response: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
+    for topic in &response.topics {
         let error = ErrorCode(topic.error_code);
         if error != ErrorCode::NONE && error != ErrorCode::TOPIC_ALREADY_EXISTS {
             serving.ctx.fact(Fact::TopicNotCreated {

@@ -6,7 +6,7 @@
 //! it would have returned don't count.
 
 use super::Broker;
-use super::rate::Flow;
+use super::rate::Rate;
 use crate::base::{ConnId, OrdMap, SimDuration, SimTime};
 use crate::cluster::Quota;
 use crate::machine::Ctx;
@@ -16,24 +16,24 @@ use crate::wire::quota::{CONSUMER_BYTE_RATE, PRODUCER_BYTE_RATE, QuotaEntity};
 
 /// Recent quota usage by client.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ClientFlows {
-    used: OrdMap<(&'static str, QuotaEntity), QuotaUsage>,
+pub(super) struct ClientQuotaUsage {
+    by_client: OrdMap<(&'static str, QuotaEntity), QuotaUsage>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct QuotaUsage {
-    flow: Flow,
+    flow: Rate,
     throttled_until: Option<SimTime>,
     /// When this usage stops counting.
     expires: SimTime,
 }
 
-impl ClientFlows {
+impl ClientQuotaUsage {
     /// Drops idle clients so that a stream of new client IDs can't exhaust memory.
     pub(super) fn expire(&mut self, now: SimTime) {
-        let expired = self.used.iter().filter(|(_, used)| used.expires < now).map(|(key, _)| key.clone());
+        let expired = self.by_client.iter().filter(|(_, usage)| usage.expires < now).map(|(key, _)| key.clone());
         for key in expired.collect::<Vec<_>>() {
-            self.used.remove(&key);
+            self.by_client.remove(&key);
         }
     }
 }
@@ -46,8 +46,8 @@ impl Broker {
     }
 
     /// Returns the largest fetch that the consumer's quota could ever allow, if it has a quota.
-    pub(super) fn most_to_fetch(&self, conn: ConnId) -> Option<usize> {
-        let seconds = self.config.quota_windows.shortest().as_millis() as f64 / 1_000.0;
+    pub(super) fn max_fetch_bytes_in_quota(&self, conn: ConnId) -> Option<usize> {
+        let seconds = self.config.quota_windows.min_period().as_millis() as f64 / 1_000.0;
         self.quota(CONSUMER_BYTE_RATE, conn).map(|quota| (quota.limit * seconds) as usize)
     }
 
@@ -66,18 +66,18 @@ impl Broker {
     pub(super) fn throttle(&mut self, quota: &Quota, bytes: usize, ctx: &mut Ctx<'_>) -> Option<SimDuration> {
         let (windows, now) = (self.config.quota_windows, ctx.now());
         let key = (quota.key, quota.shared_by.clone());
-        let mut used = self.client_flows.used.remove(&key).unwrap_or_default();
-        used.flow.record(bytes, windows, now);
-        let wait = used.flow.time_to_average(quota.limit, windows, now);
+        let mut usage = self.client_rates.by_client.remove(&key).unwrap_or_default();
+        usage.flow.record(bytes, windows, now);
+        let wait = usage.flow.throttle_time(quota.limit, windows, now);
         if let Some(wait) = wait {
             if quota.key == CONSUMER_BYTE_RATE {
-                used.flow.take_back(bytes);
+                usage.flow.unrecord(bytes);
             }
-            let before = used.throttled_until.replace(now + wait);
-            ctx.fact(quota.exceeded(wait, before.is_some_and(|until| now < until + windows.all())));
+            let previous_until = usage.throttled_until.replace(now + wait);
+            ctx.fact(quota.exceeded(wait, previous_until.is_some_and(|until| now < until + windows.all())));
         }
-        used.expires = now + wait.unwrap_or_default() + windows.all();
-        self.client_flows.used.insert(key, used);
+        usage.expires = now + wait.unwrap_or_default() + windows.all();
+        self.client_rates.by_client.insert(key, usage);
         wait
     }
 }

@@ -112,22 +112,22 @@ impl<'a> ConfigLayers<'a> {
 
     /// Layers the dynamic configs over the static config file.
     pub fn with_dynamic(metadata: &'a Controller, file: &'a ConfigMap) -> Self {
-        let own = metadata.configs().of(ResourceType::Broker, &metadata.settings.node_id.to_string());
-        Self { layers: [own, metadata.configs().of(ResourceType::Broker, ""), Some(file)] }
+        let per_broker = metadata.configs().of(ResourceType::Broker, &metadata.settings.node_id.to_string());
+        Self { layers: [per_broker, metadata.configs().of(ResourceType::Broker, ""), Some(file)] }
     }
 
     /// Returns a config's value, or `None` if it's unset and has no default. Panics if Kafka has no such config.
-    fn text(&self, name: &str) -> Option<&str> {
+    fn value(&self, name: &str) -> Option<&str> {
         let key = || {
             broker_config(name)
                 .or_else(|| config_defs::zookeeper_config(name))
                 .unwrap_or_else(|| panic!("unknown broker config {name}"))
         };
-        self.given(name).or_else(|| key().default)
+        self.explicit_value(name).or_else(|| key().default)
     }
 
     /// Returns a config's value if it was set explicitly.
-    pub(super) fn given(&self, name: &str) -> Option<&str> {
+    pub(super) fn explicit_value(&self, name: &str) -> Option<&str> {
         self.layers.iter().find_map(|layer| layer.and_then(|configs| configs.get(name))).map(|value| value.trim())
     }
 
@@ -143,19 +143,19 @@ impl<'a> ConfigLayers<'a> {
     }
 
     fn maybe_number<T: FromStr>(&self, name: &str) -> Option<T> {
-        nearest_number(self.text(name)?)
+        parse_clamped(self.value(name)?)
     }
 
     /// Returns the paths in `log.dirs`, falling back to `log.dir`.
     pub fn log_dirs(&self) -> Vec<Arc<str>> {
-        let paths = self.text("log.dirs").or_else(|| self.text("log.dir")).unwrap_or_default();
+        let paths = self.value("log.dirs").or_else(|| self.value("log.dir")).unwrap_or_default();
         config_defs::list_parts(paths).map(Arc::from).collect()
     }
 
     /// Returns the index of the log directory with the metadata log, or `None` if `metadata.log.dir` is a separate
     /// directory.
     pub fn metadata_dir(&self) -> Option<usize> {
-        let Some(path) = self.text("metadata.log.dir") else { return Some(0) };
+        let Some(path) = self.value("metadata.log.dir") else { return Some(0) };
         self.log_dirs().iter().position(|dir| **dir == *path)
     }
 
@@ -170,9 +170,12 @@ impl<'a> ConfigLayers<'a> {
     }
 
     /// Reads a boolean config.
-    pub fn truth(&self, name: &str) -> bool {
-        self.text(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    pub fn boolean(&self, name: &str) -> bool {
+        self.value(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
+
+    #[deprecated(note = "renamed to `boolean`")]
+    pub fn truth(&self, name: &str) -> bool { self.boolean(name) }
 }
 
 impl BrokerConfig {
@@ -181,9 +184,9 @@ impl BrokerConfig {
         let flush: i64 = layers.number("log.flush.scheduler.interval.ms");
         // A negative value disables the timeout (`Selector.NO_IDLE_TIMEOUT_MS`).
         let idle: i64 = layers.number("connections.max.idle.ms");
-        let selector = layers.text("replica.selector.class").unwrap_or_default();
+        let selector = layers.value("replica.selector.class").unwrap_or_default();
         Self {
-            auto_create_topics: layers.truth("auto.create.topics.enable"),
+            auto_create_topics: layers.boolean("auto.create.topics.enable"),
             num_partitions: layers.number("num.partitions"),
             default_replication_factor: layers.number("default.replication.factor"),
             session_timeout: layers.millis("broker.session.timeout.ms"),
@@ -205,8 +208,8 @@ impl BrokerConfig {
                 .ok()
                 .filter(|_| flush < i64::MAX)
                 .map(SimDuration::from_millis),
-            leader_throttle: throttle(layers, "leader.replication.throttled.rate"),
-            follower_throttle: throttle(layers, "follower.replication.throttled.rate"),
+            leader_throttle: replication_throttle(layers, "leader.replication.throttled.rate"),
+            follower_throttle: replication_throttle(layers, "follower.replication.throttled.rate"),
             log_dirs_throttle: RateLimit {
                 bytes_per_second: layers.maybe_number("replica.alter.log.dirs.io.max.bytes.per.second"),
                 windows: layers.windows("alter.log.dirs.replication.quota"),
@@ -219,13 +222,13 @@ impl BrokerConfig {
             rack_aware_replica_selector: selector.ends_with("RackAwareReplicaSelector"),
             initial_registration_timeout: layers.millis("initial.broker.registration.timeout.ms"),
             cleaner: CleanerConfig::new(layers),
-            group: GroupConfig::new(|name| layers.text(name)),
+            group: GroupConfig::new(|name| layers.value(name)),
             group_append_linger: layers.millis("group.coordinator.append.linger.ms"),
             offsets_topic: OffsetsTopicConfig {
                 partitions: layers.number("offsets.topic.num.partitions"),
                 replication_factor: layers.number("offsets.topic.replication.factor"),
                 segment_bytes: layers.number("offsets.topic.segment.bytes"),
-                compression: codec(layers.number(OFFSETS_CODEC)).expect("the codec was validated"),
+                compression: codec_for_id(layers.number(OFFSETS_CODEC)).expect("the codec was validated"),
             },
             transactions: TransactionConfig::new(layers),
         }
@@ -235,12 +238,12 @@ impl BrokerConfig {
 /// Parses a number that passed Kafka's validation, clamping the nonsensical values that Kafka allows.
 ///
 /// A negative time or size becomes zero, and a replication factor that overflows 16 bits becomes `i16::MAX`.
-fn nearest_number<T: FromStr>(text: &str) -> Option<T> {
-    let nearest = || if text.parse::<i64>().ok()? < 0 { "0".parse().ok() } else { i16::MAX.to_string().parse().ok() };
-    text.parse().ok().or_else(nearest)
+fn parse_clamped<T: FromStr>(text: &str) -> Option<T> {
+    let clamped = || if text.parse::<i64>().ok()? < 0 { "0".parse().ok() } else { i16::MAX.to_string().parse().ok() };
+    text.parse().ok().or_else(clamped)
 }
 
-fn throttle(layers: &ConfigLayers<'_>, name: &str) -> RateLimit {
+fn replication_throttle(layers: &ConfigLayers<'_>, name: &str) -> RateLimit {
     RateLimit { bytes_per_second: layers.maybe_number(name), windows: layers.windows("replication.quota") }
 }
 
@@ -277,14 +280,14 @@ pub struct RecordRules {
 impl TopicConfig {
     /// Reads a topic's configs from the metadata.
     pub fn new(metadata: &Controller, topic: &str) -> Self {
-        let nothing = ConfigMap::new();
-        let set = metadata.configs().of(ResourceType::Topic, topic).unwrap_or(&nothing);
+        let empty = ConfigMap::new();
+        let overrides = metadata.configs().of(ResourceType::Topic, topic).unwrap_or(&empty);
         let text = |name: &str| {
             let key = config_defs::topic_config(name).expect("the name is a Kafka topic config");
-            metadata.effective_topic_config(key, set).value
+            metadata.effective_topic_config(key, overrides).value
         };
         fn number<T: FromStr>(value: Option<Arc<str>>) -> T {
-            let parsed = value.as_ref().and_then(|value| nearest_number(value.trim()));
+            let parsed = value.as_ref().and_then(|value| parse_clamped(value.trim()));
             parsed.unwrap_or_else(|| panic!("{value:?} should have been validated"))
         }
         let throttled = |name: &str| {
@@ -353,7 +356,7 @@ pub fn check_broker_config(name: &str, value: &str) -> Result<(), String> {
     if name.ends_with(".sasl.jaas.config") {
         Jaas::parse(value)?;
     }
-    match value.trim().parse().ok().filter(|id| name == OFFSETS_CODEC && codec(*id).is_none()) {
+    match value.trim().parse().ok().filter(|id| name == OFFSETS_CODEC && codec_for_id(*id).is_none()) {
         Some(id) => Err(format!("Unknown compression type id: {id}")),
         None => Ok(()),
     }
@@ -363,7 +366,7 @@ pub fn check_broker_config(name: &str, value: &str) -> Result<(), String> {
 const OFFSETS_CODEC: &str = "offsets.topic.compression.codec";
 
 /// Returns the codec with this ID (`CompressionType.forId`).
-fn codec(id: i32) -> Option<Compression> {
+fn codec_for_id(id: i32) -> Option<Compression> {
     i16::try_from(id).ok().filter(|id| (0..=4).contains(id)).and_then(Compression::of_attributes)
 }
 

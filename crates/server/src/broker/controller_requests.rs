@@ -4,7 +4,7 @@
 //! LeaderAndIsr makes it a leader or follower, and StopReplica removes replicas. All three go through `publish`, just
 //! like the metadata log.
 
-use super::publish::Delta;
+use super::publish::MetadataDelta;
 use super::{Broker, Serving};
 use crate::base::TopicPartition;
 use crate::cluster::{LeaderRecoveryState, PartitionRegistration, ResourceType};
@@ -28,35 +28,35 @@ impl Broker {
     /// Returns the topics for which the request assigns new replicas to this broker.
     pub fn topics_of_new_replicas(&self, request: &ControlBody) -> Vec<Arc<str>> {
         let ControlBody::LeaderAndIsr(request) = request else { return Vec::new() };
-        let new = |topic: &LeaderAndIsrTopic| {
+        let with_new_replicas = |topic: &LeaderAndIsrTopic| {
             let name: Arc<str> = (*topic.topic_name).into();
-            let lacks = |it: &LeaderAndIsrPartition| {
-                let known = self.partitions.get(&TopicPartition::new(name.clone(), it.partition_index));
+            let is_missing = |state: &LeaderAndIsrPartition| {
+                let known = self.partitions.get(&TopicPartition::new(name.clone(), state.partition_index));
                 known.is_none_or(|known| known.topic_id != topic.topic_id)
             };
-            topic.partition_states.iter().any(lacks).then_some(name)
+            topic.partition_states.iter().any(is_missing).then_some(name)
         };
-        request.topic_states.iter().filter_map(new).collect()
+        request.topic_states.iter().filter_map(with_new_replicas).collect()
     }
 
     /// Handles a controller request. Returns `None` for any other message.
     pub fn serve_controller(&mut self, request: &ControlBody, serving: &mut Serving<'_, '_>) -> Option<ControlBody> {
-        self.polled = None;
+        self.last_poll = None;
         Some(match request {
             ControlBody::LeaderAndIsr(request) => {
                 let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
-                let topics = if error_code == 0 { self.leader_and_isr(request, serving) } else { Vec::new() };
+                let topics = if error_code == 0 { self.handle_leader_and_isr(request, serving) } else { Vec::new() };
                 ControlBody::LeaderAndIsrResponse(LeaderAndIsrResponse { error_code, topics })
             }
             ControlBody::StopReplica(request) => {
                 let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
-                let partition_errors = if error_code == 0 { self.stop_replicas(request, serving) } else { Vec::new() };
+                let partition_errors = if error_code == 0 { self.handle_stop_replica(request, serving) } else { Vec::new() };
                 ControlBody::StopReplicaResponse(StopReplicaResponse { error_code, partition_errors })
             }
             ControlBody::UpdateMetadata(request) => {
                 let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
                 if error_code == 0 {
-                    self.update_metadata(request, serving);
+                    self.handle_update_metadata(request, serving);
                 }
                 ControlBody::UpdateMetadataResponse(UpdateMetadataResponse { error_code })
             }
@@ -67,7 +67,7 @@ impl Broker {
     /// Rejects requests that target an earlier incarnation of this broker or come from a stale controller.
     fn check_epochs(&mut self, controller_epoch: i32, broker_epoch: i64) -> ErrorCode {
         let Some(mode) = &mut self.zookeeper else { return ErrorCode::UNSUPPORTED_VERSION };
-        if self.lifecycle.epoch().is_some_and(|own| broker_epoch < own) {
+        if self.lifecycle.epoch().is_some_and(|current| broker_epoch < current) {
             return ErrorCode::STALE_BROKER_EPOCH;
         }
         if controller_epoch < mode.controller_epoch {
@@ -77,25 +77,25 @@ impl Broker {
         ErrorCode::NONE
     }
 
-    fn leader_and_isr(&mut self, request: &LeaderAndIsrRequest, serving: &mut Serving<'_, '_>) -> Vec<TopicErrors> {
+    fn handle_leader_and_isr(&mut self, request: &LeaderAndIsrRequest, serving: &mut Serving<'_, '_>) -> Vec<TopicErrors> {
         let mut topics = Vec::new();
         for topic in &request.topic_states {
             let name: Arc<str> = (*topic.topic_name).into();
-            let take = |state: &LeaderAndIsrPartition| {
+            let apply = |state: &LeaderAndIsrPartition| {
                 let tp = TopicPartition::new(name.clone(), state.partition_index);
-                let error = self.lead_or_follow(&tp, topic.topic_id, state, serving);
+                let error = self.become_leader_or_follower(&tp, topic.topic_id, state, serving);
                 PartitionError { partition_index: state.partition_index, error_code: error.0 }
             };
             topics.push(TopicErrors {
                 topic_id: topic.topic_id,
-                partition_errors: topic.partition_states.iter().map(take).collect(),
+                partition_errors: topic.partition_states.iter().map(apply).collect(),
             });
         }
-        self.look_for_dirt(serving);
+        self.wake_cleaner_if_needed(serving);
         topics
     }
 
-    fn lead_or_follow(
+    fn become_leader_or_follower(
         &mut self,
         tp: &TopicPartition,
         topic_id: Uuid,
@@ -121,7 +121,7 @@ impl Broker {
         if self.partitions.get(tp).is_some() { ErrorCode::NONE } else { ErrorCode::KAFKA_STORAGE_ERROR }
     }
 
-    fn stop_replicas(&mut self, request: &StopReplicaRequest, serving: &mut Serving<'_, '_>) -> Vec<StopReplicaError> {
+    fn handle_stop_replica(&mut self, request: &StopReplicaRequest, serving: &mut Serving<'_, '_>) -> Vec<StopReplicaError> {
         let mut errors = Vec::new();
         for topic in &request.topic_states {
             for state in &topic.partition_states {
@@ -155,16 +155,16 @@ impl Broker {
         ErrorCode::NONE
     }
 
-    fn update_metadata(&mut self, request: &UpdateMetadataRequest, serving: &mut Serving<'_, '_>) {
-        let mut delta = Delta::default();
+    fn handle_update_metadata(&mut self, request: &UpdateMetadataRequest, serving: &mut Serving<'_, '_>) {
+        let mut delta = MetadataDelta::default();
         let is_live = |id: &i32| request.live_brokers.iter().any(|live| live.id == *id);
-        let gone = self.metadata.brokers().iter().map(|broker| broker.id).filter(|id| !is_live(id));
+        let removed = self.metadata.brokers().iter().map(|broker| broker.id).filter(|id| !is_live(id));
         let unregister = |broker_id| UnregisterBrokerRecord { broker_id, broker_epoch: UNKNOWN_BROKER_EPOCH }.into();
         let brokers: Vec<MetadataRecord> =
-            gone.map(unregister).chain(request.live_brokers.iter().map(registration)).collect();
-        brokers.iter().for_each(|record| self.take_in(record, self.metadata_offset, &mut delta));
+            removed.map(unregister).chain(request.live_brokers.iter().map(registration_record)).collect();
+        brokers.iter().for_each(|record| self.replay_metadata_record(record, self.metadata_offset, &mut delta));
         for topic in &request.topic_states {
-            self.topic_records(topic).iter().for_each(|record| self.take_in(record, self.metadata_offset, &mut delta));
+            self.topic_records(topic).iter().for_each(|record| self.replay_metadata_record(record, self.metadata_offset, &mut delta));
         }
         // There's no metadata log offset to version the metadata, so count updates instead.
         self.metadata_offset += 1;
@@ -182,10 +182,10 @@ impl Broker {
         if let Some(topic_id) = known.filter(|known| is_deleted || *known != topic_id) {
             records.push(RemoveTopicRecord { topic_id }.into());
             // Configs arrive separately from ZooKeeper, and may already belong to a recreated topic with this name.
-            let set = self.metadata.configs().of(ResourceType::Topic, name).cloned().unwrap_or_default();
-            let mut without = self.metadata.clone();
-            without.replace_configs_of(ResourceType::Topic, name, &Default::default());
-            records.extend(without.records_for_configs(ResourceType::Topic, name, &set));
+            let configs = self.metadata.configs().of(ResourceType::Topic, name).cloned().unwrap_or_default();
+            let mut cleared = self.metadata.clone();
+            cleared.replace_configs_of(ResourceType::Topic, name, &Default::default());
+            records.extend(cleared.records_for_configs(ResourceType::Topic, name, &configs));
         }
         if is_deleted {
             return records;
@@ -209,12 +209,12 @@ impl Broker {
     }
 }
 
-fn registration(broker: &LiveBroker) -> MetadataRecord {
-    let endpoint = |it: &LiveEndpoint| BrokerEndpoint {
-        name: it.listener.clone(),
-        host: it.host.clone(),
-        port: it.port as u16,
-        security_protocol: it.security_protocol,
+fn registration_record(broker: &LiveBroker) -> MetadataRecord {
+    let endpoint = |live: &LiveEndpoint| BrokerEndpoint {
+        name: live.listener.clone(),
+        host: live.host.clone(),
+        port: live.port as u16,
+        security_protocol: live.security_protocol,
     };
     RegisterBrokerRecord {
         broker_id: broker.id,

@@ -5,7 +5,7 @@
 
 use super::logging::log_location;
 use super::metadata::is_internal;
-use super::purgatory::{Parked, Waiting};
+use super::purgatory::{Parked, DelayedOperation};
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{SimDuration, SortedMap, TopicPartition};
 use crate::cluster::Resource;
@@ -34,30 +34,30 @@ pub(super) struct DelayedDelete {
 }
 
 impl DelayedDelete {
-    pub(super) fn waiting(&self) -> impl Iterator<Item = &TopicPartition> {
+    pub(super) fn pending_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
         self.waiting.iter().map(|(tp, _)| tp)
     }
 
-    pub(super) fn is_settled(&self) -> bool {
+    pub(super) fn is_complete(&self) -> bool {
         self.waiting.is_empty()
     }
 
     /// Builds the response. Partitions that are still pending time out.
-    pub(super) fn answer(&self) -> ResponseKind {
+    pub(super) fn to_response(&self) -> ResponseKind {
         let mut topics: SortedMap<Arc<str>, Vec<DeleteRecordsPartitionResult>> = SortedMap::new();
         for (tp, result) in &self.results {
-            let is_late = self.waiting().any(|waiting| waiting == tp);
-            let error = if is_late { ErrorCode::REQUEST_TIMED_OUT } else { result.err().unwrap_or(ErrorCode::NONE) };
-            let answer = DeleteRecordsPartitionResult::default()
+            let is_pending = self.pending_partitions().any(|waiting| waiting == tp);
+            let error = if is_pending { ErrorCode::REQUEST_TIMED_OUT } else { result.err().unwrap_or(ErrorCode::NONE) };
+            let partition_result = DeleteRecordsPartitionResult::default()
                 .with_partition_index(tp.partition)
                 .with_low_watermark(result.unwrap_or(NO_WATERMARK))
                 .with_error_code(error.0);
-            topics.entry(tp.topic.clone()).or_default().push(answer);
+            topics.entry(tp.topic.clone()).or_default().push(partition_result);
         }
-        let topic = |(name, partitions): (Arc<str>, _)| {
+        let topic_result = |(name, partitions): (Arc<str>, _)| {
             DeleteRecordsTopicResult::default().with_name(TopicName(str_bytes(&name))).with_partitions(partitions)
         };
-        let topics = topics.into_iter().map(topic).collect();
+        let topics = topics.into_iter().map(topic_result).collect();
         ResponseKind::DeleteRecords(DeleteRecordsResponse::default().with_topics(topics))
     }
 }
@@ -70,27 +70,27 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let partitions = request.topics.iter().flat_map(|topic| {
-            let of = |index| TopicPartition::new(&**topic.name, index);
-            topic.partitions.iter().map(move |asked| (of(asked.partition_index), asked.offset))
+            let topic_partition = |index| TopicPartition::new(&**topic.name, index);
+            topic.partitions.iter().map(move |partition| (topic_partition(partition.partition_index), partition.offset))
         });
         // If a partition is listed twice, the last entry wins.
         let partitions: SortedMap<TopicPartition, i64> = partitions.collect();
         let mut delete = DelayedDelete::default();
         for (tp, offset) in partitions {
-            let may = self.authorize(pending.conn, AclOperation::Delete, Resource::Topic(&tp.topic));
-            let result = may.and_then(|()| self.delete_records_before(&tp, offset, serving));
+            let authorized = self.authorize(pending.conn, AclOperation::Delete, Resource::Topic(&tp.topic));
+            let result = authorized.and_then(|()| self.delete_records_before(&tp, offset, serving));
             match result {
-                Ok(required) => delete.waiting.push((tp.clone(), required)),
+                Ok(required_offset) => delete.waiting.push((tp.clone(), required_offset)),
                 Err(error) => serving.ctx.fact(Fact::Refused { partition: tp.clone(), error }),
             }
             delete.results.insert(tp, result);
         }
-        self.settle_delete(&mut delete, serving);
-        let served = if delete.is_settled() {
-            Served::Now(delete.answer())
+        self.update_delayed_delete(&mut delete, serving);
+        let served = if delete.is_complete() {
+            Served::Now(delete.to_response())
         } else {
             let deadline = serving.ctx.after(SimDuration::from_millis(request.timeout_ms.max(0) as u64));
-            let request = Waiting::Delete(Box::new(delete));
+            let request = DelayedOperation::Delete(Box::new(delete));
             self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
             Served::Parked
         };
@@ -105,7 +105,7 @@ impl Broker {
         offset: i64,
         serving: &mut Serving<'_, '_>,
     ) -> Result<i64, ErrorCode> {
-        if !self.is_known(tp) {
+        if !self.partition_exists(tp) {
             return Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
         }
         if is_internal(&tp.topic) {
@@ -121,50 +121,50 @@ impl Broker {
         offset: i64,
         serving: &mut Serving<'_, '_>,
     ) -> Result<i64, ErrorCode> {
-        let partition = self.led_partition(tp)?;
+        let partition = self.leader_partition(tp)?;
         if !partition.config.log.deletes {
             return Err(ErrorCode::POLICY_VIOLATION);
         }
         let log = serving.disk.get_mut(partition.log).expect("a leader has a log");
-        let required = if offset == HIGH_WATERMARK { log.high_watermark() } else { offset };
+        let required_offset = if offset == HIGH_WATERMARK { log.high_watermark() } else { offset };
         let from = log.log_start_offset();
-        if required < 0 || !log.advance_log_start(required) {
+        if required_offset < 0 || !log.advance_log_start(required_offset) {
             return Err(ErrorCode::OFFSET_OUT_OF_RANGE);
         }
-        if required > from {
-            self.log_start_moved(tp);
+        if required_offset > from {
+            self.propagate_log_start_offset(tp);
             log!(
                 serving.ctx,
                 Info,
-                UNIFIED_LOG.about(&log_location(tp, serving.disk)),
+                UNIFIED_LOG.with_subject(&log_location(tp, serving.disk)),
                 "Incremented log start offset to {} due to client delete records request",
-                required
+                required_offset
             );
             let cause = LogStartMove::DeleteRecords;
-            serving.ctx.fact(Fact::LogStartMoved { partition: tp.clone(), from, to: required, cause });
+            serving.ctx.fact(Fact::LogStartMoved { partition: tp.clone(), from, to: required_offset, cause });
         }
-        Ok(required)
+        Ok(required_offset)
     }
 
     /// Records the partitions' current results and removes those that are no longer pending.
-    pub(super) fn settle_delete(&self, delete: &mut DelayedDelete, serving: &Serving<'_, '_>) {
+    pub(super) fn update_delayed_delete(&self, delete: &mut DelayedDelete, serving: &Serving<'_, '_>) {
         let results = &mut delete.results;
-        delete.waiting.retain(|(tp, required)| {
+        delete.waiting.retain(|(tp, required_offset)| {
             let low_watermark = self.low_watermark(tp, serving);
-            let waits = low_watermark.is_ok_and(|offset| offset < *required);
+            let is_pending = low_watermark.is_ok_and(|offset| offset < *required_offset);
             results.insert(tp.clone(), low_watermark);
-            waits
+            is_pending
         });
     }
 
     /// Returns the smallest log start offset among the replicas on unfenced brokers (`lowWatermarkIfLeader`).
     fn low_watermark(&self, tp: &TopicPartition, serving: &Serving<'_, '_>) -> Result<i64, ErrorCode> {
-        let partition = self.led_partition(tp)?;
+        let partition = self.leader_partition(tp)?;
         let log = serving.disk.get(partition.log).expect("a leader has a log");
         let brokers = self.metadata.brokers();
         let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let followers = partition.leader().into_iter().flat_map(|leader| leader.followers.iter());
-        let starts = followers.filter(|(id, _)| is_alive(id)).map(|(_, follower)| follower.log_start_offset);
-        Ok(starts.fold(log.log_start_offset(), i64::min))
+        let start_offsets = followers.filter(|(id, _)| is_alive(id)).map(|(_, follower)| follower.log_start_offset);
+        Ok(start_offsets.fold(log.log_start_offset(), i64::min))
     }
 }

@@ -11,7 +11,7 @@ use crate::wire::messages::{DescribeConfigsRequest, ListConfigResourcesRequest, 
 use crate::wire::{ErrorCode, ResponseKind};
 
 /// The resource types that ListConfigResources returns by default, in order.
-const LISTED: [ResourceType; 5] = [
+const DEFAULT_RESOURCE_TYPES: [ResourceType; 5] = [
     ResourceType::Group,
     ResourceType::ClientMetrics,
     ResourceType::BrokerLogger,
@@ -21,51 +21,51 @@ const LISTED: [ResourceType; 5] = [
 
 impl Broker {
     pub(super) fn describe_configs(&self, pending: &Pending, request: &DescribeConfigsRequest) -> ResponseKind {
-        let allowed = |asked: &DescribeConfigsResource| {
-            let resource = match ResourceType::from_value(asked.resource_type) {
-                Some(ResourceType::Topic) => Resource::Topic(&asked.resource_name),
-                Some(ResourceType::Group) => Resource::Group(&asked.resource_name),
+        let authorize = |requested: &DescribeConfigsResource| {
+            let resource = match ResourceType::from_value(requested.resource_type) {
+                Some(ResourceType::Topic) => Resource::Topic(&requested.resource_name),
+                Some(ResourceType::Group) => Resource::Group(&requested.resource_name),
                 _ => Resource::Cluster,
             };
             self.authorize(pending.conn, AclOperation::DescribeConfigs, resource)
         };
-        let (seen, hidden) = request.resources.iter().cloned().partition(|asked| allowed(asked).is_ok());
-        let mut answer = self.metadata.describe_configs(&request.clone().with_resources(seen));
-        let hidden: Vec<DescribeConfigsResource> = hidden;
-        answer.results.extend(hidden.iter().map(|asked| {
-            let error = allowed(asked).err().unwrap_or(ErrorCode::NONE);
+        let (authorized, unauthorized) = request.resources.iter().cloned().partition(|requested| authorize(requested).is_ok());
+        let mut response = self.metadata.describe_configs(&request.clone().with_resources(authorized));
+        let unauthorized: Vec<DescribeConfigsResource> = unauthorized;
+        response.results.extend(unauthorized.iter().map(|requested| {
+            let error = authorize(requested).err().unwrap_or(ErrorCode::NONE);
             DescribeConfigsResult::default()
                 .with_error_code(error.0)
                 .with_error_message(Some(str_bytes(error.message())))
-                .with_resource_type(asked.resource_type)
-                .with_resource_name(asked.resource_name.clone())
+                .with_resource_type(requested.resource_type)
+                .with_resource_name(requested.resource_name.clone())
         }));
-        ResponseKind::DescribeConfigs(answer)
+        ResponseKind::DescribeConfigs(response)
     }
 
     pub(super) fn list_config_resources(&self, pending: &Pending, request: &ListConfigResourcesRequest) -> Served {
         // Before KIP-1142, this API only listed client metrics subscriptions.
-        let supported = if pending.version == 0 { &[ResourceType::ClientMetrics][..] } else { &LISTED };
+        let supported = if pending.version == 0 { &[ResourceType::ClientMetrics][..] } else { &DEFAULT_RESOURCE_TYPES };
         let is_supported = |kind: &i8| supported.iter().any(|supported| *supported as i8 == *kind);
         if !request.resource_types.iter().all(is_supported) {
-            let refused = ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0);
-            return Served::Now(ResponseKind::ListConfigResources(refused));
+            let error_response = ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0);
+            return Served::Now(ResponseKind::ListConfigResources(error_response));
         }
-        let asked =
+        let is_requested =
             |kind: &ResourceType| request.resource_types.is_empty() || request.resource_types.contains(&(*kind as i8));
-        let resources = supported.iter().copied().filter(asked).flat_map(|kind| {
+        let resources = supported.iter().copied().filter(is_requested).flat_map(|kind| {
             let entry = move |name: String| {
                 ConfigResource::default().with_resource_name(str_bytes(&name)).with_resource_type(kind as i8)
             };
-            self.resources(kind).into_iter().map(entry)
+            self.resource_names(kind).into_iter().map(entry)
         });
-        let answer = ListConfigResourcesResponse::default().with_config_resources(resources.collect());
-        Served::Now(ResponseKind::ListConfigResources(answer))
+        let response = ListConfigResourcesResponse::default().with_config_resources(resources.collect());
+        Served::Now(ResponseKind::ListConfigResources(response))
     }
 
     /// Returns the names of all resources of a type. Groups and client metrics subscriptions are only listed if they
     /// have configs.
-    fn resources(&self, kind: ResourceType) -> Vec<String> {
+    fn resource_names(&self, kind: ResourceType) -> Vec<String> {
         match kind {
             ResourceType::Topic => self.metadata.topics().iter_by_name().map(|topic| topic.name.to_string()).collect(),
             ResourceType::Broker | ResourceType::BrokerLogger => {
@@ -73,8 +73,8 @@ impl Broker {
                 brokers.map(|broker| broker.id.to_string()).collect()
             }
             ResourceType::ClientMetrics | ResourceType::Group => {
-                let set = self.metadata.configs().iter().filter(|((of, _), _)| *of == kind);
-                set.map(|((_, name), _)| name.to_string()).collect()
+                let configured = self.metadata.configs().iter().filter(|((resource_type, _), _)| *resource_type == kind);
+                configured.map(|((_, name), _)| name.to_string()).collect()
             }
         }
     }

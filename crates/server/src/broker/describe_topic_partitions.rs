@@ -1,7 +1,7 @@
 //! Handles DescribeTopicPartitions, a paginated topic description that includes eligible leader replicas (KIP-966).
 
 use super::metadata::is_internal;
-use super::switched_off::TOPIC_OPERATIONS;
+use super::disabled_features::TOPIC_OPERATIONS;
 use super::{Broker, Served, str_bytes};
 use crate::base::SortedSet;
 use crate::cluster::{PartitionRegistration, Resource, TopicInfo};
@@ -31,50 +31,50 @@ impl Broker {
         };
         let mut first_index = 0;
         if let Some(cursor) = &request.cursor {
-            let from: &str = &cursor.topic_name;
-            names.retain(|name| &**name >= from);
-            if names.first().is_some_and(|name| &**name == from) {
+            let cursor_topic: &str = &cursor.topic_name;
+            names.retain(|name| &**name >= cursor_topic);
+            if names.first().is_some_and(|name| &**name == cursor_topic) {
                 first_index = cursor.partition_index;
             }
         }
-        let may_see = |name: &Arc<str>| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(name));
-        let hidden: Vec<Arc<str>> = names.iter().filter(|name| !may_see(name)).cloned().collect();
-        names.retain(|name| !hidden.contains(name));
-        let mut room = request.response_partition_limit.clamp(1, MAX_PARTITIONS);
-        let mut answer = DescribeTopicPartitionsResponse::default().with_next_cursor(None);
+        let is_authorized = |name: &Arc<str>| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(name));
+        let unauthorized: Vec<Arc<str>> = names.iter().filter(|name| !is_authorized(name)).cloned().collect();
+        names.retain(|name| !unauthorized.contains(name));
+        let mut remaining = request.response_partition_limit.clamp(1, MAX_PARTITIONS);
+        let mut response = DescribeTopicPartitionsResponse::default().with_next_cursor(None);
         if !fetch_all {
-            answer.topics.extend(hidden.iter().map(|name| refused(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED)));
+            response.topics.extend(unauthorized.iter().map(|name| topic_error_response(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED)));
         }
         for name in names {
             let first = std::mem::take(&mut first_index);
             let Some(topic) = topics.by_name(&name) else {
-                answer.topics.push(unknown(&name));
+                response.topics.push(unknown_topic_response(&name));
                 continue;
             };
             let cursor = |index: i32| {
                 Cursor::default().with_topic_name(TopicName(str_bytes(&topic.name))).with_partition_index(index)
             };
-            if room == 0 {
-                answer.next_cursor = Some(cursor(first));
+            if remaining == 0 {
+                response.next_cursor = Some(cursor(first));
                 break;
             }
-            let listed: Vec<_> = topic.partitions.range(first..).take(room as usize).collect();
-            let next = listed.last().map_or(first, |(index, _)| *index + 1);
-            room -= listed.len() as i32;
-            answer.topics.push(self.described(pending, topic, &listed));
+            let partitions: Vec<_> = topic.partitions.range(first..).take(remaining as usize).collect();
+            let next = partitions.last().map_or(first, |(index, _)| *index + 1);
+            remaining -= partitions.len() as i32;
+            response.topics.push(self.describe_topic_page(pending, topic, &partitions));
             if topic.partitions.range(next..).next().is_some() {
-                answer.next_cursor = Some(cursor(next));
+                response.next_cursor = Some(cursor(next));
                 break;
             }
         }
-        Served::Now(ResponseKind::DescribeTopicPartitions(answer))
+        Served::Now(ResponseKind::DescribeTopicPartitions(response))
     }
 
-    fn described(
+    fn describe_topic_page(
         &self,
         pending: &Pending,
         topic: &TopicInfo,
-        listed: &[(&i32, &Arc<PartitionRegistration>)],
+        partitions: &[(&i32, &Arc<PartitionRegistration>)],
     ) -> DescribeTopicPartitionsResponseTopic {
         DescribeTopicPartitionsResponseTopic::default()
             .with_name(Some(TopicName(str_bytes(&topic.name))))
@@ -86,11 +86,11 @@ impl Broker {
                 Resource::Topic(&topic.name),
             ))
             .with_partitions(
-                listed.iter().map(|(index, partition)| self.described_partition(**index, partition)).collect(),
+                partitions.iter().map(|(index, partition)| self.describe_page_partition(**index, partition)).collect(),
             )
     }
 
-    fn described_partition(
+    fn describe_page_partition(
         &self,
         index: i32,
         partition: &PartitionRegistration,
@@ -114,14 +114,14 @@ impl Broker {
     }
 }
 
-fn unknown(name: &str) -> DescribeTopicPartitionsResponseTopic {
+fn unknown_topic_response(name: &str) -> DescribeTopicPartitionsResponseTopic {
     let error = match crate::cluster::check_topic_name(name) {
         Ok(()) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
         Err(_) => ErrorCode::INVALID_TOPIC_EXCEPTION,
     };
-    refused(name, error).with_topic_authorized_operations(TOPIC_OPERATIONS)
+    topic_error_response(name, error).with_topic_authorized_operations(TOPIC_OPERATIONS)
 }
 
-fn refused(name: &str, error: ErrorCode) -> DescribeTopicPartitionsResponseTopic {
+fn topic_error_response(name: &str, error: ErrorCode) -> DescribeTopicPartitionsResponseTopic {
     DescribeTopicPartitionsResponseTopic::default().with_error_code(error.0).with_name(Some(TopicName(str_bytes(name))))
 }

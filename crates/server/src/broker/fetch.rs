@@ -7,7 +7,7 @@
 use super::fetch_session::{FetchContext, FetchOrder, OrderedPartition, SessionUse};
 use super::partition::Partitions;
 use super::produce::is_wrong_leader;
-use super::purgatory::{Parked, RECORDS, Waiting};
+use super::purgatory::{Parked, NEW_RECORDS, DelayedOperation};
 use super::{Broker, Partition, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, TopicPartition};
 use crate::cluster::Resource;
@@ -71,7 +71,7 @@ pub(super) enum Fetcher {
 pub(super) struct Fetch {
     pub(super) session: SessionUse,
     /// `None` if the fetch's partitions match its session's, so the session watches them while the fetch waits.
-    pub(super) wanted: Option<FetchOrder>,
+    pub(super) partitions: Option<FetchOrder>,
     version: i16,
     conn: ConnId,
     fetcher: Fetcher,
@@ -86,7 +86,7 @@ enum FetchLookup<'d> {
     /// The follower's log diverges from the leader's. Contains the end of the epoch in the leader's log.
     Diverging(EpochEnd),
     /// Another replica is closer to the consumer.
-    Nearer(i32, &'d Log),
+    PreferredReplica(i32, &'d Log),
 }
 
 impl RequestedPartition {
@@ -105,7 +105,7 @@ impl RequestedPartition {
 #[cfg(test)]
 impl RequestedPartition {
     /// Requests a partition by name, from offset 0.
-    pub(super) fn named(tp: TopicPartition) -> Arc<Self> {
+    pub(super) fn by_name(tp: TopicPartition) -> Arc<Self> {
         let (topic_id, fetch_offset, log_start_offset, max_bytes) = (Uuid::nil(), 0, 0, 1);
         let (current_leader_epoch, last_fetched_epoch) = (-1, None);
         Arc::new(Self {
@@ -124,15 +124,15 @@ impl RequestedPartition {
 #[cfg(test)]
 impl Fetch {
     /// Creates a follower's fetch that uses its session.
-    pub(super) fn of_session(session: SessionUse) -> Self {
+    pub(super) fn for_session(session: SessionUse) -> Self {
         let fetcher = Fetcher::Follower { id: 2, epoch: 1 };
-        Self { session, wanted: None, version: 17, conn: ConnId(0), fetcher, min_bytes: 1, max_bytes: 1 }
+        Self { session, partitions: None, version: 17, conn: ConnId(0), fetcher, min_bytes: 1, max_bytes: 1 }
     }
 }
 
 impl Fetch {
     /// Returns the offset that this fetch can read up to.
-    fn limit(&self, log: &Log) -> i64 {
+    fn max_offset(&self, log: &Log) -> i64 {
         match self.fetcher {
             Fetcher::Follower { .. } => log.log_end_offset(),
             Fetcher::Consumer { read_committed: true, .. } => log.last_stable_offset(),
@@ -141,23 +141,23 @@ impl Fetch {
     }
 
     /// Returns the aborted transactions in the `size` bytes from `offset`, if this is a `read_committed` fetch.
-    fn aborted(&self, log: &Log, offset: i64, size: usize) -> Option<Vec<AbortedTransaction>> {
+    fn aborted_transactions(&self, log: &Log, offset: i64, size: usize) -> Option<Vec<AbortedTransaction>> {
         let Fetcher::Consumer { read_committed: true, .. } = self.fetcher else { return None };
-        let found = if size == 0 { Vec::new() } else { log.aborted_transactions(offset, size) };
-        let told = |aborted: crate::storage::AbortedTransaction| {
+        let transactions = if size == 0 { Vec::new() } else { log.aborted_transactions(offset, size) };
+        let to_response = |aborted: crate::storage::AbortedTransaction| {
             AbortedTransaction::default()
                 .with_producer_id(aborted.producer_id.into())
                 .with_first_offset(aborted.first_offset)
         };
-        Some(found.into_iter().map(told).collect())
+        Some(transactions.into_iter().map(to_response).collect())
     }
 
-    /// Returns the read limits for a log, given that `read` bytes have already been read from other logs.
-    fn limit_after(&self, read: usize, wanted: &RequestedPartition, log: &Log) -> ReadLimit {
+    /// Returns the read limits for a log, given that `bytes_read` bytes have already been read from other logs.
+    fn read_limit(&self, bytes_read: usize, requested: &RequestedPartition, log: &Log) -> ReadLimit {
         ReadLimit {
-            upto_offset: self.limit(log),
-            max_bytes: self.max_bytes.saturating_sub(read).min(wanted.max_bytes.max(0) as usize),
-            at_least_one: read == 0,
+            upto_offset: self.max_offset(log),
+            max_bytes: self.max_bytes.saturating_sub(bytes_read).min(requested.max_bytes.max(0) as usize),
+            at_least_one: bytes_read == 0,
         }
     }
 }
@@ -170,8 +170,8 @@ impl Broker {
         body: &FetchRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let mut named = Vec::new();
-        body.topics.iter().for_each(|topic| self.add_wanted(pending.version, topic, &mut named));
+        let mut requested = Vec::new();
+        body.topics.iter().for_each(|topic| self.add_requested_partitions(pending.version, topic, &mut requested));
         let forgotten: Vec<_> = body
             .forgotten_topics_data
             .iter()
@@ -180,137 +180,136 @@ impl Broker {
             })
             .collect();
         let (version, rng) = (pending.version, serving.ctx.rng());
-        let begun = self.sessions.begin(version, body, named, &forgotten, rng, &mut catch_up(&mut self.partitions));
-        let FetchContext { session, mut wanted, left } = match begun {
-            Ok(begun) => begun,
+        let context = self.sessions.new_context(version, body, requested, &forgotten, rng, &mut record_skipped_fetch(&mut self.partitions));
+        let FetchContext { session, mut partitions, detached } = match context {
+            Ok(context) => context,
             Err(error) => {
-                let refused = FetchResponse::default().with_error_code(error.0);
-                return Served::Now(ResponseKind::Fetch(refused));
+                let error_response = FetchResponse::default().with_error_code(error.0);
+                return Served::Now(ResponseKind::Fetch(error_response));
             }
         };
-        left.into_iter().for_each(|(id, wanted)| self.purgatory.leave_session(id, wanted));
+        detached.into_iter().for_each(|(id, partitions)| self.purgatory.leave_session(id, partitions));
         let ignores_divergence = serving.ctx.is_mutant(Mutant::LeaderIgnoresDivergence);
         // A partition with an unknown topic name never rests.
-        let has_unresolved = |listed: FetchOrder| listed.iter().any(|asked| asked.wanted.is_unresolved());
-        if ignores_divergence || has_unresolved(wanted.clone().unwrap_or_else(|| self.sessions.awake(session))) {
-            for OrderedPartition { wanted, .. } in
-                Arc::make_mut(wanted.get_or_insert_with(|| self.sessions.all(session)))
+        let has_unresolved = |partitions: FetchOrder| partitions.iter().any(|entry| entry.requested.is_unresolved());
+        if ignores_divergence || has_unresolved(partitions.clone().unwrap_or_else(|| self.sessions.awake(session))) {
+            for OrderedPartition { requested, .. } in
+                Arc::make_mut(partitions.get_or_insert_with(|| self.sessions.all(session)))
             {
-                self.resolve(wanted);
+                self.resolve_topic_name(requested);
                 if ignores_divergence {
-                    Arc::make_mut(wanted).last_fetched_epoch = None;
+                    Arc::make_mut(requested).last_fetched_epoch = None;
                 }
             }
         }
         let mut fetch = Fetch {
             session,
-            wanted,
+            partitions,
             version: pending.version,
             conn: pending.conn,
-            fetcher: fetcher(request.version, body, serving.ctx.is_mutant(Mutant::LeaderIgnoresOpenTransactions)),
+            fetcher: identify_fetcher(request.version, body, serving.ctx.is_mutant(Mutant::LeaderIgnoresOpenTransactions)),
             min_bytes: body.min_bytes.max(0) as usize,
             max_bytes: body.max_bytes.clamp(0, self.config.fetch_max_bytes.min(MAX_RESPONSE_BYTES)) as usize,
         };
-        self.fit_to_quota(&mut fetch);
-        if fetch.wanted.is_none() {
-            self.sessions.fetched(session, &fetch.fetcher, serving.ctx.now(), &mut catch_up(&mut self.partitions));
+        self.cap_fetch_to_quota(&mut fetch);
+        if fetch.partitions.is_none() {
+            self.sessions.record_fetch(session, &fetch.fetcher, serving.ctx.now(), &mut record_skipped_fetch(&mut self.partitions));
         }
-        let is_satisfied = self.take_in_fetch(&fetch, serving);
-        if body.max_wait_ms <= 0 || fetch.wanted.as_ref().is_some_and(|wanted| wanted.is_empty()) || is_satisfied {
-            let answer = self.answer(&fetch, serving);
+        let can_complete = self.process_new_fetch(&fetch, serving);
+        if body.max_wait_ms <= 0 || fetch.partitions.as_ref().is_some_and(|partitions| partitions.is_empty()) || can_complete {
+            let response = self.build_fetch_response(&fetch, serving);
             self.complete_touched(serving);
-            return Served::Now(answer);
+            return Served::Now(response);
         }
         let deadline = serving.ctx.after(SimDuration::from_millis(body.max_wait_ms as u64));
-        let session = fetch.wanted.is_none().then_some(fetch.session);
-        let request = Waiting::Fetch(Arc::new(fetch));
-        let place = self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
-        session.into_iter().for_each(|session| self.sessions.set_waiting(session, place));
+        let session = fetch.partitions.is_none().then_some(fetch.session);
+        let request = DelayedOperation::Fetch(Arc::new(fetch));
+        let purgatory_id = self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
+        session.into_iter().for_each(|session| self.sessions.set_waiting_fetch(session, purgatory_id));
         self.complete_touched(serving);
         Served::Parked
     }
 
-    /// Returns the partitions that a fetch has to check.
-    fn to_check(&self, fetch: &Fetch) -> FetchOrder {
-        if let Some(wanted) = &fetch.wanted {
-            return wanted.clone();
+    fn partitions_to_check(&self, fetch: &Fetch) -> FetchOrder {
+        if let Some(partitions) = &fetch.partitions {
+            return partitions.clone();
         }
         let awake = self.sessions.awake(fetch.session);
         // An ACL can change while a partition rests.
         if self.metadata.has_authorizer() && !awake.is_empty() { self.sessions.all(fetch.session) } else { awake }
     }
 
-    /// Processes a new fetch and returns `true` if it can complete immediately (see [`Broker::is_satisfied`]).
+    /// Processes a new fetch and returns `true` if it can complete immediately (see [`Broker::can_complete_fetch`]).
     ///
     /// A follower's fetch also updates its replica state, which can expand the ISR and advance the high watermark.
-    fn take_in_fetch(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> bool {
+    fn process_new_fetch(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> bool {
         let Fetcher::Follower { id, epoch } = fetch.fetcher else {
             let (disk, now) = (&*serving.disk, serving.ctx.now());
-            return self.is_satisfied(fetch, disk, now)
-                || self.reads_enough(fetch, disk)
-                || self.names_nearer(fetch, disk);
+            return self.can_complete_fetch(fetch, disk, now)
+                || self.reads_min_bytes(fetch, disk)
+                || self.has_preferred_read_replica(fetch, disk);
         };
         let now = serving.ctx.now();
-        let (mut missing, mut otherwise) = (fetch.min_bytes, false);
-        for OrderedPartition { wanted, .. } in self.to_check(fetch).iter() {
-            let Ok(FetchLookup::Log(log, log_id)) = self.find(fetch, wanted, serving.disk) else {
-                otherwise |= missing > 0;
+        let (mut missing_bytes, mut must_respond) = (fetch.min_bytes, false);
+        for OrderedPartition { requested, .. } in self.partitions_to_check(fetch).iter() {
+            let Ok(FetchLookup::Log(log, log_id)) = self.look_up_partition(fetch, requested, serving.disk) else {
+                must_respond |= missing_bytes > 0;
                 continue;
             };
             let end = log.log_end_offset();
-            let readable = log.bytes_between(wanted.fetch_offset, end, missing);
-            if !self.is_held_back(fetch, wanted, now) {
-                missing = missing.saturating_sub(readable);
+            let readable = log.bytes_between(requested.fetch_offset, end, missing_bytes);
+            if !self.is_fetch_throttled(fetch, requested, now) {
+                missing_bytes = missing_bytes.saturating_sub(readable);
             }
             let partition = self.partitions.by_log_mut(log_id).expect("`find` returned the partition");
-            let (offset, start) = (wanted.fetch_offset, wanted.log_start_offset);
+            let (offset, start) = (requested.fetch_offset, requested.log_start_offset);
             let moved = partition.follower_fetched(id, (start, offset), epoch, end, now);
             if moved.start {
                 // DeleteRecords requests may be waiting for this.
-                self.purgatory.touch(&wanted.tp, RECORDS);
+                self.purgatory.touch(&requested.tp, NEW_RECORDS);
             }
             if !partition.metadata.isr.contains(&id) {
-                let partition = &self.partitions[&wanted.tp];
-                let expanded = self.surrounded(now, |around| partition.expanded_isr(id, log, around));
+                let partition = &self.partitions[&requested.tp];
+                let expanded = self.with_leader_context(now, |context| partition.expanded_isr(id, log, context));
                 if let Some(isr) = expanded {
-                    self.alter_isr(&wanted.tp, isr, serving);
+                    self.alter_isr(&requested.tp, isr, serving);
                 }
             }
             if moved.end {
-                self.advance_high_watermark_of((&wanted.tp, log_id), serving);
+                self.advance_log_high_watermark((&requested.tp, log_id), serving);
             }
         }
-        otherwise || missing == 0
+        must_respond || missing_bytes == 0
     }
 
     /// Returns `true` if fetches can skip a partition after this response, until the partition changes.
-    fn can_rest(&self, fetch: &Fetch, wanted: &RequestedPartition, log: &Log, id: LogId) -> bool {
-        let offset = wanted.fetch_offset;
+    fn can_rest(&self, fetch: &Fetch, requested: &RequestedPartition, log: &Log, id: LogId) -> bool {
+        let offset = requested.fetch_offset;
         // A replica selector needs up-to-date fetch times for followers.
-        if fetch.wanted.is_some() || offset != log.log_end_offset() || self.config.rack_aware_replica_selector {
+        if fetch.partitions.is_some() || offset != log.log_end_offset() || self.config.rack_aware_replica_selector {
             return false;
         }
         let partition = self.partitions.by_log(id).expect("`find` returned the partition");
         let Some(leader) = partition.leader() else { return false };
         match fetch.fetcher {
-            Fetcher::Consumer { .. } => offset == fetch.limit(log) && !self.metadata.has_authorizer(),
+            Fetcher::Consumer { .. } => offset == fetch.max_offset(log) && !self.metadata.has_authorizer(),
             Fetcher::Follower { id, .. } => {
-                let is_recorded = |known: &super::FollowerState| known.log_end_offset == offset;
+                let is_recorded = |follower: &super::FollowerState| follower.log_end_offset == offset;
                 partition.metadata.isr.contains(&id) && leader.followers.get(&id).is_some_and(is_recorded)
             }
         }
     }
 
     /// Wakes a partition in its sessions, because it has changed or is about to. Their fetches keep waiting.
-    pub(super) fn stir(&mut self, tp: &TopicPartition) {
-        self.sessions.stir(tp, &mut catch_up(&mut self.partitions), &mut |_| {});
+    pub(super) fn wake_partition(&mut self, tp: &TopicPartition) {
+        self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |_| {});
     }
 
     /// Flags the requests waiting on a partition that has changed or is about to. See
     /// [`Purgatory::touch`](super::purgatory::Purgatory::touch).
-    pub(super) fn touch(&mut self, tp: &TopicPartition, high_watermark: i64) {
+    pub(super) fn touch_partition(&mut self, tp: &TopicPartition, high_watermark: i64) {
         self.purgatory.touch(tp, high_watermark);
-        self.sessions.stir(tp, &mut catch_up(&mut self.partitions), &mut |id| self.purgatory.touch_request(id));
+        self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |id| self.purgatory.touch_request(id));
     }
 
     /// Completes the parked requests that a touched partition has satisfied.
@@ -318,161 +317,161 @@ impl Broker {
         for id in self.purgatory.take_touched() {
             let Some(parked) = self.purgatory.get(id) else { continue };
             match &parked.request {
-                Waiting::Fetch(fetch) => {
-                    if self.is_satisfied(fetch, serving.disk, serving.ctx.now()) {
-                        self.end_wait(id, serving);
+                DelayedOperation::Fetch(fetch) => {
+                    if self.can_complete_fetch(fetch, serving.disk, serving.ctx.now()) {
+                        self.complete_parked(id, serving);
                     }
                 }
-                Waiting::Produce(produce) => {
-                    if self.has_ended(produce, serving) {
-                        self.end_wait(id, serving);
+                DelayedOperation::Produce(produce) => {
+                    if self.can_complete_produce(produce, serving) {
+                        self.complete_parked(id, serving);
                     } else {
                         let mut produce = produce.clone();
-                        self.settle(&mut produce, serving);
-                        self.purgatory.replace(id, Waiting::Produce(produce));
+                        self.update_delayed_produce(&mut produce, serving);
+                        self.purgatory.replace(id, DelayedOperation::Produce(produce));
                     }
                 }
-                Waiting::Markers(markers) => {
+                DelayedOperation::Markers(markers) => {
                     let mut markers = markers.clone();
-                    self.settle_markers(&mut markers, serving);
-                    if markers.is_settled() {
-                        self.end_wait(id, serving);
+                    self.try_complete_markers(&mut markers, serving);
+                    if markers.is_complete() {
+                        self.complete_parked(id, serving);
                     } else {
-                        self.purgatory.replace(id, Waiting::Markers(markers));
+                        self.purgatory.replace(id, DelayedOperation::Markers(markers));
                     }
                 }
-                Waiting::Delete(delete) => {
+                DelayedOperation::Delete(delete) => {
                     let mut delete = delete.clone();
-                    self.settle_delete(&mut delete, serving);
-                    if delete.is_settled() {
-                        self.end_wait(id, serving);
+                    self.update_delayed_delete(&mut delete, serving);
+                    if delete.is_complete() {
+                        self.complete_parked(id, serving);
                     } else {
-                        self.purgatory.replace(id, Waiting::Delete(delete));
+                        self.purgatory.replace(id, DelayedOperation::Delete(delete));
                     }
                 }
             }
         }
-        self.commit_coordinators_writes(serving);
+        self.commit_coordinator_writes(serving);
     }
 
     /// Completes the parked requests that have timed out, using whatever results are available.
-    pub(super) fn expire(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(super) fn expire_parked_requests(&mut self, serving: &mut Serving<'_, '_>) {
         let now: SimTime = serving.ctx.now();
         while let Some(id) = self.purgatory.expired(now) {
-            self.end_wait(id, serving);
+            self.complete_parked(id, serving);
         }
     }
 
-    fn end_wait(&mut self, id: u64, serving: &mut Serving<'_, '_>) {
+    fn complete_parked(&mut self, id: u64, serving: &mut Serving<'_, '_>) {
         let parked = self.purgatory.remove(id).expect("the request is parked");
         let body = match parked.request {
-            Waiting::Fetch(fetch) => self.answer(&fetch, serving),
-            Waiting::Produce(mut produce) => {
-                self.settle(&mut produce, serving);
-                self.give_up(&parked.pending, *produce)
+            DelayedOperation::Fetch(fetch) => self.build_fetch_response(&fetch, serving),
+            DelayedOperation::Produce(mut produce) => {
+                self.update_delayed_produce(&mut produce, serving);
+                self.delayed_produce_response(&parked.pending, *produce)
             }
-            Waiting::Markers(mut markers) => {
-                self.settle_markers(&mut markers, serving);
-                markers.answer()
+            DelayedOperation::Markers(mut markers) => {
+                self.try_complete_markers(&mut markers, serving);
+                markers.into_response()
             }
-            Waiting::Delete(mut delete) => {
-                self.settle_delete(&mut delete, serving);
-                delete.answer()
+            DelayedOperation::Delete(mut delete) => {
+                self.update_delayed_delete(&mut delete, serving);
+                delete.to_response()
             }
         };
-        self.complete(&parked.pending, body, serving);
+        self.complete_request(&parked.pending, body, serving);
     }
 
-    fn add_wanted(&self, version: i16, topic: &FetchTopic, named: &mut Vec<Arc<RequestedPartition>>) {
+    fn add_requested_partitions(&self, version: i16, topic: &FetchTopic, requested: &mut Vec<Arc<RequestedPartition>>) {
         let topics = self.metadata.topics();
         let (name, topic_id): (Arc<str>, Uuid) = if version >= FIRST_WITH_TOPIC_ID {
-            let known = topics.by_id(topic.topic_id);
-            (known.map_or_else(|| "".into(), |known| known.name.clone()), topic.topic_id)
+            let info = topics.by_id(topic.topic_id);
+            (info.map_or_else(|| "".into(), |info| info.name.clone()), topic.topic_id)
         } else {
-            let known = topics.by_name(&topic.topic);
-            (known.map_or_else(|| (**topic.topic).into(), |known| known.name.clone()), Uuid::nil())
+            let info = topics.by_name(&topic.topic);
+            (info.map_or_else(|| (**topic.topic).into(), |info| info.name.clone()), Uuid::nil())
         };
-        let wanted = |asked: &FetchPartition| {
-            let tp = TopicPartition::new(name.clone(), asked.partition);
+        let to_requested = |partition: &FetchPartition| {
+            let tp = TopicPartition::new(name.clone(), partition.partition);
             RequestedPartition {
                 log: self.partitions.log(&tp),
                 tp,
                 topic_id,
-                fetch_offset: asked.fetch_offset,
-                current_leader_epoch: asked.current_leader_epoch,
-                last_fetched_epoch: (asked.last_fetched_epoch >= 0).then_some(asked.last_fetched_epoch),
-                log_start_offset: asked.log_start_offset,
-                max_bytes: asked.partition_max_bytes,
+                fetch_offset: partition.fetch_offset,
+                current_leader_epoch: partition.current_leader_epoch,
+                last_fetched_epoch: (partition.last_fetched_epoch >= 0).then_some(partition.last_fetched_epoch),
+                log_start_offset: partition.log_start_offset,
+                max_bytes: partition.partition_max_bytes,
             }
         };
-        named.extend(topic.partitions.iter().map(wanted).map(Arc::new));
+        requested.extend(topic.partitions.iter().map(to_requested).map(Arc::new));
     }
 
     /// Resolves the name of a topic whose ID was unknown when the session was created.
-    fn resolve(&self, wanted: &mut Arc<RequestedPartition>) {
-        if wanted.is_unresolved()
-            && let Some(topic) = self.metadata.topics().by_id(wanted.topic_id)
+    fn resolve_topic_name(&self, requested: &mut Arc<RequestedPartition>) {
+        if requested.is_unresolved()
+            && let Some(topic) = self.metadata.topics().by_id(requested.topic_id)
         {
-            Arc::make_mut(wanted).tp.topic = topic.name.clone();
+            Arc::make_mut(requested).tp.topic = topic.name.clone();
         }
     }
 
     /// Looks up a requested partition, or returns its fetch error.
-    fn find<'d>(
+    fn look_up_partition<'d>(
         &self,
         fetch: &Fetch,
-        wanted: &RequestedPartition,
+        requested: &RequestedPartition,
         disk: &'d Disk,
     ) -> Result<FetchLookup<'d>, ErrorCode> {
-        if wanted.is_unresolved() && !wanted.topic_id.is_nil() {
+        if requested.is_unresolved() && !requested.topic_id.is_nil() {
             return Err(ErrorCode::UNKNOWN_TOPIC_ID);
         }
-        let needed = match fetch.fetcher {
+        let required_acl = match fetch.fetcher {
             Fetcher::Follower { .. } => (AclOperation::ClusterAction, Resource::Cluster),
-            Fetcher::Consumer { .. } => (AclOperation::Read, Resource::Topic(&wanted.tp.topic)),
+            Fetcher::Consumer { .. } => (AclOperation::Read, Resource::Topic(&requested.tp.topic)),
         };
-        if !self.allows(fetch.conn, needed.0, needed.1) {
+        if !self.allows(fetch.conn, required_acl.0, required_acl.1) {
             return Err(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
         }
         let only_leader = !matches!(fetch.fetcher, Fetcher::Consumer { from_followers: true, .. });
-        let partition = self.partitions.get_again(&wanted.tp, wanted.log);
-        let partition = self.checked(partition, &wanted.tp, wanted.current_leader_epoch, only_leader)?;
-        if !wanted.topic_id.is_nil() && partition.topic_id != wanted.topic_id {
+        let partition = self.partitions.get_with_hint(&requested.tp, requested.log);
+        let partition = self.validate_replica(partition, &requested.tp, requested.current_leader_epoch, only_leader)?;
+        if !requested.topic_id.is_nil() && partition.topic_id != requested.topic_id {
             return Err(ErrorCode::INCONSISTENT_TOPIC_ID);
         }
         if let Fetcher::Follower { id, .. } = fetch.fetcher
             && !partition.metadata.replicas.contains(&id)
         {
-            let named_epoch = wanted.current_leader_epoch >= 0;
-            let unknown = if named_epoch { ErrorCode::UNKNOWN_LEADER_EPOCH } else { ErrorCode::NOT_LEADER_OR_FOLLOWER };
-            return Err(unknown);
+            let has_epoch = requested.current_leader_epoch >= 0;
+            let error = if has_epoch { ErrorCode::UNKNOWN_LEADER_EPOCH } else { ErrorCode::NOT_LEADER_OR_FOLLOWER };
+            return Err(error);
         }
         let log = disk.get(partition.log).expect("a replica has a log");
-        match log.check_fetch(wanted.fetch_offset, wanted.last_fetched_epoch) {
+        match log.check_fetch(requested.fetch_offset, requested.last_fetched_epoch) {
             FetchPosition::Sound => {}
             FetchPosition::Diverging(end) => return Ok(FetchLookup::Diverging(end)),
             FetchPosition::OutOfRange => return Err(ErrorCode::OFFSET_OUT_OF_RANGE),
         }
-        match self.nearer_replica(fetch, wanted, partition) {
-            Some(replica) => Ok(FetchLookup::Nearer(replica, log)),
+        match self.preferred_read_replica(fetch, requested, partition) {
+            Some(replica) => Ok(FetchLookup::PreferredReplica(replica, log)),
             None => Ok(FetchLookup::Log(log, partition.log)),
         }
     }
 
     /// Returns a local replica after validating the client's leader epoch (KIP-320). An epoch of -1 skips the check.
     /// With `only_leader`, the replica must be the leader.
-    pub(super) fn replica(&self, tp: &TopicPartition, epoch: i32, only_leader: bool) -> Result<&Partition, ErrorCode> {
-        self.checked(self.partitions.get(tp), tp, epoch, only_leader)
+    pub(super) fn local_replica(&self, tp: &TopicPartition, epoch: i32, only_leader: bool) -> Result<&Partition, ErrorCode> {
+        self.validate_replica(self.partitions.get(tp), tp, epoch, only_leader)
     }
 
-    fn checked<'p>(
+    fn validate_replica<'p>(
         &self,
         partition: Option<&'p Partition>,
         tp: &TopicPartition,
         epoch: i32,
         only_leader: bool,
     ) -> Result<&'p Partition, ErrorCode> {
-        let Some(partition) = partition else { return Err(self.no_replica(tp)) };
+        let Some(partition) = partition else { return Err(self.missing_replica_error(tp)) };
         match epoch.cmp(&partition.metadata.leader_epoch) {
             std::cmp::Ordering::Less if epoch != -1 => Err(ErrorCode::FENCED_LEADER_EPOCH),
             std::cmp::Ordering::Greater => Err(ErrorCode::UNKNOWN_LEADER_EPOCH),
@@ -482,161 +481,161 @@ impl Broker {
     }
 
     /// Returns a preferred read replica in the consumer's rack, if any (`RackAwareReplicaSelector`, KIP-392).
-    fn nearer_replica(&self, fetch: &Fetch, wanted: &RequestedPartition, partition: &Partition) -> Option<i32> {
+    fn preferred_read_replica(&self, fetch: &Fetch, requested: &RequestedPartition, partition: &Partition) -> Option<i32> {
         let Fetcher::Consumer { rack, .. } = &fetch.fetcher else { return None };
         let leader = partition.leader().filter(|_| self.config.rack_aware_replica_selector && !rack.is_empty())?;
         if self.rack.as_deref() == Some(rack) {
             return None;
         }
         let brokers = self.metadata.brokers();
-        let is_near = |id: i32| {
+        let is_in_rack = |id: i32| {
             let broker = brokers.registration(id).filter(|broker| !broker.fenced);
             broker.is_some_and(|broker| broker.rack.as_deref() == Some(rack))
         };
         let has_offset = |state: &super::FollowerState| {
-            state.log_end_offset >= wanted.fetch_offset && state.log_start_offset <= wanted.fetch_offset
+            state.log_end_offset >= requested.fetch_offset && state.log_start_offset <= requested.fetch_offset
         };
-        let near = leader
+        let candidates = leader
             .followers
             .iter()
-            .filter(|(id, state)| partition.metadata.isr.contains(id) && has_offset(state) && is_near(**id));
-        near.max_by_key(|(id, state)| (state.log_end_offset, state.last_caught_up, **id)).map(|(id, _)| *id)
+            .filter(|(id, state)| partition.metadata.isr.contains(id) && has_offset(state) && is_in_rack(**id));
+        candidates.max_by_key(|(id, state)| (state.log_end_offset, state.last_caught_up, **id)).map(|(id, _)| *id)
     }
 
     /// Returns `true` if the response would redirect the consumer to another replica. This alone doesn't complete a
     /// fetch that is already parked.
-    fn names_nearer(&self, fetch: &Fetch, disk: &Disk) -> bool {
+    fn has_preferred_read_replica(&self, fetch: &Fetch, disk: &Disk) -> bool {
         self.config.rack_aware_replica_selector
             && self
-                .to_check(fetch)
+                .partitions_to_check(fetch)
                 .iter()
-                .any(|asked| matches!(self.find(fetch, &asked.wanted, disk), Ok(FetchLookup::Nearer(..))))
+                .any(|entry| matches!(self.look_up_partition(fetch, &entry.requested, disk), Ok(FetchLookup::PreferredReplica(..))))
     }
 
     /// Returns `true` if a fetch can complete now (`DelayedFetch.tryComplete`): there's an error, the logs diverge, the
     /// log is behind the fetch offset, the offset is in an older segment, or `fetch.min.bytes` are available.
-    fn is_satisfied(&self, fetch: &Fetch, disk: &Disk, now: SimTime) -> bool {
-        let mut missing = fetch.min_bytes;
-        for OrderedPartition { wanted, .. } in self.to_check(fetch).iter() {
-            if missing == 0 {
+    fn can_complete_fetch(&self, fetch: &Fetch, disk: &Disk, now: SimTime) -> bool {
+        let mut missing_bytes = fetch.min_bytes;
+        for OrderedPartition { requested, .. } in self.partitions_to_check(fetch).iter() {
+            if missing_bytes == 0 {
                 break;
             }
-            let Ok(FetchLookup::Log(log, _) | FetchLookup::Nearer(_, log)) = self.find(fetch, wanted, disk) else {
+            let Ok(FetchLookup::Log(log, _) | FetchLookup::PreferredReplica(_, log)) = self.look_up_partition(fetch, requested, disk) else {
                 return true;
             };
-            let (from, limit) = (wanted.fetch_offset, fetch.limit(log));
-            if from <= limit && self.is_held_back(fetch, wanted, now) {
+            let (from, limit) = (requested.fetch_offset, fetch.max_offset(log));
+            if from <= limit && self.is_fetch_throttled(fetch, requested, now) {
                 continue;
             }
             if from > limit || log.ends_segment_between(from, limit) {
                 return true;
             }
-            let bytes = log.bytes_between(from, limit, missing);
-            missing = missing.saturating_sub(bytes.min(wanted.max_bytes.max(0) as usize));
+            let bytes = log.bytes_between(from, limit, missing_bytes);
+            missing_bytes = missing_bytes.saturating_sub(bytes.min(requested.max_bytes.max(0) as usize));
         }
-        missing == 0
+        missing_bytes == 0
     }
 
     /// Returns `true` if a replication throttle excludes the partition's records from the response.
-    fn is_held_back(&self, fetch: &Fetch, wanted: &RequestedPartition, now: SimTime) -> bool {
-        let partition = self.config.leader_throttle.bytes_per_second.and_then(|_| self.partitions.get(&wanted.tp));
-        partition.is_some_and(|known| self.holds_back_sending(&fetch.fetcher, known, wanted.tp.partition, now))
+    fn is_fetch_throttled(&self, fetch: &Fetch, requested: &RequestedPartition, now: SimTime) -> bool {
+        let partition = self.config.leader_throttle.bytes_per_second.and_then(|_| self.partitions.get(&requested.tp));
+        partition.is_some_and(|partition| self.should_leader_throttle(&fetch.fetcher, partition, requested.tp.partition, now))
     }
 
     /// Returns `true` if a new fetch's initial read is large enough to complete it. An oversized first batch counts in
     /// full here, but not once the fetch is parked.
-    fn reads_enough(&self, fetch: &Fetch, disk: &Disk) -> bool {
-        let mut read = 0;
-        for OrderedPartition { wanted, .. } in self.to_check(fetch).iter() {
-            if let Ok(FetchLookup::Log(log, _)) = self.find(fetch, wanted, disk) {
-                read += log.readable(wanted.fetch_offset, fetch.limit_after(read, wanted, log));
+    fn reads_min_bytes(&self, fetch: &Fetch, disk: &Disk) -> bool {
+        let mut bytes_read = 0;
+        for OrderedPartition { requested, .. } in self.partitions_to_check(fetch).iter() {
+            if let Ok(FetchLookup::Log(log, _)) = self.look_up_partition(fetch, requested, disk) {
+                bytes_read += log.readable(requested.fetch_offset, fetch.read_limit(bytes_read, requested, log));
             }
         }
-        read >= fetch.min_bytes
+        bytes_read >= fetch.min_bytes
     }
 
     /// Caps a consumer's minimum and maximum fetch sizes at what its quota could ever allow.
-    fn fit_to_quota(&self, fetch: &mut Fetch) {
+    fn cap_fetch_to_quota(&self, fetch: &mut Fetch) {
         if let Fetcher::Consumer { .. } = fetch.fetcher
-            && let Some(most) = self.most_to_fetch(fetch.conn)
+            && let Some(max_bytes) = self.max_fetch_bytes_in_quota(fetch.conn)
         {
-            fetch.max_bytes = fetch.max_bytes.min(most);
+            fetch.max_bytes = fetch.max_bytes.min(max_bytes);
             fetch.min_bytes = fetch.min_bytes.min(fetch.max_bytes);
         }
     }
 
     /// Builds the fetch response. If it would put a consumer over its quota, returns only a throttle time.
-    fn answer(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
+    fn build_fetch_response(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
         let quota = match fetch.fetcher {
             Fetcher::Consumer { .. } => self.quota(CONSUMER_BYTE_RATE, fetch.conn),
             Fetcher::Follower { .. } => None,
         };
-        let Some(quota) = quota else { return self.read(fetch, serving) };
+        let Some(quota) = quota else { return self.read_partitions(fetch, serving) };
         // Reading updates the session with what was sent. A throttled client gets none of it, so keep a snapshot to
         // restore.
-        let untold = self.sessions.clone();
-        let answer = self.read(fetch, serving);
+        let sessions_before = self.sessions.clone();
+        let response = self.read_partitions(fetch, serving);
         // Kafka counts the body and the length prefix.
-        let Some(wait) = self.throttle(&quota, answer.size(fetch.version) + 4, serving.ctx) else { return answer };
-        self.sessions = untold;
-        let session = self.sessions.throttled(fetch.session, fetch.wanted.is_none());
-        FetchResponse::default().with_session_id(session.id()).with_throttle_time_ms(wait.as_millis() as i32).into()
+        let Some(throttle_time) = self.throttle(&quota, response.size(fetch.version) + 4, serving.ctx) else { return response };
+        self.sessions = sessions_before;
+        let session = self.sessions.on_throttled(fetch.session, fetch.partitions.is_none());
+        FetchResponse::default().with_session_id(session.id()).with_throttle_time_ms(throttle_time.as_millis() as i32).into()
     }
 
-    fn read(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
-        let (mut read, mut throttled) = (0, 0);
+    fn read_partitions(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
+        let (mut bytes_read, mut throttled_bytes) = (0, 0);
         let mut leaders = Vec::new();
         let mut topics: Vec<FetchableTopicResponse> = Vec::new();
-        for asked in self.to_check(fetch).iter() {
-            let wanted = &*asked.wanted;
-            let found = self.find(fetch, wanted, serving.disk);
-            if let Ok(FetchLookup::Log(log, id)) = found {
-                if self.can_rest(fetch, wanted, log, id) {
-                    self.sessions.rest(fetch.session, asked);
+        for entry in self.partitions_to_check(fetch).iter() {
+            let requested = &*entry.requested;
+            let lookup = self.look_up_partition(fetch, requested, serving.disk);
+            if let Ok(FetchLookup::Log(log, id)) = lookup {
+                if self.can_rest(fetch, requested, log, id) {
+                    self.sessions.rest(fetch.session, entry);
                 }
-                if wanted.fetch_offset >= fetch.limit(log) && self.sessions.is_known(fetch.session, asked, log) {
+                if requested.fetch_offset >= fetch.max_offset(log) && self.sessions.can_omit(fetch.session, entry, log) {
                     continue;
                 }
             }
-            let mut answer = match found {
+            let mut data = match lookup {
                 Err(error) => {
-                    serving.ctx.fact(Fact::Refused { partition: wanted.tp.clone(), error });
-                    refused(wanted.tp.partition, error)
+                    serving.ctx.fact(Fact::Refused { partition: requested.tp.clone(), error });
+                    partition_error(requested.tp.partition, error)
                 }
                 Ok(FetchLookup::Log(log, _)) => {
-                    let limit = fetch.limit_after(read, wanted, log);
-                    let records = match self.is_held_back(fetch, wanted, serving.ctx.now()) {
+                    let limit = fetch.read_limit(bytes_read, requested, log);
+                    let records = match self.is_fetch_throttled(fetch, requested, serving.ctx.now()) {
                         true => Bytes::new(),
-                        false => log.read(wanted.fetch_offset, limit).expect("the offset was validated"),
+                        false => log.read(requested.fetch_offset, limit).expect("the offset was validated"),
                     };
-                    let mut answer = answer_from(wanted, log);
-                    answer.aborted_transactions = fetch.aborted(log, wanted.fetch_offset, records.len());
-                    answer.records = Some(records);
-                    answer
+                    let mut data = empty_partition_data(requested, log);
+                    data.aborted_transactions = fetch.aborted_transactions(log, requested.fetch_offset, records.len());
+                    data.records = Some(records);
+                    data
                 }
                 Ok(FetchLookup::Diverging(end)) => {
-                    let log = serving.disk.log(&wanted.tp).expect("`find` returned the partition");
+                    let log = serving.disk.log(&requested.tp).expect("`find` returned the partition");
                     let diverging = EpochEndOffset::default().with_epoch(end.epoch).with_end_offset(end.end_offset);
-                    answer_from(wanted, log).with_diverging_epoch(diverging).with_records(Some(Bytes::new()))
+                    empty_partition_data(requested, log).with_diverging_epoch(diverging).with_records(Some(Bytes::new()))
                 }
-                Ok(FetchLookup::Nearer(replica, log)) => answer_from(wanted, log)
+                Ok(FetchLookup::PreferredReplica(replica, log)) => empty_partition_data(requested, log)
                     .with_preferred_read_replica(BrokerId(replica))
                     .with_records(Some(Bytes::new())),
             };
-            if fetch.version >= FIRST_WITH_CURRENT_LEADER && is_wrong_leader(answer.error_code) {
-                leaders.extend(self.name_leader(wanted, &mut answer));
+            if fetch.version >= FIRST_WITH_CURRENT_LEADER && is_wrong_leader(data.error_code) {
+                leaders.extend(self.set_current_leader(requested, &mut data));
             }
-            let size = answer.records.as_ref().map_or(0, Bytes::len);
-            read += size;
-            if matches!(fetch.fetcher, Fetcher::Follower { .. }) && self.sends_slowly(&wanted.tp) {
-                throttled += size;
+            let size = data.records.as_ref().map_or(0, Bytes::len);
+            bytes_read += size;
+            if matches!(fetch.fetcher, Fetcher::Follower { .. }) && self.is_leader_throttled(&requested.tp) {
+                throttled_bytes += size;
             }
-            if self.sessions.answer(fetch.session, asked, &answer) {
-                push(&mut topics, wanted, answer);
+            if self.sessions.data(fetch.session, entry, &data) {
+                push_partition_data(&mut topics, requested, data);
             }
         }
-        self.sent_to_follower(throttled, serving.ctx.now());
-        self.sessions.end_answer(fetch.session, fetch.wanted.is_none());
+        self.record_throttled_send(throttled_bytes, serving.ctx.now());
+        self.sessions.finish_response(fetch.session, fetch.partitions.is_none());
         let endpoints = self.node_endpoints(fetch.conn, leaders, |id, host, port, rack| {
             NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port).with_rack(rack)
         });
@@ -648,10 +647,10 @@ impl Broker {
     }
 
     /// Adds the current leader to a partition response, according to this broker's metadata.
-    fn name_leader(&self, wanted: &RequestedPartition, answer: &mut PartitionData) -> Option<i32> {
-        let topic = self.metadata.topics().by_name(&wanted.tp.topic)?;
-        let partition = topic.partitions.get(&wanted.tp.partition)?;
-        answer.current_leader = LeaderIdAndEpoch::default()
+    fn set_current_leader(&self, requested: &RequestedPartition, data: &mut PartitionData) -> Option<i32> {
+        let topic = self.metadata.topics().by_name(&requested.tp.topic)?;
+        let partition = topic.partitions.get(&requested.tp.partition)?;
+        data.current_leader = LeaderIdAndEpoch::default()
             .with_leader_id(BrokerId(partition.leader))
             .with_leader_epoch(partition.leader_epoch);
         Some(partition.leader)
@@ -660,16 +659,16 @@ impl Broker {
 
 /// Returns a function that records a follower's last fetch for a partition that was resting at the time. The follower
 /// had the whole log then.
-fn catch_up(partitions: &mut Partitions) -> impl FnMut(&RequestedPartition, i32, SimTime) {
-    |wanted, follower, at| {
-        let log = partitions.get_again(&wanted.tp, wanted.log).map(|partition| partition.log);
+fn record_skipped_fetch(partitions: &mut Partitions) -> impl FnMut(&RequestedPartition, i32, SimTime) {
+    |requested, follower, at| {
+        let log = partitions.get_with_hint(&requested.tp, requested.log).map(|partition| partition.log);
         if let Some(partition) = log.and_then(|log| partitions.by_log_mut(log)) {
             partition.follower_fetched_again(follower, at);
         }
     }
 }
 
-fn fetcher(version: i16, body: &FetchRequest, ignores_transactions: bool) -> Fetcher {
+fn identify_fetcher(version: i16, body: &FetchRequest, ignores_transactions: bool) -> Fetcher {
     let (id, epoch) = match version >= FIRST_WITH_REPLICA_STATE {
         true => (body.replica_state.replica_id.0, body.replica_state.replica_epoch),
         false => (body.replica_id.0, -1),
@@ -690,19 +689,19 @@ fn name_unless_id(name: &TopicName, id: Uuid) -> Option<Arc<str>> {
 }
 
 /// Appends a partition response to the last topic if it matches, or else to a new topic.
-fn push(topics: &mut Vec<FetchableTopicResponse>, wanted: &RequestedPartition, answer: PartitionData) {
-    let same = |topic: &FetchableTopicResponse| match wanted.topic_id.is_nil() {
-        true => **topic.topic == *wanted.tp.topic,
-        false => topic.topic_id == wanted.topic_id,
+fn push_partition_data(topics: &mut Vec<FetchableTopicResponse>, requested: &RequestedPartition, data: PartitionData) {
+    let is_same_topic = |topic: &FetchableTopicResponse| match requested.topic_id.is_nil() {
+        true => **topic.topic == *requested.tp.topic,
+        false => topic.topic_id == requested.topic_id,
     };
-    match topics.last_mut().filter(|topic| same(topic)) {
-        Some(topic) => topic.partitions.push(answer),
+    match topics.last_mut().filter(|topic| is_same_topic(topic)) {
+        Some(topic) => topic.partitions.push(data),
         None => {
             let mut topic = FetchableTopicResponse::default();
-            topic.partitions = vec![answer];
-            match wanted.topic_id.is_nil() {
-                true => topic.topic = TopicName(super::str_bytes(&wanted.tp.topic)),
-                false => topic.topic_id = wanted.topic_id,
+            topic.partitions = vec![data];
+            match requested.topic_id.is_nil() {
+                true => topic.topic = TopicName(super::str_bytes(&requested.tp.topic)),
+                false => topic.topic_id = requested.topic_id,
             }
             // Most responses have one topic.
             topics.reserve_exact(usize::from(topics.is_empty()));
@@ -712,17 +711,17 @@ fn push(topics: &mut Vec<FetchableTopicResponse>, wanted: &RequestedPartition, a
 }
 
 /// Builds a partition response with the log's offsets and no records.
-fn answer_from(wanted: &RequestedPartition, log: &Log) -> PartitionData {
-    let mut answer = PartitionData::default();
-    answer.partition_index = wanted.tp.partition;
-    answer.high_watermark = log.high_watermark();
-    answer.last_stable_offset = log.last_stable_offset();
-    answer.log_start_offset = log.log_start_offset();
-    answer.aborted_transactions = None;
-    answer
+fn empty_partition_data(requested: &RequestedPartition, log: &Log) -> PartitionData {
+    let mut data = PartitionData::default();
+    data.partition_index = requested.tp.partition;
+    data.high_watermark = log.high_watermark();
+    data.last_stable_offset = log.last_stable_offset();
+    data.log_start_offset = log.log_start_offset();
+    data.aborted_transactions = None;
+    data
 }
 
-fn refused(index: i32, error: ErrorCode) -> PartitionData {
+fn partition_error(index: i32, error: ErrorCode) -> PartitionData {
     PartitionData::default()
         .with_partition_index(index)
         .with_error_code(error.0)

@@ -8,7 +8,7 @@
 //!
 //! Most partitions have nothing new for most fetches. A partition *rests* from the time a response reports everything
 //! about it until it changes or the client lists it again, and fetches skip it during that time. Code that changes a
-//! partition must call [`Broker::stir`](super::Broker::stir). The session tracks its waiting fetch, so the fetch
+//! partition must call [`Broker::wake_partition`](super::Broker::stir). The session tracks its waiting fetch, so the fetch
 //! doesn't need a purgatory watcher for each partition.
 
 use super::fetch::{Fetcher, RequestedPartition};
@@ -35,42 +35,42 @@ type Key = (Option<Arc<str>>, Uuid, i32);
 pub(super) type FetchOrder = Arc<Vec<OrderedPartition>>;
 
 /// The sessions that contain each partition, and its slot in each.
-type Index = OrdMap<TopicPartition, Vec<(i32, usize)>>;
+type PartitionIndex = OrdMap<TopicPartition, Vec<(i32, usize)>>;
 
 /// A broker's fetch session cache.
 #[derive(Clone, Debug)]
 pub(super) struct FetchSessions {
     /// `max.incremental.fetch.session.cache.slots`.
-    slots: usize,
+    max_sessions: usize,
     sessions: SortedMap<i32, Arc<Session>>,
-    of_partition: Index,
+    by_partition: PartitionIndex,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Session {
     epoch: i32,
     uses_topic_ids: bool,
-    next_turn: u64,
+    next_order: u64,
     /// Each partition's index in `partitions`.
-    places: SortedMap<Key, usize>,
+    slots: SortedMap<Key, usize>,
     /// A forgotten partition stays here until a new one takes its slot.
-    partitions: Vec<Cached>,
+    partitions: Vec<CachedPartition>,
     /// The slots of the forgotten partitions.
-    free: Vec<usize>,
+    free_slots: Vec<usize>,
     /// The partitions that aren't resting.
     awake: FetchOrder,
     /// The sender and time of the last fetch.
-    fetched: Option<(Fetcher, SimTime)>,
+    last_fetch: Option<(Fetcher, SimTime)>,
     /// The purgatory ID of the session's waiting fetch.
-    waiting: Option<u64>,
+    waiting_fetch: Option<u64>,
 }
 
 /// A session's partition and the offsets last sent for it.
 #[derive(Clone, Debug)]
-struct Cached {
-    wanted: Arc<RequestedPartition>,
+struct CachedPartition {
+    requested: Arc<RequestedPartition>,
     /// Partitions are fetched in the order of their turns.
-    turn: u64,
+    order: u64,
     high_watermark: i64,
     log_start_offset: i64,
     is_awake: bool,
@@ -79,20 +79,20 @@ struct Cached {
 /// A requested partition and its slot in the session.
 #[derive(Clone, Debug)]
 pub(super) struct OrderedPartition {
-    place: usize,
-    pub(super) wanted: Arc<RequestedPartition>,
+    slot: usize,
+    pub(super) requested: Arc<RequestedPartition>,
 }
 
 /// Keeps the order of a request that lists all of its partitions.
-pub(super) fn as_listed(named: Vec<Arc<RequestedPartition>>) -> FetchOrder {
-    Arc::new(named.into_iter().enumerate().map(|(place, wanted)| OrderedPartition { place, wanted }).collect())
+pub(super) fn in_request_order(requested: Vec<Arc<RequestedPartition>>) -> FetchOrder {
+    Arc::new(requested.into_iter().enumerate().map(|(slot, partition)| OrderedPartition { slot, requested: partition }).collect())
 }
 
 /// Returns a fetch with every partition that it covers. An incremental one only lists those that have changed.
 pub fn with_session_partitions(broker: &super::Broker, request: &FetchRequest) -> FetchRequest {
     let mut full = request.clone();
     let session = broker.sessions.sessions.get(&request.session_id).filter(|_| request.session_epoch > INITIAL_EPOCH);
-    for (name, id, partition) in session.into_iter().flat_map(|session| session.places.keys()) {
+    for (name, id, partition) in session.into_iter().flat_map(|session| session.slots.keys()) {
         let is_topic = |other: &str, other_id: Uuid| name.as_deref().map_or(other_id == *id, |name| name == other);
         let mut forgotten = request.forgotten_topics_data.iter();
         if forgotten.any(|it| is_topic(&it.topic, it.topic_id) && it.partitions.contains(partition)) {
@@ -103,16 +103,16 @@ pub fn with_session_partitions(broker: &super::Broker, request: &FetchRequest) -
             let name = TopicName(StrBytes::from_string(name.as_deref().unwrap_or("").to_owned()));
             full.topics.push(FetchTopic::default().with_topic(name).with_topic_id(*id));
         }
-        let listed = &mut full.topics[index].partitions;
-        if listed.iter().all(|it| it.partition != *partition) {
-            listed.push(FetchPartition::default().with_partition(*partition));
+        let partitions = &mut full.topics[index].partitions;
+        if partitions.iter().all(|it| it.partition != *partition) {
+            partitions.push(FetchPartition::default().with_partition(*partition));
         }
     }
     full
 }
 
 /// Receives a partition that stops resting, with the follower and time of the last fetch that skipped it.
-pub(super) type OnWaking<'a> = &'a mut dyn FnMut(&RequestedPartition, i32, SimTime);
+pub(super) type OnWake<'a> = &'a mut dyn FnMut(&RequestedPartition, i32, SimTime);
 
 /// How a fetch uses its session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,15 +139,15 @@ impl SessionUse {
 pub(super) struct FetchContext {
     pub(super) session: SessionUse,
     /// `None` if the session has the partitions.
-    pub(super) wanted: Option<FetchOrder>,
+    pub(super) partitions: Option<FetchOrder>,
     /// The purgatory ID and partitions of an earlier fetch that is still waiting, but that the session no longer
     /// tracks.
-    pub(super) left: Option<(u64, FetchOrder)>,
+    pub(super) detached: Option<(u64, FetchOrder)>,
 }
 
 impl FetchSessions {
-    pub(super) fn new(slots: usize) -> Self {
-        Self { slots, sessions: SortedMap::new(), of_partition: OrdMap::new() }
+    pub(super) fn new(max_sessions: usize) -> Self {
+        Self { max_sessions, sessions: SortedMap::new(), by_partition: OrdMap::new() }
     }
 
     /// Returns the number of open sessions.
@@ -159,31 +159,31 @@ impl FetchSessions {
     ///
     /// # Errors
     /// Fails if the session doesn't exist or its epoch or use of topic IDs doesn't match.
-    pub(super) fn begin(
+    pub(super) fn new_context(
         &mut self,
         version: i16,
         request: &FetchRequest,
-        named: Vec<Arc<RequestedPartition>>,
+        requested: Vec<Arc<RequestedPartition>>,
         forgotten: &[Key],
         rng: &mut Rng,
-        on_waking: OnWaking<'_>,
+        on_wake: OnWake<'_>,
     ) -> Result<FetchContext, ErrorCode> {
-        let full = |session, named, left| Ok(FetchContext { session, wanted: Some(as_listed(named)), left });
+        let full = |session, requested, detached| Ok(FetchContext { session, partitions: Some(in_request_order(requested)), detached });
         if version < FIRST_WITH_SESSIONS {
-            return full(SessionUse::None, named, None);
+            return full(SessionUse::None, requested, None);
         }
         let (id, epoch) = (request.session_id, request.session_epoch);
         if epoch == INITIAL_EPOCH || epoch == FINAL_EPOCH {
-            let left = self.sessions.get_mut(&id).map(Arc::make_mut).and_then(|session| {
-                session.wake_all(on_waking);
+            let detached = self.sessions.get_mut(&id).map(Arc::make_mut).and_then(|session| {
+                session.wake_all(on_wake);
                 session.take_waiting()
             });
             self.remove(id);
             let session = match epoch {
                 FINAL_EPOCH => SessionUse::None,
-                _ => self.open(version, &named, rng),
+                _ => self.open(version, &requested, rng),
             };
-            return full(session, named, left);
+            return full(session, requested, detached);
         }
         let session = self.sessions.get_mut(&id).ok_or(ErrorCode::FETCH_SESSION_ID_NOT_FOUND)?;
         if session.epoch != epoch {
@@ -194,26 +194,26 @@ impl FetchSessions {
         }
         let session = Arc::make_mut(session);
         session.epoch = next_epoch(epoch);
-        let left = session.take_waiting();
+        let detached = session.take_waiting();
         for key in forgotten {
-            let Some(place) = session.places.remove(key) else { continue };
-            session.wake(place, on_waking);
-            Arc::make_mut(&mut session.awake).retain(|asked| asked.place != place);
-            session.free.push(place);
-            unwatch(&mut self.of_partition, &session.partitions[place].wanted.tp, (id, place));
+            let Some(slot) = session.slots.remove(key) else { continue };
+            session.wake(slot, on_wake);
+            Arc::make_mut(&mut session.awake).retain(|entry| entry.slot != slot);
+            session.free_slots.push(slot);
+            remove_from_index(&mut self.by_partition, &session.partitions[slot].requested.tp, (id, slot));
         }
-        for wanted in named {
-            session.name(wanted, (id, &mut self.of_partition), on_waking);
+        for partition in requested {
+            session.upsert(partition, (id, &mut self.by_partition), on_wake);
         }
-        if session.places.is_empty() {
+        if session.slots.is_empty() {
             self.remove(id);
-            return full(SessionUse::None, Vec::new(), left);
+            return full(SessionUse::None, Vec::new(), detached);
         }
-        Ok(FetchContext { session: SessionUse::Incremental(id), wanted: None, left })
+        Ok(FetchContext { session: SessionUse::Incremental(id), partitions: None, detached })
     }
 
-    fn open(&mut self, version: i16, named: &[Arc<RequestedPartition>], rng: &mut Rng) -> SessionUse {
-        if named.is_empty() || self.sessions.len() >= self.slots {
+    fn open(&mut self, version: i16, requested: &[Arc<RequestedPartition>], rng: &mut Rng) -> SessionUse {
+        if requested.is_empty() || self.sessions.len() >= self.max_sessions {
             return SessionUse::None;
         }
         let mut id = 0;
@@ -222,8 +222,8 @@ impl FetchSessions {
         }
         let (epoch, uses_topic_ids) = (next_epoch(INITIAL_EPOCH), version >= FIRST_WITH_TOPIC_ID);
         let mut session = Session { epoch, uses_topic_ids, ..Session::default() };
-        for wanted in named {
-            session.name(wanted.clone(), (id, &mut self.of_partition), &mut |_, _, _| {});
+        for partition in requested {
+            session.upsert(partition.clone(), (id, &mut self.by_partition), &mut |_, _, _| {});
         }
         self.sessions.insert(id, Arc::new(session));
         SessionUse::Opened(id)
@@ -232,8 +232,8 @@ impl FetchSessions {
     /// Closes a session.
     fn remove(&mut self, id: i32) {
         let Some(session) = self.sessions.remove(&id) else { return };
-        for place in session.places.values() {
-            unwatch(&mut self.of_partition, &session.partitions[*place].wanted.tp, (id, *place));
+        for slot in session.slots.values() {
+            remove_from_index(&mut self.by_partition, &session.partitions[*slot].requested.tp, (id, *slot));
         }
     }
 
@@ -257,182 +257,182 @@ impl FetchSessions {
 
     /// Records a fetch that skips the resting partitions. They wake up if they were read for a different sender. A
     /// follower's new broker epoch can wait until the session has something else to do.
-    pub(super) fn fetched(&mut self, session: SessionUse, fetcher: &Fetcher, now: SimTime, on_waking: OnWaking<'_>) {
+    pub(super) fn record_fetch(&mut self, session: SessionUse, fetcher: &Fetcher, now: SimTime, on_wake: OnWake<'_>) {
         let Some(session) = self.get_mut(session) else { return };
         let can_wait = session.awake.is_empty() && matches!(fetcher, Fetcher::Follower { .. });
-        match &mut session.fetched {
+        match &mut session.last_fetch {
             Some((last, at)) if last == fetcher || can_wait => *at = now,
             _ => {
-                session.wake_all(on_waking);
-                session.fetched = Some((fetcher.clone(), now));
+                session.wake_all(on_wake);
+                session.last_fetch = Some((fetcher.clone(), now));
             }
         }
     }
 
-    /// Wakes a partition in every session. Calls `waits` with the purgatory ID of each waiting fetch.
-    pub(super) fn stir(&mut self, tp: &TopicPartition, on_waking: OnWaking<'_>, waits: &mut dyn FnMut(u64)) {
-        for (id, place) in self.of_partition.get(tp).into_iter().flatten() {
+    /// Wakes a partition in every session. Calls `on_waiting_fetch` with the purgatory ID of each waiting fetch.
+    pub(super) fn wake_partition(&mut self, tp: &TopicPartition, on_wake: OnWake<'_>, on_waiting_fetch: &mut dyn FnMut(u64)) {
+        for (id, slot) in self.by_partition.get(tp).into_iter().flatten() {
             let session = self.sessions.get_mut(id).expect("an indexed session is open");
-            session.waiting.into_iter().for_each(&mut *waits);
-            if !session.partitions[*place].is_awake {
-                Arc::make_mut(session).wake(*place, on_waking);
+            session.waiting_fetch.into_iter().for_each(&mut *on_waiting_fetch);
+            if !session.partitions[*slot].is_awake {
+                Arc::make_mut(session).wake(*slot, on_wake);
             }
         }
     }
 
     /// Records the purgatory ID of the session's waiting fetch.
-    pub(super) fn set_waiting(&mut self, session: SessionUse, id: u64) {
+    pub(super) fn set_waiting_fetch(&mut self, session: SessionUse, id: u64) {
         if let Some(session) = self.get_mut(session) {
-            session.waiting = Some(id);
+            session.waiting_fetch = Some(id);
         }
     }
 
     /// Updates the session for an empty, throttled response and returns what's left of it. A throttled full fetch
     /// doesn't open a session.
-    pub(super) fn throttled(&mut self, session: SessionUse, by_session: bool) -> SessionUse {
+    pub(super) fn on_throttled(&mut self, session: SessionUse, is_tracked: bool) -> SessionUse {
         if let SessionUse::Opened(id) = session {
             self.remove(id);
             return SessionUse::None;
         }
-        self.end_answer(session, by_session);
+        self.finish_response(session, is_tracked);
         session
     }
 
     /// Returns `true` if an incremental response can omit a partition with no records, because the client already has
     /// its log start offset and high watermark.
-    pub(super) fn is_known(&self, session: SessionUse, asked: &OrderedPartition, log: &Log) -> bool {
+    pub(super) fn can_omit(&self, session: SessionUse, entry: &OrderedPartition, log: &Log) -> bool {
         let SessionUse::Incremental(_) = session else { return false };
-        let known = self.get(session).and_then(|session| Some(&session.partitions[session.place_of(asked)?]));
-        known.is_some_and(|cached| {
+        let cached = self.get(session).and_then(|session| Some(&session.partitions[session.slot_of(entry)?]));
+        cached.is_some_and(|cached| {
             (cached.high_watermark, cached.log_start_offset) == (log.high_watermark(), log.log_start_offset())
         })
     }
 
     /// Caches the offsets in a partition response. Returns `true` if the response must include the partition.
-    pub(super) fn answer(&mut self, session: SessionUse, asked: &OrderedPartition, answer: &PartitionData) -> bool {
-        let Some(found) = self.get_mut(session) else { return true };
-        let Some(place) = found.place_of(asked) else { return true };
-        let cached = &mut found.partitions[place];
-        let records = answer.records.as_ref().is_some_and(|records| !records.is_empty());
-        let elsewhere = answer.diverging_epoch.epoch >= 0 || answer.preferred_read_replica.0 >= 0;
-        let failed = answer.error_code != 0;
+    pub(super) fn data(&mut self, session: SessionUse, entry: &OrderedPartition, update_partition: &PartitionData) -> bool {
+        let Some(cached_session) = self.get_mut(session) else { return true };
+        let Some(slot) = cached_session.slot_of(entry) else { return true };
+        let cached = &mut cached_session.partitions[slot];
+        let has_records = update_partition.records.as_ref().is_some_and(|has_records| !has_records.is_empty());
+        let redirects = update_partition.diverging_epoch.epoch >= 0 || update_partition.preferred_read_replica.0 >= 0;
+        let has_error = update_partition.error_code != 0;
         let is_incremental = matches!(session, SessionUse::Incremental(_));
-        let changed =
-            cached.high_watermark != answer.high_watermark || cached.log_start_offset != answer.log_start_offset;
+        let has_changed =
+            cached.high_watermark != update_partition.high_watermark || cached.log_start_offset != update_partition.log_start_offset;
         // After an error, always include the partition in the next response.
-        cached.high_watermark = if failed { -1 } else { answer.high_watermark };
-        cached.log_start_offset = answer.log_start_offset;
-        if records && is_incremental {
-            cached.turn = found.next_turn;
-            found.next_turn += 1;
+        cached.high_watermark = if has_error { -1 } else { update_partition.high_watermark };
+        cached.log_start_offset = update_partition.log_start_offset;
+        if has_records && is_incremental {
+            cached.order = cached_session.next_order;
+            cached_session.next_order += 1;
         }
-        !is_incremental || records || failed || changed || elsewhere
+        !is_incremental || has_records || has_error || has_changed || redirects
     }
 
     /// Lets one of the session's own partitions rest, starting at the end of this response.
-    pub(super) fn rest(&mut self, session: SessionUse, asked: &OrderedPartition) {
+    pub(super) fn rest(&mut self, session: SessionUse, entry: &OrderedPartition) {
         if let Some(session) = self.get_mut(session) {
-            session.partitions[asked.place].is_awake = false;
+            session.partitions[entry.slot].is_awake = false;
         }
     }
 
-    /// Finishes a response. `by_session` means that the session was tracking the fetch.
-    pub(super) fn end_answer(&mut self, session: SessionUse, by_session: bool) {
-        let Some(Session { awake, partitions, waiting, .. }) = self.get_mut(session) else { return };
-        waiting.take_if(|_| by_session);
+    /// Finishes a response. `is_tracked` means that the session was tracking the fetch.
+    pub(super) fn finish_response(&mut self, session: SessionUse, is_tracked: bool) {
+        let Some(Session { awake, partitions, waiting_fetch: waiting, .. }) = self.get_mut(session) else { return };
+        waiting.take_if(|_| is_tracked);
         if !awake.is_empty() {
             let awake = Arc::make_mut(awake);
-            awake.retain(|asked| partitions[asked.place].is_awake);
-            order(awake, partitions);
+            awake.retain(|entry| partitions[entry.slot].is_awake);
+            sort_in_fetch_order(awake, partitions);
         }
     }
 }
 
 impl Session {
     /// Returns a partition's slot, which needs a lookup if the fetch has its own list of partitions.
-    fn place_of(&self, asked: &OrderedPartition) -> Option<usize> {
-        let is_there = self.partitions.get(asked.place).is_some_and(|it| Arc::ptr_eq(&it.wanted, &asked.wanted));
-        match is_there && !self.free.contains(&asked.place) {
-            true => Some(asked.place),
-            false => self.places.get(&asked.wanted.key()).copied(),
+    fn slot_of(&self, entry: &OrderedPartition) -> Option<usize> {
+        let is_same = self.partitions.get(entry.slot).is_some_and(|it| Arc::ptr_eq(&it.requested, &entry.requested));
+        match is_same && !self.free_slots.contains(&entry.slot) {
+            true => Some(entry.slot),
+            false => self.slots.get(&entry.requested.key()).copied(),
         }
     }
 
     fn all(&self) -> FetchOrder {
-        let at = |place: &usize| OrderedPartition { place: *place, wanted: self.partitions[*place].wanted.clone() };
-        let mut all: Vec<OrderedPartition> = self.places.values().map(at).collect();
-        order(&mut all, &self.partitions);
+        let entry_at = |slot: &usize| OrderedPartition { slot: *slot, requested: self.partitions[*slot].requested.clone() };
+        let mut all: Vec<OrderedPartition> = self.slots.values().map(entry_at).collect();
+        sort_in_fetch_order(&mut all, &self.partitions);
         Arc::new(all)
     }
 
     fn take_waiting(&mut self) -> Option<(u64, FetchOrder)> {
-        self.waiting.take().map(|id| (id, self.all()))
+        self.waiting_fetch.take().map(|id| (id, self.all()))
     }
 
     /// Adds or updates a partition, and its entry in the index of the session with this ID.
-    fn name(&mut self, wanted: Arc<RequestedPartition>, (id, index): (i32, &mut Index), on_waking: OnWaking<'_>) {
-        let place = match self.places.get(&wanted.key()).copied() {
-            Some(place) => {
-                let at = self.wake(place, on_waking);
-                Arc::make_mut(&mut self.awake)[at].wanted = wanted.clone();
-                let before = std::mem::replace(&mut self.partitions[place].wanted, wanted);
-                if before.tp.cmp(&self.partitions[place].wanted.tp).is_eq() {
+    fn upsert(&mut self, requested: Arc<RequestedPartition>, (id, index): (i32, &mut PartitionIndex), on_wake: OnWake<'_>) {
+        let slot = match self.slots.get(&requested.key()).copied() {
+            Some(slot) => {
+                let awake_index = self.wake(slot, on_wake);
+                Arc::make_mut(&mut self.awake)[awake_index].requested = requested.clone();
+                let before = std::mem::replace(&mut self.partitions[slot].requested, requested);
+                if before.tp.cmp(&self.partitions[slot].requested.tp).is_eq() {
                     return;
                 }
                 // The topic name was resolved or became unknown.
-                unwatch(index, &before.tp, (id, place));
-                place
+                remove_from_index(index, &before.tp, (id, slot));
+                slot
             }
-            None => self.add(wanted),
+            None => self.add(requested),
         };
-        index.entry(self.partitions[place].wanted.tp.clone()).or_default().push((id, place));
+        index.entry(self.partitions[slot].requested.tp.clone()).or_default().push((id, slot));
     }
 
     /// Adds a partition at the end of the fetch order, and returns its slot.
-    fn add(&mut self, wanted: Arc<RequestedPartition>) -> usize {
-        let place = self.free.pop().unwrap_or(self.partitions.len());
-        self.places.insert(wanted.key(), place);
-        Arc::make_mut(&mut self.awake).push(OrderedPartition { place, wanted: wanted.clone() });
-        let cached = Cached { wanted, turn: self.next_turn, high_watermark: -1, log_start_offset: -1, is_awake: true };
-        self.next_turn += 1;
-        match self.partitions.get_mut(place) {
+    fn add(&mut self, requested: Arc<RequestedPartition>) -> usize {
+        let slot = self.free_slots.pop().unwrap_or(self.partitions.len());
+        self.slots.insert(requested.key(), slot);
+        Arc::make_mut(&mut self.awake).push(OrderedPartition { slot, requested: requested.clone() });
+        let cached = CachedPartition { requested, order: self.next_order, high_watermark: -1, log_start_offset: -1, is_awake: true };
+        self.next_order += 1;
+        match self.partitions.get_mut(slot) {
             Some(forgotten) => *forgotten = cached,
             None => self.partitions.push(cached),
         }
-        place
+        slot
     }
 
     /// Ends a partition's rest, if it's resting. Returns its index in `awake`.
-    fn wake(&mut self, place: usize, on_waking: OnWaking<'_>) -> usize {
-        let turn = self.partitions[place].turn;
-        let at = self.awake.partition_point(|asked| self.partitions[asked.place].turn < turn);
-        let Cached { wanted, is_awake, .. } = &mut self.partitions[place];
+    fn wake(&mut self, slot: usize, on_wake: OnWake<'_>) -> usize {
+        let order = self.partitions[slot].order;
+        let awake_index = self.awake.partition_point(|entry| self.partitions[entry.slot].order < order);
+        let CachedPartition { requested, is_awake, .. } = &mut self.partitions[slot];
         if !std::mem::replace(is_awake, true) {
-            if let Some((Fetcher::Follower { id, .. }, fetched_at)) = self.fetched {
-                on_waking(wanted, id, fetched_at);
+            if let Some((Fetcher::Follower { id, .. }, fetched_at)) = self.last_fetch {
+                on_wake(requested, id, fetched_at);
             }
-            Arc::make_mut(&mut self.awake).insert(at, OrderedPartition { place, wanted: wanted.clone() });
+            Arc::make_mut(&mut self.awake).insert(awake_index, OrderedPartition { slot, requested: requested.clone() });
         }
-        at
+        awake_index
     }
 
-    fn wake_all(&mut self, on_waking: OnWaking<'_>) {
+    fn wake_all(&mut self, on_wake: OnWake<'_>) {
         // Forgotten partitions count as awake, so they stay out of the list.
-        for place in 0..self.partitions.len() {
-            self.wake(place, on_waking);
+        for slot in 0..self.partitions.len() {
+            self.wake(slot, on_wake);
         }
     }
 }
 
 /// Sorts partitions into fetch order.
-fn order(listed: &mut [OrderedPartition], partitions: &[Cached]) {
-    listed.order_by_key(|asked| partitions[asked.place].turn);
+fn sort_in_fetch_order(entries: &mut [OrderedPartition], partitions: &[CachedPartition]) {
+    entries.order_by_key(|entry| partitions[entry.slot].order);
 }
 
 /// Removes a session's entry for a partition from the index.
-fn unwatch(index: &mut Index, tp: &TopicPartition, entry: (i32, usize)) {
+fn remove_from_index(index: &mut PartitionIndex, tp: &TopicPartition, slot_ref: (i32, usize)) {
     let Some(entries) = index.get_mut(tp) else { return };
-    entries.retain(|other| *other != entry);
+    entries.retain(|other| *other != slot_ref);
     if entries.is_empty() {
         index.remove(tp);
     }
@@ -465,9 +465,9 @@ mod tests {
     impl Follower {
         fn new() -> Self {
             let mut follower = Self { sessions: FetchSessions::new(10), id: 0, epoch: 0, woken: Vec::new() };
-            let begun = follower.fetch(&[0, 1, 2], &[]);
-            follower.id = begun.session.id();
-            assert!(matches!(begun.session, SessionUse::Opened(1..)));
+            let context = follower.fetch(&[0, 1, 2], &[]);
+            follower.id = context.session.id();
+            assert!(matches!(context.session, SessionUse::Opened(1..)));
             follower
         }
 
@@ -476,39 +476,39 @@ mod tests {
         }
 
         /// Fetches at a time that equals the session epoch.
-        fn fetch(&mut self, named: &[i32], forgotten: &[i32]) -> FetchContext {
+        fn fetch(&mut self, requested: &[i32], forgotten: &[i32]) -> FetchContext {
             let request = FetchRequest::default().with_session_id(self.id).with_session_epoch(self.epoch);
-            let named = named.iter().map(|partition| RequestedPartition::named(orders(*partition))).collect();
-            let forgotten: Vec<Key> = forgotten.iter().map(|n| RequestedPartition::named(orders(*n)).key()).collect();
+            let requested = requested.iter().map(|partition| RequestedPartition::by_name(orders(*partition))).collect();
+            let forgotten: Vec<Key> = forgotten.iter().map(|n| RequestedPartition::by_name(orders(*n)).key()).collect();
             let mut rng = Rng::stream(1, "sessions");
-            let woken = &mut |wanted: &RequestedPartition, _, at| self.woken.push((wanted.tp.partition, at));
-            let begun = self.sessions.begin(VERSION, &request, named, &forgotten, &mut rng, woken);
-            let begun = begun.expect("the epoch is the session's next");
+            let woken = &mut |requested: &RequestedPartition, _, at| self.woken.push((requested.tp.partition, at));
+            let context = self.sessions.new_context(VERSION, &request, requested, &forgotten, &mut rng, woken);
+            let context = context.expect("the epoch is the session's next");
             let fetcher = Fetcher::Follower { id: 2, epoch: 1 };
-            self.sessions.fetched(begun.session, &fetcher, SimTime(self.epoch as u64), woken);
+            self.sessions.record_fetch(context.session, &fetcher, SimTime(self.epoch as u64), woken);
             self.epoch += 1;
-            begun
+            context
         }
 
         /// Responds with records for some of the awake partitions, and lets the others rest.
-        fn answer(&mut self, with_records: &[i32]) {
+        fn respond(&mut self, with_records: &[i32]) {
             let session = self.session();
-            for asked in self.sessions.awake(session).iter() {
-                if with_records.contains(&asked.wanted.tp.partition) {
-                    let answer = PartitionData::default().with_records(Some("batch".into()));
-                    assert!(self.sessions.answer(session, asked, &answer));
+            for entry in self.sessions.awake(session).iter() {
+                if with_records.contains(&entry.requested.tp.partition) {
+                    let data = PartitionData::default().with_records(Some("batch".into()));
+                    assert!(self.sessions.data(session, entry, &data));
                 } else {
-                    self.sessions.rest(session, asked);
+                    self.sessions.rest(session, entry);
                 }
             }
-            self.sessions.end_answer(session, true);
+            self.sessions.finish_response(session, true);
         }
 
         /// Returns the waiting fetches.
-        fn stir(&mut self, partition: i32) -> Vec<u64> {
+        fn wake(&mut self, partition: i32) -> Vec<u64> {
             let mut waiting = Vec::new();
-            let woken = &mut |wanted: &RequestedPartition, _, at| self.woken.push((wanted.tp.partition, at));
-            self.sessions.stir(&orders(partition), woken, &mut |id| waiting.push(id));
+            let woken = &mut |requested: &RequestedPartition, _, at| self.woken.push((requested.tp.partition, at));
+            self.sessions.wake_partition(&orders(partition), woken, &mut |id| waiting.push(id));
             waiting
         }
 
@@ -517,8 +517,8 @@ mod tests {
         }
     }
 
-    fn indexes(listed: &FetchOrder) -> Vec<i32> {
-        listed.iter().map(|asked| asked.wanted.tp.partition).collect()
+    fn indexes(partitions: &FetchOrder) -> Vec<i32> {
+        partitions.iter().map(|entry| entry.requested.tp.partition).collect()
     }
 
     #[test]
@@ -526,12 +526,12 @@ mod tests {
         let mut follower = Follower::new();
         follower.fetch(&[], &[]);
         assert_eq!(follower.awake(), [0, 1, 2]);
-        follower.answer(&[]);
+        follower.respond(&[]);
         follower.fetch(&[], &[]);
-        follower.stir(3);
+        follower.wake(3);
         assert_eq!(follower.awake(), [0; 0]);
-        follower.stir(2);
-        follower.stir(2);
+        follower.wake(2);
+        follower.wake(2);
         follower.fetch(&[], &[]);
         follower.fetch(&[0], &[]);
         assert_eq!(follower.awake(), [0, 2]);
@@ -539,39 +539,39 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_with_records_moves_behind_the_resting_ones() {
+    fn a_partition_with_records_moves_after_the_resting_ones() {
         let mut follower = Follower::new();
         follower.fetch(&[], &[]);
-        follower.answer(&[0]);
-        follower.stir(2);
+        follower.respond(&[0]);
+        follower.wake(2);
         assert_eq!(follower.awake(), [2, 0]);
         assert_eq!(indexes(&follower.sessions.all(follower.session())), [1, 2, 0]);
     }
 
     #[test]
-    fn a_forgotten_partition_frees_its_place() {
+    fn a_forgotten_partition_frees_its_slot() {
         let mut follower = Follower::new();
-        follower.answer(&[]);
+        follower.respond(&[]);
         follower.fetch(&[], &[0]);
-        follower.stir(0);
+        follower.wake(0);
         assert_eq!(follower.awake(), [0; 0]);
         follower.fetch(&[3], &[]);
-        follower.stir(1);
+        follower.wake(1);
         assert_eq!(follower.awake(), [1, 3]);
         assert_eq!(follower.sessions.sessions[&follower.id].partitions.len(), 3);
         follower.epoch = FINAL_EPOCH;
         follower.fetch(&[], &[]);
-        assert!(follower.sessions.of_partition.is_empty() && follower.sessions.len() == 0);
+        assert!(follower.sessions.by_partition.is_empty() && follower.sessions.len() == 0);
     }
 
     #[test]
     fn a_new_fetch_detaches_the_waiting_fetch_from_the_session() {
         let mut follower = Follower::new();
-        let begun = follower.fetch(&[], &[]);
-        follower.sessions.set_waiting(begun.session, 7);
-        assert_eq!(follower.stir(1), [7]);
-        let (id, listed) = follower.fetch(&[], &[1]).left.expect("a fetch was waiting");
-        assert_eq!((id, indexes(&listed)), (7, vec![0, 1, 2]));
-        assert!(follower.fetch(&[], &[]).left.is_none());
+        let context = follower.fetch(&[], &[]);
+        follower.sessions.set_waiting_fetch(context.session, 7);
+        assert_eq!(follower.wake(1), [7]);
+        let (id, partitions) = follower.fetch(&[], &[1]).detached.expect("a fetch was waiting");
+        assert_eq!((id, indexes(&partitions)), (7, vec![0, 1, 2]));
+        assert!(follower.fetch(&[], &[]).detached.is_none());
     }
 }

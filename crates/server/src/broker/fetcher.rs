@@ -29,7 +29,7 @@ type Key = (Uuid, i32);
 
 /// The per-partition fields of a fetch request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct FetchFrom {
+struct FetchParams {
     offset: i64,
     log_start_offset: i64,
     leader_epoch: i32,
@@ -39,7 +39,7 @@ struct FetchFrom {
 
 /// A partition assigned to a fetcher.
 #[derive(Clone, Debug)]
-struct Fetched {
+struct PartitionFetchState {
     tp: TopicPartition,
     log: LogId,
     /// The leader epoch according to the metadata log.
@@ -58,7 +58,7 @@ struct Fetched {
 #[derive(Clone, Debug)]
 enum FetcherRequest {
     /// Every partition in the session, and what the request itself lists.
-    Fetch(OrdMap<Key, FetchFrom>, NextFetch<Key, FetchFrom>),
+    Fetch(OrdMap<Key, FetchParams>, NextFetch<Key, FetchParams>),
     Latest(Key),
     Earliest(Key),
 }
@@ -69,8 +69,8 @@ pub(super) struct ReplicaFetcher {
     source: i32,
     endpoint: Endpoint,
     net: NetworkClient<FetcherRequest>,
-    session: FetchSession<Key, FetchFrom>,
-    partitions: OrdMap<Key, Fetched>,
+    session: FetchSession<Key, FetchParams>,
+    partitions: OrdMap<Key, PartitionFetchState>,
     /// The name of every topic that it has fetched, because a failed request can list a partition that's gone.
     topic_names: OrdMap<Uuid, Arc<str>>,
     in_flight: bool,
@@ -79,9 +79,9 @@ pub(super) struct ReplicaFetcher {
     throttled_until: SimTime,
     /// Whether the next fetch can be based on the last one: it covered every partition, there were no errors, and only
     /// the `answered` partitions have changed.
-    can_repeat: bool,
+    can_reuse_last_fetch: bool,
     /// The partitions that were in a response since the last fetch was sent.
-    answered: SortedSet<Key>,
+    responded: SortedSet<Key>,
 }
 
 /// Returns a follower's `MaxLag`. Only responses update it, so it doesn't grow while a fetch is stuck.
@@ -107,8 +107,8 @@ impl ReplicaFetcher {
             in_flight: false,
             not_before: SimTime::ZERO,
             throttled_until: SimTime::ZERO,
-            can_repeat: false,
-            answered: SortedSet::new(),
+            can_reuse_last_fetch: false,
+            responded: SortedSet::new(),
         }
     }
 
@@ -119,7 +119,7 @@ impl ReplicaFetcher {
 
     /// Returns `true` if there's nothing left to fetch and no session to close.
     fn is_done(&self) -> bool {
-        let in_session = self.session.stands() && self.net.in_flight(self.source).is_some();
+        let in_session = self.session.is_established() && self.net.in_flight(self.source).is_some();
         self.partitions.is_empty() && !self.in_flight && !in_session
     }
 
@@ -128,7 +128,7 @@ impl ReplicaFetcher {
         if self.in_flight {
             return deadline;
         }
-        let ready = self.partitions.values().filter(|fetched| !fetched.fenced).map(|fetched| fetched.not_before).min();
+        let ready = self.partitions.values().filter(|state| !state.fenced).map(|state| state.not_before).min();
         if let Some(ready) = ready
             && !self.net.is_waiting(self.source)
         {
@@ -145,22 +145,22 @@ impl ReplicaFetcher {
 
     /// Requests the leader's end or start offset for a partition whose fetch offset is out of range
     /// (`handleOutOfRangeError`).
-    fn ask_offset(&mut self, broker: i32, key: Key, timestamp: i64, ctx: &mut Ctx<'_>) {
+    fn send_list_offsets(&mut self, broker: i32, key: Key, timestamp: i64, ctx: &mut Ctx<'_>) {
         if !self.net.ready(self.source, &self.endpoint, ctx) {
             return;
         }
-        let fetched = &self.partitions[&key];
+        let state = &self.partitions[&key];
         let partition = ListOffsetsPartition::default()
             .with_partition_index(key.1)
-            .with_current_leader_epoch(fetched.leader_epoch)
+            .with_current_leader_epoch(state.leader_epoch)
             .with_timestamp(timestamp);
         let topic = ListOffsetsTopic::default()
-            .with_name(TopicName(super::str_bytes(&fetched.tp.topic)))
+            .with_name(TopicName(super::str_bytes(&state.tp.topic)))
             .with_partitions(vec![partition]);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(broker)).with_topics(vec![topic]);
-        let asked = if timestamp == LATEST { FetcherRequest::Latest(key) } else { FetcherRequest::Earliest(key) };
+        let context = if timestamp == LATEST { FetcherRequest::Latest(key) } else { FetcherRequest::Earliest(key) };
         self.in_flight = true;
-        self.net.send(self.source, ApiKey::ListOffsets, Some(asked), ctx, |_| RequestKind::ListOffsets(request));
+        self.net.send(self.source, ApiKey::ListOffsets, Some(context), ctx, |_| RequestKind::ListOffsets(request));
     }
 }
 
@@ -173,7 +173,7 @@ impl Broker {
         let fetcher =
             self.fetchers.get_or_insert_with(leader, || ReplicaFetcher::new(id, leader, endpoint.clone(), timeout));
         fetcher.endpoint = endpoint;
-        let fetched = Fetched {
+        let state = PartitionFetchState {
             tp: tp.clone(),
             log,
             leader_epoch,
@@ -183,45 +183,45 @@ impl Broker {
             lag: None,
         };
         fetcher.throttled_until = SimTime::ZERO;
-        fetcher.partitions.insert((topic_id, tp.partition), fetched);
+        fetcher.partitions.insert((topic_id, tp.partition), state);
         fetcher.topic_names.insert(topic_id, tp.topic.clone());
-        fetcher.can_repeat = false;
+        fetcher.can_reuse_last_fetch = false;
     }
 
     pub(super) fn stop_fetching(&mut self, topic_id: Uuid, index: i32) {
-        for source in self.fetchers_of((topic_id, index)) {
+        for source in self.fetcher_sources((topic_id, index)) {
             let fetcher = self.fetcher_mut(source);
             fetcher.partitions.remove(&(topic_id, index));
-            fetcher.can_repeat = false;
+            fetcher.can_reuse_last_fetch = false;
         }
     }
 
     /// Makes the next fetch resend a partition's log start offset, if this broker fetches the partition.
-    pub(super) fn name_again(&mut self, topic_id: Uuid, index: i32) {
-        for source in self.fetchers_of((topic_id, index)) {
-            self.fetcher_mut(source).can_repeat = false;
+    pub(super) fn resend_log_start_offset(&mut self, topic_id: Uuid, index: i32) {
+        for source in self.fetcher_sources((topic_id, index)) {
+            self.fetcher_mut(source).can_reuse_last_fetch = false;
         }
     }
 
     /// Returns the leaders whose fetchers are assigned a partition.
-    fn fetchers_of(&self, key: Key) -> Vec<i32> {
-        let fetches = |source: &i32| self.fetchers.get(*source).is_some_and(|f| f.partitions.contains_key(&key));
-        self.fetchers.sources().filter(fetches).collect()
+    fn fetcher_sources(&self, key: Key) -> Vec<i32> {
+        let has_partition = |source: &i32| self.fetchers.get(*source).is_some_and(|fetcher| fetcher.partitions.contains_key(&key));
+        self.fetchers.sources().filter(has_partition).collect()
     }
 
     /// Sends the fetches that are due.
     pub(super) fn poll_fetchers(&mut self, serving: &mut Serving<'_, '_>) {
         for source in self.fetchers.take_touched(serving.ctx.now()) {
-            let Some(mut shared) = self.fetchers.take(source) else { continue };
-            if !shared.in_flight {
-                self.poll_fetcher(Arc::make_mut(&mut shared), serving);
+            let Some(mut fetcher) = self.fetchers.take(source) else { continue };
+            if !fetcher.in_flight {
+                self.poll_fetcher(Arc::make_mut(&mut fetcher), serving);
             }
             // Kafka shuts down idle fetchers.
-            if shared.is_done() {
+            if fetcher.is_done() {
                 self.fetchers.remove(source);
-                Arc::make_mut(&mut shared).close(serving.ctx);
+                Arc::make_mut(&mut fetcher).close(serving.ctx);
             } else {
-                self.fetchers.put_back(source, shared);
+                self.fetchers.put_back(source, fetcher);
             }
         }
     }
@@ -231,16 +231,16 @@ impl Broker {
         if fetcher.not_before.max(fetcher.throttled_until) > now {
             return;
         }
-        let is_throttled = !fetcher.answered.is_empty() && self.has_fetched_too_much(now);
+        let is_throttled = !fetcher.responded.is_empty() && self.is_follower_quota_exceeded(now);
         let mut plan = None;
-        if !fetcher.can_repeat || is_throttled || !fetcher.session.names_any() {
-            if let Some(key) = fetcher.partitions.iter().find(|(_, f)| f.out_of_range).map(|(key, _)| *key) {
-                return fetcher.ask_offset(self.id, key, LATEST, serving.ctx);
+        if !fetcher.can_reuse_last_fetch || is_throttled || !fetcher.session.has_partitions() {
+            if let Some(key) = fetcher.partitions.iter().find(|(_, state)| state.out_of_range).map(|(key, _)| *key) {
+                return fetcher.send_list_offsets(self.id, key, LATEST, serving.ctx);
             }
-            let wanted = plan.insert(self.fetch_plan(fetcher, now, serving));
+            let partitions = plan.insert(self.fetch_plan(fetcher, now, serving));
             // Even with nothing to fetch, there may be partitions to remove from the session.
-            if wanted.is_empty() && !(fetcher.session.stands() && fetcher.session.names_any()) {
-                let is_ready = |f: &Fetched| !f.fenced && f.not_before <= now;
+            if partitions.is_empty() && !(fetcher.session.is_established() && fetcher.session.has_partitions()) {
+                let is_ready = |state: &PartitionFetchState| !state.fenced && state.not_before <= now;
                 if fetcher.partitions.values().any(is_ready) {
                     fetcher.throttled_until = now + self.config.replica_fetch_backoff;
                 }
@@ -250,49 +250,49 @@ impl Broker {
         if !fetcher.net.ready(fetcher.source, &fetcher.endpoint, serving.ctx) {
             return;
         }
-        let from = |key: &Key| Some((*key, self.fetch_from(&fetcher.partitions[key], serving)?));
+        let params_for = |key: &Key| Some((*key, self.fetch_params(&fetcher.partitions[key], serving)?));
         let next = match plan {
-            Some(wanted) => fetcher.session.next(wanted),
-            None => fetcher.session.again(fetcher.answered.iter().filter_map(from).collect()),
+            Some(partitions) => fetcher.session.next(partitions),
+            None => fetcher.session.next_with_changes(fetcher.responded.iter().filter_map(params_for).collect()),
         };
-        let wanted = fetcher.session.named().clone();
+        let partitions = fetcher.session.partitions().clone();
         fetcher.in_flight = true;
-        fetcher.can_repeat = wanted.len() == fetcher.partitions.len();
-        fetcher.answered.clear();
+        fetcher.can_reuse_last_fetch = partitions.len() == fetcher.partitions.len();
+        fetcher.responded.clear();
         let body = RequestKind::Fetch(self.fetch_request(&next));
-        let context = FetcherRequest::Fetch(wanted, next);
+        let context = FetcherRequest::Fetch(partitions, next);
         fetcher.net.send(fetcher.source, ApiKey::Fetch, Some(context), serving.ctx, |_| body);
     }
 
     /// Returns the partitions and offsets for the next fetch.
-    fn fetch_plan(&self, fetcher: &ReplicaFetcher, now: SimTime, serving: &Serving<'_, '_>) -> OrdMap<Key, FetchFrom> {
-        let has_too_much = self.has_fetched_too_much(now);
-        let is_held_back = |f: &Fetched| has_too_much && f.lag != Some(0) && self.fetches_slowly(&f.tp);
-        let ready = fetcher.partitions.iter().filter(|(_, f)| !f.fenced && f.not_before <= now && !is_held_back(f));
+    fn fetch_plan(&self, fetcher: &ReplicaFetcher, now: SimTime, serving: &Serving<'_, '_>) -> OrdMap<Key, FetchParams> {
+        let is_over_quota = self.is_follower_quota_exceeded(now);
+        let is_throttled = |state: &PartitionFetchState| is_over_quota && state.lag != Some(0) && self.is_follower_throttled(&state.tp);
+        let ready = fetcher.partitions.iter().filter(|(_, state)| !state.fenced && state.not_before <= now && !is_throttled(state));
         let ready = ready.filter(|(key, _)| !serving.disk.stalled.contains_key(*key));
-        ready.filter_map(|(key, fetched)| Some((*key, self.fetch_from(fetched, serving)?))).collect()
+        ready.filter_map(|(key, state)| Some((*key, self.fetch_params(state, serving)?))).collect()
     }
 
-    fn fetch_from(&self, fetched: &Fetched, serving: &Serving<'_, '_>) -> Option<FetchFrom> {
-        let log = serving.disk.get(fetched.log)?;
-        Some(FetchFrom {
+    fn fetch_params(&self, state: &PartitionFetchState, serving: &Serving<'_, '_>) -> Option<FetchParams> {
+        let log = serving.disk.get(state.log)?;
+        Some(FetchParams {
             offset: log.log_end_offset(),
             log_start_offset: log.log_start_offset(),
-            leader_epoch: fetched.leader_epoch,
+            leader_epoch: state.leader_epoch,
             last_fetched_epoch: log.epochs().latest().unwrap_or(-1),
             max_bytes: self.config.replica_fetch_max_bytes,
         })
     }
 
-    fn fetch_request(&self, next: &NextFetch<Key, FetchFrom>) -> FetchRequest {
-        let partition = |((_, index), from): &(Key, FetchFrom)| {
+    fn fetch_request(&self, next: &NextFetch<Key, FetchParams>) -> FetchRequest {
+        let partition = |((_, index), params): &(Key, FetchParams)| {
             let mut partition = FetchPartition::default();
             partition.partition = *index;
-            partition.current_leader_epoch = from.leader_epoch;
-            partition.fetch_offset = from.offset;
-            partition.last_fetched_epoch = from.last_fetched_epoch;
-            partition.log_start_offset = from.log_start_offset;
-            partition.partition_max_bytes = from.max_bytes;
+            partition.current_leader_epoch = params.leader_epoch;
+            partition.fetch_offset = params.offset;
+            partition.last_fetched_epoch = params.last_fetched_epoch;
+            partition.log_start_offset = params.log_start_offset;
+            partition.partition_max_bytes = params.max_bytes;
             partition
         };
         let mut forgotten: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
@@ -301,10 +301,10 @@ impl Broker {
         }
         let epoch = self.lifecycle.epoch().unwrap_or(-1);
         let replica = ReplicaState::default().with_replica_id(BrokerId(self.id)).with_replica_epoch(epoch);
-        let topic = |named: &[(Key, FetchFrom)]| {
-            FetchTopic::default().with_topic_id(named[0].0.0).with_partitions(named.iter().map(partition).collect())
+        let topic = |entries: &[(Key, FetchParams)]| {
+            FetchTopic::default().with_topic_id(entries[0].0.0).with_partitions(entries.iter().map(partition).collect())
         };
-        let gone = |(id, partitions)| ForgottenTopic::default().with_topic_id(id).with_partitions(partitions);
+        let forgotten_topic = |(id, partitions)| ForgottenTopic::default().with_topic_id(id).with_partitions(partitions);
         let mut request = FetchRequest::default();
         request.replica_state = replica;
         request.max_wait_ms = self.config.replica_fetch_wait_max.as_millis() as i32;
@@ -313,22 +313,22 @@ impl Broker {
         request.session_id = next.id;
         request.session_epoch = next.epoch;
         request.topics = next.named.chunk_by(|(a, _), (b, _)| a.0 == b.0).map(topic).collect();
-        request.forgotten_topics_data = forgotten.into_iter().map(gone).collect();
+        request.forgotten_topics_data = forgotten.into_iter().map(forgotten_topic).collect();
         request
     }
 
     /// Handles an input on a fetcher's connection.
-    pub(super) fn fetcher_input(&mut self, source: i32, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_fetcher_input(&mut self, source: i32, input: Input, serving: &mut Serving<'_, '_>) {
         for event in self.fetcher_mut(source).net.handle(input, serving.ctx) {
             match event {
-                NetEvent::Response(_, asked, response) => match (asked, &response.body) {
-                    (FetcherRequest::Fetch(wanted, _), ResponseKind::Fetch(body)) => {
-                        self.fetched(source, &wanted, body, serving)
+                NetEvent::Response(_, request, response) => match (request, &response.body) {
+                    (FetcherRequest::Fetch(partitions, _), ResponseKind::Fetch(body)) => {
+                        self.handle_fetch_response(source, &partitions, body, serving)
                     }
-                    (asked, ResponseKind::ListOffsets(body)) => self.offset_known(source, asked, body, serving),
-                    (asked, other) => panic!("unexpected response type for {asked:?}: {other:?}"),
+                    (request, ResponseKind::ListOffsets(body)) => self.handle_list_offsets_response(source, request, body, serving),
+                    (request, other) => panic!("unexpected response type for {request:?}: {other:?}"),
                 },
-                NetEvent::Failed(_, asked, _) => self.fetch_failed(source, &asked, serving),
+                NetEvent::Failed(_, request, _) => self.handle_fetch_failure(source, &request, serving),
                 NetEvent::Disconnected(_) => {}
             }
         }
@@ -339,17 +339,17 @@ impl Broker {
     }
 
     /// Backs off for `replica.fetch.backoff.ms` after a failed request.
-    fn fetch_failed(&mut self, source: i32, asked: &FetcherRequest, serving: &mut Serving<'_, '_>) {
-        let until = serving.ctx.after(self.config.replica_fetch_backoff);
+    fn handle_fetch_failure(&mut self, source: i32, sent: &FetcherRequest, serving: &mut Serving<'_, '_>) {
+        let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
-        fetcher.not_before = until;
-        if let FetcherRequest::Fetch(_, request) = asked {
-            fetcher.session.failed();
+        fetcher.not_before = retry_at;
+        if let FetcherRequest::Fetch(_, request) = sent {
+            fetcher.session.handle_error();
             log!(
                 serving.ctx,
                 Warn,
-                REPLICA_FETCHER.about(&source),
+                REPLICA_FETCHER.with_subject(&source),
                 "Error in response for fetch request {}",
                 self.describe_fetch(source, request)
             );
@@ -357,24 +357,24 @@ impl Broker {
     }
 
     /// Formats a fetch as `FetchRequest.Builder` does.
-    fn describe_fetch(&self, source: i32, request: &NextFetch<Key, FetchFrom>) -> Value {
+    fn describe_fetch(&self, source: i32, request: &NextFetch<Key, FetchParams>) -> Value {
         let names = &self.fetchers.get(source).expect("the fetcher sent the request").topic_names;
         let name =
             |(topic_id, partition): &Key| TopicPartition { topic: names[topic_id].clone(), partition: *partition };
         let removed = |key: &Key| Value::of("{}:{}", &[&key.0, &name(key)]);
-        let partition = |(key, from): &(Key, FetchFrom)| {
+        let partition = |(key, params): &(Key, FetchParams)| {
             let tp = &name(key);
-            let last_epoch = match from.last_fetched_epoch {
+            let last_epoch = match params.last_fetched_epoch {
                 ..0 => Value::of("Optional.empty", &[]),
                 epoch => Value::of("Optional[{}]", &[&epoch]),
             };
             Value::of(
                 "{}=PartitionData(topicId={}, fetchOffset={}, logStartOffset={}, maxBytes={}, \
                  currentLeaderEpoch=Optional[{}], lastFetchedEpoch={})",
-                &[tp, &key.0, &from.offset, &from.log_start_offset, &from.max_bytes, &from.leader_epoch, &last_epoch],
+                &[tp, &key.0, &params.offset, &params.log_start_offset, &params.max_bytes, &params.leader_epoch, &last_epoch],
             )
         };
-        let or_name = |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
+        let name_if_zero = |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
         Value::of(
             "(type=FetchRequest, replicaId={}, maxWait={}, minBytes={}, maxBytes={}, fetchData={{}}, \
              isolationLevel=read_uncommitted, removed={}, replaced=, metadata=(sessionId={}, epoch={}), rackId=)",
@@ -385,34 +385,34 @@ impl Broker {
                 &self.config.replica_fetch_response_max_bytes,
                 &Value::list(", ", request.named.iter().map(partition)),
                 &Value::list(", ", request.forgotten.iter().map(removed)),
-                &or_name(request.id, "INVALID"),
-                &or_name(request.epoch, "INITIAL"),
+                &name_if_zero(request.id, "INVALID"),
+                &name_if_zero(request.epoch, "INITIAL"),
             ],
         )
     }
 
-    fn fetched(
+    fn handle_fetch_response(
         &mut self,
         source: i32,
-        wanted: &OrdMap<Key, FetchFrom>,
+        partitions: &OrdMap<Key, FetchParams>,
         body: &FetchResponse,
         serving: &mut Serving<'_, '_>,
     ) {
         let error = ErrorCode(body.error_code);
-        let until = serving.ctx.after(self.config.replica_fetch_backoff);
+        let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
-        fetcher.session.answered(body.session_id, error);
-        fetcher.can_repeat &= error == ErrorCode::NONE;
+        fetcher.session.handle_response(body.session_id, error);
+        fetcher.can_reuse_last_fetch &= error == ErrorCode::NONE;
         if error != ErrorCode::NONE {
-            fetcher.not_before = until;
+            fetcher.not_before = retry_at;
             return;
         }
         for topic in &body.responses {
-            for answer in &topic.partitions {
-                let key = (topic.topic_id, answer.partition_index);
-                if let Some(from) = wanted.get(&key) {
-                    self.partition_fetched(source, key, from, answer, serving);
+            for data in &topic.partitions {
+                let key = (topic.topic_id, data.partition_index);
+                if let Some(params) = partitions.get(&key) {
+                    self.process_partition_data(source, key, params, data, serving);
                 }
             }
         }
@@ -421,86 +421,86 @@ impl Broker {
     }
 
     /// Processes a partition's fetch response, unless it's stale.
-    fn partition_fetched(
+    fn process_partition_data(
         &mut self,
         source: i32,
         key: Key,
-        from: &FetchFrom,
-        answer: &PartitionData,
+        params: &FetchParams,
+        data: &PartitionData,
         serving: &mut Serving<'_, '_>,
     ) {
-        let until = serving.ctx.after(self.config.replica_fetch_backoff);
+        let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
         let fetcher = self.fetcher_mut(source);
-        let Some(fetched) = fetcher.partitions.get_mut(&key) else { return };
-        fetcher.answered.insert(key);
-        fetcher.can_repeat &= answer.error_code == 0;
-        let (tp, id) = (fetched.tp.clone(), fetched.log);
-        let is_current = fetched.leader_epoch == from.leader_epoch
-            && serving.disk.get(id).is_some_and(|log| log.log_end_offset() == from.offset);
+        let Some(state) = fetcher.partitions.get_mut(&key) else { return };
+        fetcher.responded.insert(key);
+        fetcher.can_reuse_last_fetch &= data.error_code == 0;
+        let (tp, id) = (state.tp.clone(), state.log);
+        let is_current = state.leader_epoch == params.leader_epoch
+            && serving.disk.get(id).is_some_and(|log| log.log_end_offset() == params.offset);
         if !is_current {
             return;
         }
-        match ErrorCode(answer.error_code) {
-            ErrorCode::NONE if answer.diverging_epoch.epoch >= 0 => self.truncate(source, &tp, answer, serving),
+        match ErrorCode(data.error_code) {
+            ErrorCode::NONE if data.diverging_epoch.epoch >= 0 => self.truncate_on_divergence(source, &tp, data, serving),
             ErrorCode::NONE => {
-                let lag_before = fetched.lag;
-                let is_sound = self.append_fetched((&tp, id), from, answer, serving);
+                let lag_before = state.lag;
+                let is_appended = self.append_fetched((&tp, id), params, data, serving);
                 let end = serving.disk.get(id).map_or(0, Log::log_end_offset);
-                let lag = Some((answer.high_watermark - end).max(0) as u64);
-                if !is_sound || lag != lag_before {
+                let lag = Some((data.high_watermark - end).max(0) as u64);
+                if !is_appended || lag != lag_before {
                     let fetcher = self.fetcher_mut(source);
-                    fetcher.can_repeat &= is_sound;
-                    let Some(fetched) = fetcher.partitions.get_mut(&key) else { return };
-                    fetched.lag = lag;
-                    fetched.not_before = if is_sound { fetched.not_before } else { until };
+                    fetcher.can_reuse_last_fetch &= is_appended;
+                    let Some(state) = fetcher.partitions.get_mut(&key) else { return };
+                    state.lag = lag;
+                    state.not_before = if is_appended { state.not_before } else { retry_at };
                 }
             }
-            ErrorCode::OFFSET_OUT_OF_RANGE => fetched.out_of_range = true,
+            ErrorCode::OFFSET_OUT_OF_RANGE => state.out_of_range = true,
             // This epoch has ended. Wait for the metadata log to name the new leader.
             ErrorCode::FENCED_LEADER_EPOCH => {
-                fetched.fenced = true;
+                state.fenced = true;
                 log!(
                     serving.ctx,
                     Info,
-                    REPLICA_FETCHER.about(&source),
+                    REPLICA_FETCHER.with_subject(&source),
                     "Partition {} has an older epoch ({}) than the current leader. Will await the new LeaderAndIsr \
                      state before resuming fetching.",
                     tp,
-                    from.leader_epoch
+                    params.leader_epoch
                 );
             }
-            _ => fetched.not_before = until,
+            _ => state.not_before = retry_at,
         }
     }
 
     /// Truncates the log where it diverges from the leader's (`truncateOnFetchResponse`).
-    fn truncate(&mut self, source: i32, tp: &TopicPartition, answer: &PartitionData, serving: &mut Serving<'_, '_>) {
+    fn truncate_on_divergence(&mut self, source: i32, tp: &TopicPartition, data: &PartitionData, serving: &mut Serving<'_, '_>) {
         let Some(log) = serving.disk.log(tp) else { return };
-        let leader = EpochEnd { epoch: answer.diverging_epoch.epoch, end_offset: answer.diverging_epoch.end_offset };
-        let truncation = log.truncation_for(leader);
+        let leader_end = EpochEnd { epoch: data.diverging_epoch.epoch, end_offset: data.diverging_epoch.end_offset };
+        let truncation = log.truncation_for(leader_end);
         let (from, to) = (log.log_end_offset(), truncation.offset);
         log!(
             serving.ctx,
             Info,
-            REPLICA_FETCHER.about(&source),
+            REPLICA_FETCHER.with_subject(&source),
             "Truncating partition {} with TruncationState(offset={}, completed={}) due to leader epoch and offset \
              EpochEndOffset(errorCode=0, partition={}, leaderEpoch={}, endOffset={})",
             tp,
             to,
             truncation.completed,
             tp.partition,
-            leader.epoch,
-            leader.end_offset
+            leader_end.epoch,
+            leader_end.end_offset
         );
-        self.cut(tp, from, to, serving);
+        self.truncate_log(tp, from, to, serving);
     }
 
     /// Truncates a log and traces the change.
-    pub(super) fn cut(&mut self, tp: &TopicPartition, from: i64, to: i64, serving: &mut Serving<'_, '_>) {
+    pub(super) fn truncate_log(&mut self, tp: &TopicPartition, from: i64, to: i64, serving: &mut Serving<'_, '_>) {
         let before = serving.disk.log(tp).map_or(0, Log::high_watermark);
         serving.disk.truncate_to(tp, to);
         if to < from {
-            log!(serving.ctx, Info, UNIFIED_LOG.about(&log_location(tp, serving.disk)), "Truncating to offset {}", to);
+            log!(serving.ctx, Info, UNIFIED_LOG.with_subject(&log_location(tp, serving.disk)), "Truncating to offset {}", to);
             serving.ctx.fact(Fact::Truncated { partition: tp.clone(), from, to });
         }
         let after = serving.disk.log(tp).map_or(0, Log::high_watermark);
@@ -513,20 +513,20 @@ impl Broker {
     fn append_fetched(
         &mut self,
         (tp, id): (&TopicPartition, LogId),
-        from: &FetchFrom,
-        answer: &PartitionData,
+        params: &FetchParams,
+        data: &PartitionData,
         serving: &mut Serving<'_, '_>,
     ) -> bool {
-        if let Some(records) = answer.records.as_ref().filter(|records| !records.is_empty()) {
+        if let Some(records) = data.records.as_ref().filter(|records| !records.is_empty()) {
             if !serving.disk.try_write(serving.disk.dir_of(tp), records.len()) {
                 return false;
             }
             let Some(log) = serving.disk.get_mut(id) else { return true };
-            match log.append_as_follower(records, from.leader_epoch) {
+            match log.append_as_follower(records, params.leader_epoch) {
                 Ok(Some(appended)) => {
-                    serving.disk.did(&appended.work);
-                    self.fetched_from_leader(tp, records.len(), serving.ctx.now());
-                    self.stir_cleaner(id, &appended.work, serving);
+                    serving.disk.record_work(&appended.work);
+                    self.record_throttled_fetch(tp, records.len(), serving.ctx.now());
+                    self.wake_cleaner_after_roll(id, &appended.work, serving);
                     serving.ctx.fact(Fact::Replicated {
                         partition: tp.clone(),
                         base_offset: appended.first_offset,
@@ -540,13 +540,13 @@ impl Broker {
         }
         let Some(log) = serving.disk.get_mut(id) else { return true };
         let before = log.high_watermark();
-        let moved = log.update_high_watermark(answer.high_watermark);
+        let moved = log.update_high_watermark(data.high_watermark);
         let start = log.log_start_offset();
-        log.advance_log_start(answer.log_start_offset);
+        log.advance_log_start(data.log_start_offset);
         let new_start = log.log_start_offset();
         if let Some(to) = moved {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from: before, to });
-            self.touch(tp, to);
+            self.touch_partition(tp, to);
         }
         if new_start > start {
             let cause = LogStartMove::Leader;
@@ -555,53 +555,53 @@ impl Broker {
         true
     }
 
-    fn offset_known(
+    fn handle_list_offsets_response(
         &mut self,
         source: i32,
-        asked: FetcherRequest,
+        request: FetcherRequest,
         body: &ListOffsetsResponse,
         serving: &mut Serving<'_, '_>,
     ) {
-        let until = serving.ctx.after(self.config.replica_fetch_backoff);
+        let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
-        let (FetcherRequest::Latest(key) | FetcherRequest::Earliest(key)) = asked else { return };
-        let Some(fetched) = fetcher.partitions.get_mut(&key) else { return };
-        let answer = body.topics.first().and_then(|topic| topic.partitions.first());
-        let Some(answer) = answer.filter(|answer| answer.error_code == 0) else {
-            fetched.out_of_range = false;
-            fetched.not_before = until;
+        let (FetcherRequest::Latest(key) | FetcherRequest::Earliest(key)) = request else { return };
+        let Some(state) = fetcher.partitions.get_mut(&key) else { return };
+        let response = body.topics.first().and_then(|topic| topic.partitions.first());
+        let Some(response) = response.filter(|response| response.error_code == 0) else {
+            state.out_of_range = false;
+            state.not_before = retry_at;
             return;
         };
-        let tp = fetched.tp.clone();
+        let tp = state.tp.clone();
         let end = serving.disk.log(&tp).map_or(0, Log::log_end_offset);
-        match asked {
-            FetcherRequest::Latest(_) if answer.offset >= end => {
+        match request {
+            FetcherRequest::Latest(_) if response.offset >= end => {
                 let id = self.id;
-                self.fetcher_mut(source).ask_offset(id, key, EARLIEST, serving.ctx);
+                self.fetcher_mut(source).send_list_offsets(id, key, EARLIEST, serving.ctx);
             }
             FetcherRequest::Latest(_) => {
-                fetched.out_of_range = false;
-                self.cut(&tp, end, answer.offset, serving);
+                state.out_of_range = false;
+                self.truncate_log(&tp, end, response.offset, serving);
             }
             _ => {
-                fetched.out_of_range = false;
-                if answer.offset > end
+                state.out_of_range = false;
+                if response.offset > end
                     && let Some(log) = serving.disk.log_mut(&tp)
                 {
-                    log.truncate_fully_and_start_at(answer.offset);
+                    log.truncate_fully_and_start_at(response.offset);
                     log!(
                         serving.ctx,
                         Warn,
-                        REPLICA_FETCHER.about(&source),
+                        REPLICA_FETCHER.with_subject(&source),
                         "Truncate fully and reset fetch offset for partition {} from {} to the current leader's \
                          start offset {} because the local replica's end offset is smaller than the current leader's \
                          start offsets.",
                         tp,
                         end,
-                        answer.offset
+                        response.offset
                     );
-                    serving.ctx.fact(Fact::Truncated { partition: tp, from: end, to: answer.offset });
+                    serving.ctx.fact(Fact::Truncated { partition: tp, from: end, to: response.offset });
                 }
             }
         }

@@ -28,16 +28,16 @@ const SHARE: i8 = 2;
 /// Returns `true` if a key has the form `group:topicId:partition` (`SharePartitionKey`).
 fn is_share_key(key: &str) -> bool {
     let mut parts = key.rsplitn(3, ':');
-    let partition = parts.next().is_some_and(|partition| partition.parse::<i32>().is_ok());
-    let topic = parts.next().is_some_and(|id| uuid_from_text(id).is_ok());
-    partition && topic && parts.next().is_some_and(|group| !group.is_empty())
+    let has_partition = parts.next().is_some_and(|has_partition| has_partition.parse::<i32>().is_ok());
+    let has_topic = parts.next().is_some_and(|id| uuid_from_text(id).is_ok());
+    has_partition && has_topic && parts.next().is_some_and(|group| !group.is_empty())
 }
 
 /// A coordinator's ID, host, and port.
 type CoordinatorAddress = (i32, StrBytes, i32);
 
 /// A failed lookup's error and optional message.
-type NotFound = (ErrorCode, Option<&'static str>);
+type LookupError = (ErrorCode, Option<&'static str>);
 
 impl Broker {
     pub(super) fn find_coordinator(
@@ -46,55 +46,55 @@ impl Broker {
         body: &FindCoordinatorRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let kind = if pending.version == 0 { GROUP } else { body.key_type };
-        let answer = FindCoordinatorResponse::default();
+        let key_type = if pending.version == 0 { GROUP } else { body.key_type };
+        let response = FindCoordinatorResponse::default();
         if pending.version >= FIRST_WITH_KEYS {
             let keys = body.coordinator_keys.iter();
             let coordinators = keys.map(|key| {
-                let is_asked_for = Coordinator::default().with_key(key.clone());
-                match self.coordinator_of(kind, key, pending, serving) {
-                    Ok((id, host, port)) => is_asked_for.with_node_id(BrokerId(id)).with_host(host).with_port(port),
-                    Err((error, message)) => is_asked_for
+                let coordinator = Coordinator::default().with_key(key.clone());
+                match self.look_up_coordinator(key_type, key, pending, serving) {
+                    Ok((id, host, port)) => coordinator.with_node_id(BrokerId(id)).with_host(host).with_port(port),
+                    Err((error, message)) => coordinator
                         .with_error_code(error.0)
                         .with_error_message(Some(StrBytes::from_static_str(message.unwrap_or_default())))
                         .with_node_id(BrokerId(-1))
                         .with_port(-1),
                 }
             });
-            let answer = answer.with_coordinators(coordinators.collect());
-            return Served::Now(ResponseKind::FindCoordinator(answer));
+            let response = response.with_coordinators(coordinators.collect());
+            return Served::Now(ResponseKind::FindCoordinator(response));
         }
-        let answer = match self.coordinator_of(kind, &body.key, pending, serving) {
+        let response = match self.look_up_coordinator(key_type, &body.key, pending, serving) {
             // These versions include an error message even on success.
-            Ok((id, host, port)) => answer
+            Ok((id, host, port)) => response
                 .with_error_message(Some(StrBytes::from_static_str("NONE")))
                 .with_node_id(BrokerId(id))
                 .with_host(host)
                 .with_port(port),
             Err((error, message)) => {
                 let message = message.map_or_else(|| error.message().to_owned(), str::to_owned);
-                answer
+                response
                     .with_error_code(error.0)
                     .with_error_message(Some(StrBytes::from_string(message)))
                     .with_node_id(BrokerId(-1))
                     .with_port(-1)
             }
         };
-        Served::Now(ResponseKind::FindCoordinator(answer))
+        Served::Now(ResponseKind::FindCoordinator(response))
     }
 
-    fn coordinator_of(
+    fn look_up_coordinator(
         &mut self,
-        kind: i8,
+        key_type: i8,
         key: &StrBytes,
         pending: &Pending,
         serving: &mut Serving<'_, '_>,
-    ) -> Result<CoordinatorAddress, NotFound> {
-        let resource = if kind == GROUP { Resource::Group(key) } else { Resource::TransactionalId(key) };
-        if matches!(kind, GROUP | TRANSACTION) {
+    ) -> Result<CoordinatorAddress, LookupError> {
+        let resource = if key_type == GROUP { Resource::Group(key) } else { Resource::TransactionalId(key) };
+        if matches!(key_type, GROUP | TRANSACTION) {
             self.authorize(pending.conn, AclOperation::Describe, resource).map_err(|error| (error, None))?;
         }
-        let (topic, partition) = match kind {
+        let (topic, partition) = match key_type {
             GROUP => (OFFSETS_TOPIC, self.partition_of_group(key)),
             TRANSACTION => (TRANSACTIONS_TOPIC, self.partition_of_transaction(key)),
             SHARE if pending.version >= FIRST_WITH_SHARE_GROUPS && is_share_key(key) && self.zookeeper.is_none() => {
@@ -107,7 +107,7 @@ impl Broker {
         };
         let unavailable = (ErrorCode::COORDINATOR_NOT_AVAILABLE, None);
         let Some(topic) = self.metadata.topics().by_name(topic) else {
-            self.create_coordinators_topic(topic, serving);
+            self.create_coordinator_topic(topic, serving);
             return Err(unavailable);
         };
         let leader = topic.partitions.get(&partition).map(|partition| partition.leader);

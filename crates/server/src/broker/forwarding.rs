@@ -1,6 +1,6 @@
 //! Forwards requests that change the cluster to the active controller (`ForwardingManager`, KIP-590).
 
-use super::alter_configs::{Refused, put_among};
+use super::alter_configs::{RejectedResources, insert_rejected};
 use super::{Broker, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime};
 use crate::machine::{Ctx, Input};
@@ -15,7 +15,7 @@ struct Forwarded {
     pending: Pending,
     request: Arc<Request>,
     /// The resources that the broker rejected before forwarding.
-    refused: Refused,
+    rejected: RejectedResources,
 }
 
 /// Tracks the forwarded requests that are in flight.
@@ -54,39 +54,39 @@ impl Broker {
         request: &Arc<Request>,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        self.forward_rest(pending, request, Refused::new(), serving)
+        self.forward_remaining(pending, request, RejectedResources::new(), serving)
     }
 
     /// Forwards the rest of a request after some of its resources were rejected.
-    pub(super) fn forward_rest(
+    pub(super) fn forward_remaining(
         &mut self,
         pending: Pending,
         request: &Arc<Request>,
-        refused: Refused,
+        rejected: RejectedResources,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         if self.zookeeper.is_some() {
-            return self.delegate(Some(pending), request.clone(), refused);
+            return self.delegate(Some(pending), request.clone(), rejected);
         }
         let body = envelope::seal(request, &self.server.caller(pending.conn));
-        let forwarded = Forwarded { pending, request: request.clone(), refused };
+        let forwarded = Forwarded { pending, request: request.clone(), rejected };
         self.forwarding.channel.enqueue(forwarded, ApiKey::Envelope, body, serving.ctx.now());
         Served::Parked
     }
 
-    pub(super) fn forwarding_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_forwarding_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         let events = self.forwarding.channel.handle(input, serving.ctx);
-        self.forwarding_events(events, serving);
+        self.handle_forwarding_events(events, serving);
     }
 
     pub(super) fn send_forwarded(&mut self, serving: &mut Serving<'_, '_>) {
         let events = self.forwarding.channel.poll(serving.leader, serving.ctx);
-        self.forwarding_events(events, serving);
+        self.handle_forwarding_events(events, serving);
     }
 
-    fn forwarding_events(&mut self, events: Vec<ChannelEvent<Forwarded>>, serving: &mut Serving<'_, '_>) {
+    fn handle_forwarding_events(&mut self, events: Vec<ChannelEvent<Forwarded>>, serving: &mut Serving<'_, '_>) {
         for event in events {
-            let (forwarded, answer) = match event {
+            let (forwarded, result) = match event {
                 ChannelEvent::Answered(forwarded, response) => {
                     let ResponseKind::Envelope(body) = &response.body else {
                         panic!("unexpected response type: {response:?}")
@@ -96,11 +96,11 @@ impl Broker {
                 }
                 ChannelEvent::TimedOut(forwarded) => (forwarded, Err(ErrorCode::REQUEST_TIMED_OUT)),
             };
-            let Forwarded { pending, request, refused } = forwarded;
-            let mut body = answer.unwrap_or_else(|error| error_response(&request.body, request.version, error, None));
-            put_among(&mut body, refused);
+            let Forwarded { pending, request, rejected } = forwarded;
+            let mut body = result.unwrap_or_else(|error| error_response(&request.body, request.version, error, None));
+            insert_rejected(&mut body, rejected);
             if self.server.owns(pending.conn) {
-                self.complete(&pending, body, serving);
+                self.complete_request(&pending, body, serving);
             }
         }
     }

@@ -40,7 +40,7 @@ impl GroupEvent {
                     .iter()
                     .map(|(member, bytes)| Assigned {
                         member: text(member),
-                        partitions: if is_of_consumers { partitions(bytes) } else { Vec::new() },
+                        partitions: if is_of_consumers { decode_partitions(bytes) } else { Vec::new() },
                     })
                     .collect(),
             },
@@ -67,15 +67,15 @@ impl GroupEvent {
             },
             Self::Share(_) => unreachable!("the broker acts on a state change instead of reporting it"),
             Self::Emptied { group, generation } => Fact::GroupEmpty { group: text(&group), generation },
-            Self::Removed { group, member_id, why } => {
-                Fact::MemberRemoved { group: text(&group), member: text(&member_id), reason: why.frozen().into() }
+            Self::Removed { group, member_id, why: removal } => {
+                Fact::MemberRemoved { group: text(&group), member: text(&member_id), reason: removal.frozen().into() }
             }
         }
     }
 }
 
 /// Decodes the partitions in a consumer's assignment. Returns an empty list if it's malformed.
-fn partitions(assignment: &Bytes) -> Vec<TopicPartition> {
+fn decode_partitions(assignment: &Bytes) -> Vec<TopicPartition> {
     Assignment::decode(assignment).map(|assignment| assignment.partitions).unwrap_or_default()
 }
 

@@ -2,11 +2,11 @@
 //!
 //! A request that covers several groups is split up here, and the results are merged into one response.
 
-use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, request_of, token};
+use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, unpack_token, request_token};
 use super::group::{
     GroupResponse, GroupShard, RequestContext, RequestToken, Turn, consumer, coordinator_partition, share,
 };
-use super::switched_off::GROUP_OPERATIONS;
+use super::disabled_features::GROUP_OPERATIONS;
 use super::{Broker, Served, Serving, txn_offset_commit};
 use crate::base::{SortedMap, TopicPartition};
 use crate::cluster::{GROUP_FEATURE, Resource};
@@ -46,38 +46,38 @@ pub(super) enum PartialGroupResponse {
     /// The errors for unknown partitions, as for `OffsetCommit`.
     OffsetDelete(OffsetDeleteResponse),
     /// The results in request order, with `None` for groups that are still waiting for their coordinator.
-    OffsetFetch(super::offset_fetch::Groups),
+    OffsetFetch(super::offset_fetch::GroupResponses),
     /// The results so far, and the number of coordinators that haven't responded.
     DeleteGroups(Vec<DeletableGroupResult>, usize),
 }
 
 /// An offset commit, split by whether the partitions exist.
 #[derive(Clone, Debug)]
-pub(super) struct Commit {
+pub(super) struct SplitCommit {
     /// The request for the partitions that exist.
-    pub(super) known: OffsetCommitRequest,
+    pub(super) accepted: OffsetCommitRequest,
     /// The error responses for the other partitions.
-    pub(super) unknown: OffsetCommitResponse,
+    pub(super) rejected: OffsetCommitResponse,
 }
 
-impl Commit {
+impl SplitCommit {
     /// Wraps an entire request, with no partitions rejected yet.
-    pub(super) fn whole(body: &OffsetCommitRequest) -> Self {
-        Self { known: body.clone(), unknown: OffsetCommitResponse::default() }
+    pub(super) fn from_request(body: &OffsetCommitRequest) -> Self {
+        Self { accepted: body.clone(), rejected: OffsetCommitResponse::default() }
     }
 
     /// Builds the response for a commit that no coordinator accepted.
-    pub(super) fn refused(self, error: ErrorCode) -> OffsetCommitResponse {
-        let topics = self.known.topics.iter().map(|topic| committed(topic, error)).collect();
-        with_unknown(self.unknown, OffsetCommitResponse::default().with_topics(topics))
+    pub(super) fn into_error_response(self, error: ErrorCode) -> OffsetCommitResponse {
+        let topics = self.accepted.topics.iter().map(|topic| topic_commit_response(topic, error)).collect();
+        merge_commit_responses(self.rejected, OffsetCommitResponse::default().with_topics(topics))
     }
 }
 
 impl Broker {
     /// Returns the partition of `__consumer_offsets` that stores a group.
     pub(super) fn partition_of_group(&self, group: &str) -> i32 {
-        let known = self.metadata.topics().by_name(OFFSETS_TOPIC).map(|topic| topic.partitions.len() as i32);
-        coordinator_partition(group, known.unwrap_or(self.config.offsets_topic.partitions))
+        let partition_count = self.metadata.topics().by_name(OFFSETS_TOPIC).map(|topic| topic.partitions.len() as i32);
+        coordinator_partition(group, partition_count.unwrap_or(self.config.offsets_topic.partitions))
     }
 
     /// Returns `true` if consumer groups are enabled (KIP-848).
@@ -86,13 +86,13 @@ impl Broker {
     }
 
     /// Forwards a single-group request to its coordinator.
-    pub(super) fn ask_coordinator(
+    pub(super) fn send_to_group_coordinator(
         &mut self,
         pending: &Pending,
         request: &Arc<Request>,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let (group, answer) = match &request.body {
+        let (group, partial) = match &request.body {
             RequestKind::JoinGroup(body) => (&body.group_id, PartialGroupResponse::Whole),
             RequestKind::SyncGroup(body) => (&body.group_id, PartialGroupResponse::Whole),
             RequestKind::Heartbeat(body) => (&body.group_id, PartialGroupResponse::Whole),
@@ -102,17 +102,17 @@ impl Broker {
             other => unreachable!("expected a single-group request, found {other:?}"),
         };
         let partition = self.partition_of_group(group);
-        let refused = self.refusal_of(&request.body, pending.version);
-        if let Some(error) = refused.or_else(|| self.coordinators.shard(partition).err()) {
-            return Served::Now(refused_by(&request.body, pending.version, error));
+        let invalid = self.validate_group_request(&request.body, pending.version);
+        if let Some(error) = invalid.or_else(|| self.coordinators.shard(partition).err()) {
+            return Served::Now(group_error_response(&request.body, pending.version, error));
         }
-        let number = self.coordinators.ask(pending, request, answer);
-        self.with_shard(partition, serving, |shard, turn| give(shard, turn, &context(number, request), &request.body));
+        let request_id = self.coordinators.add_pending(pending, request, partial);
+        self.with_shard(partition, serving, |shard, turn| dispatch_to_shard(shard, turn, &request_context(request_id, request), &request.body));
         Served::Parked
     }
 
     /// Validates the parts of a request that don't depend on the coordinator. Returns the error, if any.
-    fn refusal_of(&self, request: &RequestKind, version: i16) -> Option<ErrorCode> {
+    fn validate_group_request(&self, request: &RequestKind, version: i16) -> Option<ErrorCode> {
         let group = match request {
             RequestKind::SyncGroup(SyncGroupRequest { protocol_type, protocol_name, .. })
                 if version >= FIRST_SYNC_WITH_PROTOCOLS && (protocol_type.is_none() || protocol_name.is_none()) =>
@@ -146,59 +146,59 @@ impl Broker {
         body: &OffsetCommitRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let commit = self.known_offsets(pending, body);
+        let commit = self.split_commit(pending, body);
         if let Err(error) = self.authorize(pending.conn, AclOperation::Read, Resource::Group(&body.group_id)) {
-            return Served::Now(ResponseKind::OffsetCommit(Commit::whole(body).refused(error)));
+            return Served::Now(ResponseKind::OffsetCommit(SplitCommit::from_request(body).into_error_response(error)));
         }
-        match commit.known.topics.is_empty() {
-            true => Served::Now(ResponseKind::OffsetCommit(commit.unknown)),
+        match commit.accepted.topics.is_empty() {
+            true => Served::Now(ResponseKind::OffsetCommit(commit.rejected)),
             false => self.commit_offsets((pending, request), commit, serving),
         }
     }
 
     /// Splits a commit into the partitions that exist and that the client may read, and error responses for the rest.
-    pub(super) fn known_offsets(&self, pending: &Pending, body: &OffsetCommitRequest) -> Commit {
-        let (mut known, mut unknown) = (Vec::new(), Vec::new());
+    pub(super) fn split_commit(&self, pending: &Pending, body: &OffsetCommitRequest) -> SplitCommit {
+        let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
         for topic in &body.topics {
             if let Err(error) = self.authorize(pending.conn, AclOperation::Read, Resource::Topic(&topic.name)) {
-                unknown.push(committed(topic, error));
+                rejected.push(topic_commit_response(topic, error));
                 continue;
             }
-            let is_known = |index: i32| self.is_known(&TopicPartition::new(&**topic.name, index));
-            let (here, gone): (Vec<_>, Vec<_>) =
+            let is_known = |index: i32| self.partition_exists(&TopicPartition::new(&**topic.name, index));
+            let (existing, missing): (Vec<_>, Vec<_>) =
                 topic.partitions.iter().cloned().partition(|partition| is_known(partition.partition_index));
-            if !gone.is_empty() {
-                let topic = topic.clone().with_partitions(gone);
-                unknown.push(committed(&topic, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
+            if !missing.is_empty() {
+                let topic = topic.clone().with_partitions(missing);
+                rejected.push(topic_commit_response(&topic, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
             }
-            if !here.is_empty() {
-                known.push(topic.clone().with_partitions(here));
+            if !existing.is_empty() {
+                accepted.push(topic.clone().with_partitions(existing));
             }
         }
-        let unknown = OffsetCommitResponse::default().with_topics(unknown);
-        Commit { known: body.clone().with_topics(known), unknown }
+        let rejected = OffsetCommitResponse::default().with_topics(rejected);
+        SplitCommit { accepted: body.clone().with_topics(accepted), rejected }
     }
 
     /// Forwards an offset commit to the group's coordinator.
     pub(super) fn commit_offsets(
         &mut self,
         (pending, request): (&Pending, &Arc<Request>),
-        commit: Commit,
+        commit: SplitCommit,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let partition = self.partition_of_group(&commit.known.group_id);
+        let partition = self.partition_of_group(&commit.accepted.group_id);
         if let Err(error) = self.coordinators.shard(partition) {
-            return Served::Now(answer_of_commit(request, commit.refused(error)));
+            return Served::Now(wrap_commit_response(request, commit.into_error_response(error)));
         }
-        let Commit { known, unknown } = commit;
-        let number = self.coordinators.ask(pending, request, PartialGroupResponse::OffsetCommit(unknown));
-        let context = context(number, request);
+        let SplitCommit { accepted, rejected } = commit;
+        let request_id = self.coordinators.add_pending(pending, request, PartialGroupResponse::OffsetCommit(rejected));
+        let context = request_context(request_id, request);
         self.with_shard(partition, serving, |shard, turn| match &request.body {
             RequestKind::TxnOffsetCommit(body) => {
                 let producer = (body.producer_id.0, body.producer_epoch);
-                shard.commit_offsets_in_transaction(turn, &context, &known, producer);
+                shard.commit_offsets_in_transaction(turn, &context, &accepted, producer);
             }
-            _ => shard.commit_offsets(turn, &context, &known),
+            _ => shard.commit_offsets(turn, &context, &accepted),
         });
         Served::Parked
     }
@@ -214,35 +214,35 @@ impl Broker {
         let partition = self.partition_of_group(&body.group_id);
         let invalid = body.group_id.is_empty().then_some(ErrorCode::INVALID_GROUP_ID);
         if let Some(error) = invalid.or_else(|| self.coordinators.shard(partition).err()) {
-            let answer = OffsetDeleteResponse::default().with_error_code(error.0);
-            return Served::Now(ResponseKind::OffsetDelete(answer));
+            let response = OffsetDeleteResponse::default().with_error_code(error.0);
+            return Served::Now(ResponseKind::OffsetDelete(response));
         }
-        let (mut known, mut unknown) = (Vec::new(), Vec::new());
+        let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
         for topic in &body.topics {
             let allowed = self.authorize(pending.conn, AclOperation::Read, Resource::Topic(&topic.name));
             let error = allowed.err().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-            let is_known = |index: i32| allowed.is_ok() && self.is_known(&TopicPartition::new(&**topic.name, index));
-            let (here, gone): (Vec<_>, Vec<_>) =
+            let is_known = |index: i32| allowed.is_ok() && self.partition_exists(&TopicPartition::new(&**topic.name, index));
+            let (existing, missing): (Vec<_>, Vec<_>) =
                 topic.partitions.iter().cloned().partition(|partition| is_known(partition.partition_index));
-            if !gone.is_empty() {
-                let answer =
+            if !missing.is_empty() {
+                let partition_response =
                     |partition: &crate::wire::messages::offset_delete_request::OffsetDeleteRequestPartition| {
                         OffsetDeleteResponsePartition::default()
                             .with_partition_index(partition.partition_index)
                             .with_error_code(error.0)
                     };
-                let partitions = gone.iter().map(answer).collect();
-                let gone = OffsetDeleteResponseTopic::default().with_name(topic.name.clone());
-                unknown.push(gone.with_partitions(partitions));
+                let partitions = missing.iter().map(partition_response).collect();
+                let topic_response = OffsetDeleteResponseTopic::default().with_name(topic.name.clone());
+                rejected.push(topic_response.with_partitions(partitions));
             }
-            if !here.is_empty() {
-                known.push(topic.clone().with_partitions(here));
+            if !existing.is_empty() {
+                accepted.push(topic.clone().with_partitions(existing));
             }
         }
-        let unknown = OffsetDeleteResponse::default().with_topics(unknown);
-        let number = self.coordinators.ask(pending, request, PartialGroupResponse::OffsetDelete(unknown));
-        let body = body.clone().with_topics(known);
-        self.with_shard(partition, serving, |shard, turn| shard.delete_offsets(turn, &context(number, request), &body));
+        let rejected = OffsetDeleteResponse::default().with_topics(rejected);
+        let request_id = self.coordinators.add_pending(pending, request, PartialGroupResponse::OffsetDelete(rejected));
+        let body = body.clone().with_topics(accepted);
+        self.with_shard(partition, serving, |shard, turn| shard.delete_offsets(turn, &request_context(request_id, request), &body));
         Served::Parked
     }
 
@@ -254,9 +254,9 @@ impl Broker {
                 Ok(shard) => shard.describe_groups(pending.version, std::slice::from_ref(group)).swap_remove(0),
                 Err(error) => DescribedGroup::default().with_group_id(group.clone()).with_error_code(error.0),
             };
-            let shows = body.include_authorized_operations && described.error_code == 0;
+            let include_operations = body.include_authorized_operations && described.error_code == 0;
             let operations = || self.allowed_operations(pending.conn, GROUP_OPERATIONS, Resource::Group(group));
-            if shows { described.with_authorized_operations(operations()) } else { described }
+            if include_operations { described.with_authorized_operations(operations()) } else { described }
         };
         let groups = body.groups.iter().map(describe).collect();
         Served::Now(ResponseKind::DescribeGroups(DescribeGroupsResponse::default().with_groups(groups)))
@@ -267,13 +267,13 @@ impl Broker {
         let describe = |group: &GroupId| {
             let allowed = self.authorize(pending.conn, AclOperation::Describe, Resource::Group(group));
             let described = match allowed.and_then(|()| self.coordinators.shard(self.partition_of_group(group))) {
-                _ if group.is_empty() => consumer_group(group, ErrorCode::INVALID_GROUP_ID),
-                Ok(shard) => self.seen_group(pending, shard.describe_consumer_group(group)),
-                Err(error) => consumer_group(group, error),
+                _ if group.is_empty() => consumer_group_error(group, ErrorCode::INVALID_GROUP_ID),
+                Ok(shard) => self.authorize_described_group(pending, shard.describe_consumer_group(group)),
+                Err(error) => consumer_group_error(group, error),
             };
-            let shows = body.include_authorized_operations && described.error_code == 0;
+            let include_operations = body.include_authorized_operations && described.error_code == 0;
             let operations = || self.allowed_operations(pending.conn, GROUP_OPERATIONS, Resource::Group(group));
-            if shows { described.with_authorized_operations(operations()) } else { described }
+            if include_operations { described.with_authorized_operations(operations()) } else { described }
         };
         let groups = body.group_ids.iter().map(describe).collect();
         Served::Now(ResponseKind::ConsumerGroupDescribe(ConsumerGroupDescribeResponse::default().with_groups(groups)))
@@ -281,46 +281,46 @@ impl Broker {
 
     /// Replaces a group's description with an error if its members use a topic that the client isn't authorized to
     /// describe.
-    fn seen_group(
+    fn authorize_described_group(
         &self,
         pending: &Pending,
         group: consumer_group_describe_response::DescribedGroup,
     ) -> consumer_group_describe_response::DescribedGroup {
-        let may_see = |topic: &str| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(topic));
-        let is_seen = |member: &consumer_group_describe_response::Member| {
+        let can_describe = |topic: &str| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(topic));
+        let is_authorized = |member: &consumer_group_describe_response::Member| {
             let assigned = member.assignment.topic_partitions.iter().chain(&member.target_assignment.topic_partitions);
-            member.subscribed_topic_names.iter().all(|name| may_see(name)) && {
+            member.subscribed_topic_names.iter().all(|name| can_describe(name)) && {
                 let mut assigned = assigned;
-                assigned.all(|topic| may_see(&topic.topic_name))
+                assigned.all(|topic| can_describe(&topic.topic_name))
             }
         };
-        if group.members.iter().all(is_seen) {
+        if group.members.iter().all(is_authorized) {
             return group;
         }
         let message = "The group has described topic(s) that the client is not authorized to describe.";
-        consumer_group(&group.group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED)
+        consumer_group_error(&group.group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED)
             .with_error_message(Some(StrBytes::from_static_str(message)))
     }
 
     /// Handles ListGroups across all of this broker's coordinators. Returns an error if any of them is still loading.
     pub(super) fn list_groups(&self, pending: &Pending, body: &ListGroupsRequest) -> Served {
-        let mut answer = ListGroupsResponse::default();
+        let mut response = ListGroupsResponse::default();
         for partition in self.coordinators.partitions() {
             match self.coordinators.shard(partition) {
-                Ok(shard) => answer.groups.extend(shard.list_groups(body)),
+                Ok(shard) => response.groups.extend(shard.list_groups(body)),
                 Err(ErrorCode::NOT_COORDINATOR) => {}
                 Err(error) => {
-                    answer = ListGroupsResponse::default().with_error_code(error.0);
+                    response = ListGroupsResponse::default().with_error_code(error.0);
                     break;
                 }
             }
         }
         if !self.allows(pending.conn, AclOperation::Describe, Resource::Cluster) {
-            answer
+            response
                 .groups
                 .retain(|group| self.allows(pending.conn, AclOperation::Describe, Resource::Group(&group.group_id)));
         }
-        Served::Now(ResponseKind::ListGroups(answer))
+        Served::Now(ResponseKind::ListGroups(response))
     }
 
     /// Handles DeleteGroups by sending each coordinator its own groups.
@@ -332,10 +332,10 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let mut by_partition = SortedMap::<i32, Vec<GroupId>>::new();
-        let mut refused = Vec::new();
+        let mut rejected = Vec::new();
         for group in &body.groups_names {
             if let Err(error) = self.authorize(pending.conn, AclOperation::Delete, Resource::Group(group)) {
-                refused.push(DeletableGroupResult::default().with_group_id(group.clone()).with_error_code(error.0));
+                rejected.push(DeletableGroupResult::default().with_group_id(group.clone()).with_error_code(error.0));
                 continue;
             }
             let groups = by_partition.entry(self.partition_of_group(group)).or_default();
@@ -347,78 +347,78 @@ impl Broker {
             let Err(error) = self.coordinators.shard(*partition) else { return true };
             let result =
                 |group: &GroupId| DeletableGroupResult::default().with_group_id(group.clone()).with_error_code(error.0);
-            refused.extend(groups.iter().map(result));
+            rejected.extend(groups.iter().map(result));
             false
         });
         if by_partition.is_empty() {
-            let answer = DeleteGroupsResponse::default().with_results(refused);
-            return Served::Now(ResponseKind::DeleteGroups(answer));
+            let response = DeleteGroupsResponse::default().with_results(rejected);
+            return Served::Now(ResponseKind::DeleteGroups(response));
         }
-        let number =
-            self.coordinators.ask(pending, request, PartialGroupResponse::DeleteGroups(refused, by_partition.len()));
+        let request_id =
+            self.coordinators.add_pending(pending, request, PartialGroupResponse::DeleteGroups(rejected, by_partition.len()));
         for (partition, groups) in by_partition {
-            let context = context(number, request);
+            let context = request_context(request_id, request);
             self.with_shard(partition, serving, |shard, turn| shard.delete_groups(turn, &context, &groups));
         }
         Served::Parked
     }
 
     /// Handles a coordinator's response to one part of a request, and responds to the client once all parts are done.
-    pub(super) fn group_answered(
+    pub(super) fn handle_group_response(
         &mut self,
         request: RequestToken,
         response: GroupResponse,
         serving: &mut Serving<'_, '_>,
     ) {
-        let (number, part) = request_of(request);
-        let PendingCoordinatorRequest { pending, request, answer } = self.coordinators.take_asked(number);
-        let body = match (response, answer) {
-            (GroupResponse::Join(answer), _) => ResponseKind::JoinGroup(answer),
-            (GroupResponse::Sync(answer), _) => ResponseKind::SyncGroup(answer),
-            (GroupResponse::Heartbeat(answer), _) => ResponseKind::Heartbeat(answer),
-            (GroupResponse::Leave(answer), _) => ResponseKind::LeaveGroup(answer),
-            (GroupResponse::ConsumerHeartbeat(answer), _) => ResponseKind::ConsumerGroupHeartbeat(answer),
-            (GroupResponse::ShareHeartbeat(answer), _) => ResponseKind::ShareGroupHeartbeat(answer),
-            (GroupResponse::OffsetCommit(answer), PartialGroupResponse::OffsetCommit(unknown)) => {
-                tell_commit(&request.body, &answer, serving);
-                answer_of_commit(&request, with_unknown(unknown, answer))
+        let (request_id, part) = unpack_token(request);
+        let PendingCoordinatorRequest { pending, request, partial_response: partial } = self.coordinators.take_pending(request_id);
+        let body = match (response, partial) {
+            (GroupResponse::Join(body), _) => ResponseKind::JoinGroup(body),
+            (GroupResponse::Sync(body), _) => ResponseKind::SyncGroup(body),
+            (GroupResponse::Heartbeat(body), _) => ResponseKind::Heartbeat(body),
+            (GroupResponse::Leave(body), _) => ResponseKind::LeaveGroup(body),
+            (GroupResponse::ConsumerHeartbeat(body), _) => ResponseKind::ConsumerGroupHeartbeat(body),
+            (GroupResponse::ShareHeartbeat(body), _) => ResponseKind::ShareGroupHeartbeat(body),
+            (GroupResponse::OffsetCommit(body), PartialGroupResponse::OffsetCommit(rejected)) => {
+                trace_commit(&request.body, &body, serving);
+                wrap_commit_response(&request, merge_commit_responses(rejected, body))
             }
-            (GroupResponse::OffsetDelete(answer), PartialGroupResponse::OffsetDelete(unknown)) => {
-                ResponseKind::OffsetDelete(without_gone(unknown, answer))
+            (GroupResponse::OffsetDelete(body), PartialGroupResponse::OffsetDelete(rejected)) => {
+                ResponseKind::OffsetDelete(merge_delete_responses(rejected, body))
             }
-            (GroupResponse::DeleteGroups(results), PartialGroupResponse::DeleteGroups(mut all, missing)) => {
-                all.extend(results);
-                if missing > 1 {
-                    let answer = PartialGroupResponse::DeleteGroups(all, missing - 1);
-                    self.coordinators.wait_on(number, PendingCoordinatorRequest { pending, request, answer });
+            (GroupResponse::DeleteGroups(results), PartialGroupResponse::DeleteGroups(mut merged, remaining)) => {
+                merged.extend(results);
+                if remaining > 1 {
+                    let partial = PartialGroupResponse::DeleteGroups(merged, remaining - 1);
+                    self.coordinators.put_back_pending(request_id, PendingCoordinatorRequest { pending, request, partial_response: partial });
                     return;
                 }
-                ResponseKind::DeleteGroups(DeleteGroupsResponse::default().with_results(all))
+                ResponseKind::DeleteGroups(DeleteGroupsResponse::default().with_results(merged))
             }
             (GroupResponse::OffsetFetch(group), PartialGroupResponse::OffsetFetch(mut groups)) => {
                 groups[part] = Some(group);
                 if groups.iter().any(Option::is_none) {
-                    let answer = PartialGroupResponse::OffsetFetch(groups);
-                    self.coordinators.wait_on(number, PendingCoordinatorRequest { pending, request, answer });
+                    let partial = PartialGroupResponse::OffsetFetch(groups);
+                    self.coordinators.put_back_pending(request_id, PendingCoordinatorRequest { pending, request, partial_response: partial });
                     return;
                 }
                 let RequestKind::OffsetFetch(body) = &request.body else {
                     unreachable!("only OffsetFetch has this kind of partial response")
                 };
-                self.offsets_fetched(&pending, body, groups.into_iter().flatten().collect())
+                self.offset_fetch_response(&pending, body, groups.into_iter().flatten().collect())
             }
-            (response, answer) => {
-                panic!("coordinator response {response:?} does not match partial response {answer:?}")
+            (response, partial) => {
+                panic!("coordinator response {response:?} does not match partial response {partial:?}")
             }
         };
         if self.server.owns(pending.conn) {
-            self.complete(&pending, body, serving);
+            self.complete_request(&pending, body, serving);
         }
     }
 }
 
 /// Dispatches a single-group request to the shard.
-fn give(shard: &mut GroupShard, turn: &mut Turn<'_>, context: &RequestContext, request: &RequestKind) {
+fn dispatch_to_shard(shard: &mut GroupShard, turn: &mut Turn<'_>, context: &RequestContext, request: &RequestKind) {
     match request {
         RequestKind::JoinGroup(body) => shard.join_group(turn, context, body),
         RequestKind::SyncGroup(body) => shard.sync_group(turn, context, body),
@@ -431,14 +431,14 @@ fn give(shard: &mut GroupShard, turn: &mut Turn<'_>, context: &RequestContext, r
 }
 
 /// Builds the error entry for a consumer group that can't be described.
-fn consumer_group(group: &GroupId, error: ErrorCode) -> consumer_group_describe_response::DescribedGroup {
+fn consumer_group_error(group: &GroupId, error: ErrorCode) -> consumer_group_describe_response::DescribedGroup {
     let described = consumer_group_describe_response::DescribedGroup::default();
     described.with_group_id(group.clone()).with_error_code(error.0)
 }
 
-pub(super) fn context(number: u64, request: &Request) -> RequestContext {
+pub(super) fn request_context(request_id: u64, request: &Request) -> RequestContext {
     RequestContext {
-        token: token(number, 0),
+        token: request_token(request_id, 0),
         api_version: request.version,
         client_id: request.client_id.clone(),
         client_host: CLIENT_HOST,
@@ -446,13 +446,13 @@ pub(super) fn context(number: u64, request: &Request) -> RequestContext {
 }
 
 /// Builds the error response for a request that no coordinator accepted.
-pub(super) fn refused_by(request: &RequestKind, version: i16, error: ErrorCode) -> ResponseKind {
+pub(super) fn group_error_response(request: &RequestKind, version: i16, error: ErrorCode) -> ResponseKind {
     let code = error.0;
     match request {
         RequestKind::JoinGroup(body) => {
-            let answer = JoinGroupResponse::default().with_member_id(body.member_id.clone()).with_error_code(code);
+            let response = JoinGroupResponse::default().with_member_id(body.member_id.clone()).with_error_code(code);
             let protocol = (version < FIRST_JOIN_WITHOUT_PROTOCOL).then(StrBytes::new);
-            ResponseKind::JoinGroup(answer.with_protocol_name(protocol))
+            ResponseKind::JoinGroup(response.with_protocol_name(protocol))
         }
         RequestKind::SyncGroup(_) => ResponseKind::SyncGroup(SyncGroupResponse::default().with_error_code(code)),
         // Heartbeats succeed while the coordinator is loading, so the client can keep running.
@@ -461,74 +461,74 @@ pub(super) fn refused_by(request: &RequestKind, version: i16, error: ErrorCode) 
         }
         RequestKind::Heartbeat(_) => ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(code)),
         RequestKind::LeaveGroup(_) => ResponseKind::LeaveGroup(LeaveGroupResponse::default().with_error_code(code)),
-        RequestKind::ConsumerGroupHeartbeat(_) => ResponseKind::ConsumerGroupHeartbeat(consumer::refusal(error, None)),
-        RequestKind::ShareGroupHeartbeat(_) => ResponseKind::ShareGroupHeartbeat(share::refusal(error, None)),
+        RequestKind::ConsumerGroupHeartbeat(_) => ResponseKind::ConsumerGroupHeartbeat(consumer::error_response(error, None)),
+        RequestKind::ShareGroupHeartbeat(_) => ResponseKind::ShareGroupHeartbeat(share::error_response(error, None)),
         other => unreachable!("expected a single-group request, found {other:?}"),
     }
 }
 
 /// Builds one topic's commit response, with the same error code for every partition.
-fn committed(topic: &OffsetCommitRequestTopic, error: ErrorCode) -> OffsetCommitResponseTopic {
+fn topic_commit_response(topic: &OffsetCommitRequestTopic, error: ErrorCode) -> OffsetCommitResponseTopic {
     let partition =
         |index: i32| OffsetCommitResponsePartition::default().with_partition_index(index).with_error_code(error.0);
     OffsetCommitResponseTopic::default()
         .with_name(topic.name.clone())
         .with_topic_id(topic.topic_id)
-        .with_partitions(topic.partitions.iter().map(|asked| partition(asked.partition_index)).collect())
+        .with_partitions(topic.partitions.iter().map(|requested| partition(requested.partition_index)).collect())
 }
 
 /// Merges the coordinator's response into the errors collected earlier, topic by topic.
-fn with_unknown(mut all: OffsetCommitResponse, answer: OffsetCommitResponse) -> OffsetCommitResponse {
-    for topic in answer.topics {
-        match all.topics.iter_mut().find(|known| known.name == topic.name) {
-            Some(known) => known.partitions.extend(topic.partitions),
-            None => all.topics.push(topic),
+fn merge_commit_responses(mut merged: OffsetCommitResponse, response: OffsetCommitResponse) -> OffsetCommitResponse {
+    for topic in response.topics {
+        match merged.topics.iter_mut().find(|existing| existing.name == topic.name) {
+            Some(existing) => existing.partitions.extend(topic.partitions),
+            None => merged.topics.push(topic),
         }
     }
-    all
+    merged
 }
 
-/// Merges OffsetDelete responses like `with_unknown`, except that a top-level error replaces everything else.
-fn without_gone(mut all: OffsetDeleteResponse, answer: OffsetDeleteResponse) -> OffsetDeleteResponse {
-    if answer.error_code != 0 {
-        return answer;
+/// Merges OffsetDelete responses like `merge_commit_responses`, except that a top-level error replaces everything else.
+fn merge_delete_responses(mut merged: OffsetDeleteResponse, response: OffsetDeleteResponse) -> OffsetDeleteResponse {
+    if response.error_code != 0 {
+        return response;
     }
-    for topic in answer.topics {
-        match all.topics.iter_mut().find(|known| known.name == topic.name) {
-            Some(known) => known.partitions.extend(topic.partitions),
-            None => all.topics.push(topic),
+    for topic in response.topics {
+        match merged.topics.iter_mut().find(|existing| existing.name == topic.name) {
+            Some(existing) => existing.partitions.extend(topic.partitions),
+            None => merged.topics.push(topic),
         }
     }
-    all
+    merged
 }
 
 /// Wraps a commit result as an OffsetCommit or TxnOffsetCommit response, to match the request.
-fn answer_of_commit(request: &Request, answer: OffsetCommitResponse) -> ResponseKind {
+fn wrap_commit_response(request: &Request, response: OffsetCommitResponse) -> ResponseKind {
     match request.body {
-        RequestKind::TxnOffsetCommit(_) => txn_offset_commit::response(request.version, answer),
-        _ => ResponseKind::OffsetCommit(answer),
+        RequestKind::TxnOffsetCommit(_) => txn_offset_commit::response(request.version, response),
+        _ => ResponseKind::OffsetCommit(response),
     }
 }
 
 /// Records in the trace which offsets were committed or added to a transaction.
-fn tell_commit(request: &RequestKind, answer: &OffsetCommitResponse, serving: &mut Serving<'_, '_>) {
+fn trace_commit(request: &RequestKind, response: &OffsetCommitResponse, serving: &mut Serving<'_, '_>) {
     let converted;
     let (body, producer_id) = match request {
         RequestKind::OffsetCommit(body) => (body, None),
         RequestKind::TxnOffsetCommit(body) => {
-            converted = txn_offset_commit::as_commit(body);
+            converted = txn_offset_commit::to_offset_commit(body);
             (&converted, Some(body.producer_id.0))
         }
         other => unreachable!("expected an offset commit, found {other:?}"),
     };
-    let is_good = |topic: &str, index: i32| {
-        let answered = answer.topics.iter().filter(|answered| &**answered.name == topic);
-        answered.flat_map(|answered| &answered.partitions).any(|p| p.partition_index == index && p.error_code == 0)
+    let is_committed = |topic: &str, index: i32| {
+        let topics = response.topics.iter().filter(|topics| &**topics.name == topic);
+        topics.flat_map(|answered| &answered.partitions).any(|p| p.partition_index == index && p.error_code == 0)
     };
     let mut offsets = Vec::new();
     for topic in &body.topics {
         let name: Arc<str> = (&**topic.name).into();
-        for partition in topic.partitions.iter().filter(|partition| is_good(&name, partition.partition_index)) {
+        for partition in topic.partitions.iter().filter(|partition| is_committed(&name, partition.partition_index)) {
             let tp = TopicPartition::new(name.clone(), partition.partition_index);
             offsets.push((tp, partition.committed_offset));
         }

@@ -68,7 +68,7 @@ impl ProducerIds {
     }
 
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        earlier(self.channel.next_deadline(leader), self.ask_at())
+        earlier(self.channel.next_deadline(leader), self.request_due_at())
     }
 
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
@@ -82,7 +82,7 @@ impl ProducerIds {
     pub(super) fn generate(&mut self, now: SimTime) -> Result<i64, ErrorCode> {
         if self.block.is_none_or(|block| block.next == block.end) {
             let Some(block) = self.next_block.take() else {
-                self.want_block(now);
+                self.request_block(now);
                 return Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
             };
             self.block = Some(block);
@@ -91,19 +91,19 @@ impl ProducerIds {
         let id = block.next;
         block.next += 1;
         if id == block.prefetch_at {
-            self.want_block(now);
+            self.request_block(now);
         }
         Ok(id)
     }
 
-    fn want_block(&mut self, now: SimTime) {
+    fn request_block(&mut self, now: SimTime) {
         if self.request == BlockRequest::None {
             self.request = BlockRequest::Due(now);
         }
     }
 
     /// Returns when the next AllocateProducerIds request is due, if one is needed.
-    fn ask_at(&self) -> Option<SimTime> {
+    fn request_due_at(&self) -> Option<SimTime> {
         match self.request {
             BlockRequest::Due(at) => Some(at),
             BlockRequest::None | BlockRequest::InFlight => None,
@@ -112,7 +112,7 @@ impl ProducerIds {
 
     /// Stores a new block, given as its first ID and length. `None` means that the request timed out or failed, and
     /// schedules a retry.
-    fn answered(&mut self, block: Option<(i64, i32)>, now: SimTime) {
+    fn handle_block_response(&mut self, block: Option<(i64, i32)>, now: SimTime) {
         let Some((start, length)) = block else {
             self.request = BlockRequest::Due(now + RETRY_BACKOFF);
             return;
@@ -131,36 +131,36 @@ impl Broker {
         body: &InitProducerIdRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let answer = |error: ErrorCode, id: i64, epoch: i16| {
+        let respond = |error: ErrorCode, id: i64, epoch: i16| {
             let response = InitProducerIdResponse::default()
                 .with_error_code(error.0)
                 .with_producer_id(ProducerId(id))
                 .with_producer_epoch(epoch);
             Served::Now(ResponseKind::InitProducerId(response))
         };
-        let known = (body.producer_id.0 != NO_PRODUCER_ID, body.producer_epoch != NO_PRODUCER_EPOCH);
+        let is_set = (body.producer_id.0 != NO_PRODUCER_ID, body.producer_epoch != NO_PRODUCER_EPOCH);
         let error = match &body.transactional_id {
             // The producer ID and epoch must both be set or both be unset.
-            _ if known.0 != known.1 => ErrorCode::INVALID_REQUEST,
+            _ if is_set.0 != is_set.1 => ErrorCode::INVALID_REQUEST,
             Some(id) if id.is_empty() => ErrorCode::INVALID_REQUEST,
             Some(_) => return self.init_transactional_producer(pending, request, body, serving),
             None => match self.producer_ids.generate(serving.ctx.now()) {
-                Ok(id) => return answer(ErrorCode::NONE, id, 0),
+                Ok(id) => return respond(ErrorCode::NONE, id, 0),
                 Err(error) => error,
             },
         };
-        answer(error, NO_PRODUCER_ID, NO_PRODUCER_EPOCH)
+        respond(error, NO_PRODUCER_ID, NO_PRODUCER_EPOCH)
     }
 
-    pub(super) fn producer_ids_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_producer_ids_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         let events = self.producer_ids.channel.handle(input, serving.ctx);
-        self.producer_ids_events(events, serving.ctx.now());
+        self.handle_producer_ids_events(events, serving.ctx.now());
     }
 
     /// Requests a block from the controller if one is needed and the broker has registered.
     pub(super) fn send_allocate_producer_ids(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
-        if let (Some(epoch), true) = (self.lifecycle.epoch(), self.producer_ids.ask_at().is_some_and(|at| at <= now)) {
+        if let (Some(epoch), true) = (self.lifecycle.epoch(), self.producer_ids.request_due_at().is_some_and(|at| at <= now)) {
             self.producer_ids.request = BlockRequest::InFlight;
             let request =
                 AllocateProducerIdsRequest::default().with_broker_id(BrokerId(self.id)).with_broker_epoch(epoch);
@@ -168,10 +168,10 @@ impl Broker {
             self.producer_ids.channel.enqueue((), ApiKey::AllocateProducerIds, body, now);
         }
         let events = self.producer_ids.channel.poll(serving.leader, serving.ctx);
-        self.producer_ids_events(events, now);
+        self.handle_producer_ids_events(events, now);
     }
 
-    fn producer_ids_events(&mut self, events: Vec<ChannelEvent<()>>, now: SimTime) {
+    fn handle_producer_ids_events(&mut self, events: Vec<ChannelEvent<()>>, now: SimTime) {
         for event in events {
             let block = match event {
                 ChannelEvent::Answered((), response) => match &response.body {
@@ -182,7 +182,7 @@ impl Broker {
                 },
                 ChannelEvent::TimedOut(()) => None,
             };
-            self.producer_ids.answered(block, now);
+            self.producer_ids.handle_block_response(block, now);
         }
     }
 }
@@ -195,19 +195,19 @@ mod tests {
     fn prefetches_the_next_block_before_running_out() {
         let mut ids = ProducerIds::new(1, SimDuration::from_secs(30));
         assert_eq!(ids.generate(SimTime(5)), Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
-        assert_eq!(ids.ask_at(), Some(SimTime(5)));
+        assert_eq!(ids.request_due_at(), Some(SimTime(5)));
         ids.request = BlockRequest::InFlight;
-        assert_eq!((ids.ask_at(), ids.generate(SimTime(6)).is_err()), (None, true));
-        ids.answered(None, SimTime(6));
-        assert_eq!(ids.ask_at(), Some(SimTime(50_006)));
-        ids.answered(Some((3_000, 1_000)), SimTime(6));
-        let given: Vec<i64> = (0..900).map(|_| ids.generate(SimTime(7)).expect("there is a block")).collect();
-        assert_eq!((given[0], given[899], ids.ask_at()), (3_000, 3_899, None));
-        assert_eq!((ids.generate(SimTime(8)), ids.ask_at()), (Ok(3_900), Some(SimTime(8))));
+        assert_eq!((ids.request_due_at(), ids.generate(SimTime(6)).is_err()), (None, true));
+        ids.handle_block_response(None, SimTime(6));
+        assert_eq!(ids.request_due_at(), Some(SimTime(50_006)));
+        ids.handle_block_response(Some((3_000, 1_000)), SimTime(6));
+        let generated: Vec<i64> = (0..900).map(|_| ids.generate(SimTime(7)).expect("there is a block")).collect();
+        assert_eq!((generated[0], generated[899], ids.request_due_at()), (3_000, 3_899, None));
+        assert_eq!((ids.generate(SimTime(8)), ids.request_due_at()), (Ok(3_900), Some(SimTime(8))));
         (0..99).for_each(|_| assert!(ids.generate(SimTime(9)).is_ok()));
         ids.request = BlockRequest::InFlight;
         assert!(ids.generate(SimTime(10)).is_err());
-        ids.answered(Some((7_000, 1_000)), SimTime(10));
+        ids.handle_block_response(Some((7_000, 1_000)), SimTime(10));
         assert_eq!(ids.generate(SimTime(11)), Ok(7_000));
     }
 }

@@ -19,7 +19,7 @@ const RETRY_BACKOFF: SimDuration = SimDuration::from_millis(50);
 
 /// A proposed ISR change.
 #[derive(Clone, Debug)]
-struct Change {
+struct ProposedChange {
     topic_id: uuid::Uuid,
     leader_epoch: i32,
     partition_epoch: i32,
@@ -29,14 +29,14 @@ struct Change {
     epochs: Vec<i64>,
 }
 
-type Changes = SortedMap<TopicPartition, Change>;
+type ProposedChanges = SortedMap<TopicPartition, ProposedChange>;
 
 /// The queued and in-flight ISR changes.
 #[derive(Clone, Debug)]
 pub(super) struct AlterPartitions {
     /// Keeps each request's changes so that the response handler can check which are still current.
-    channel: ControllerChannel<Changes>,
-    unsent: Changes,
+    channel: ControllerChannel<ProposedChanges>,
+    unsent: ProposedChanges,
     in_flight: bool,
     not_before: SimTime,
     counts: IsrChanges,
@@ -78,7 +78,7 @@ impl AlterPartitions {
     }
 
     /// Cancels a change that hasn't been sent yet.
-    pub(super) fn forget(&mut self, tp: &TopicPartition) {
+    pub(super) fn cancel(&mut self, tp: &TopicPartition) {
         self.unsent.remove(tp);
     }
 
@@ -90,19 +90,19 @@ impl AlterPartitions {
 impl Broker {
     /// Proposes a new ISR for a partition that this broker leads.
     pub(super) fn alter_isr(&mut self, tp: &TopicPartition, isr: Vec<i32>, serving: &mut Serving<'_, '_>) {
-        let Some(own_epoch) = self.lifecycle.epoch() else { return };
+        let Some(broker_epoch) = self.lifecycle.epoch() else { return };
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let Some(leader) = partition.leader() else { return };
         let epoch_of = |replica: &i32| {
-            let known = leader.followers.get(replica).and_then(|follower| follower.broker_epoch);
+            let fetch_epoch = leader.followers.get(replica).and_then(|follower| follower.broker_epoch);
             let registered = || self.metadata.brokers().registration(*replica).map(|broker| broker.epoch);
             match self.zookeeper {
                 Some(_) => -1,
-                None if *replica == self.id => own_epoch,
-                None => known.or_else(registered).unwrap_or(-1),
+                None if *replica == self.id => broker_epoch,
+                None => fetch_epoch.or_else(registered).unwrap_or(-1),
             }
         };
-        let change = Change {
+        let change = ProposedChange {
             topic_id: partition.topic_id,
             leader_epoch: partition.metadata.leader_epoch,
             partition_epoch: partition.metadata.partition_epoch,
@@ -112,7 +112,7 @@ impl Broker {
         };
         partition.set_pending_isr(Some(isr));
         self.alter_partitions.unsent.insert(tp.clone(), change);
-        self.polled = None;
+        self.last_poll = None;
         self.send_alter_partition(serving);
     }
 
@@ -127,27 +127,27 @@ impl Broker {
         {
             let sent = std::mem::take(&mut manager.unsent);
             manager.in_flight = true;
-            let body = RequestKind::AlterPartition(request(self.id, epoch, &sent));
+            let body = RequestKind::AlterPartition(alter_partition_request(self.id, epoch, &sent));
             manager.channel.enqueue(sent, ApiKey::AlterPartition, body, now);
         }
         let events = self.alter_partitions.channel.poll(serving.leader, serving.ctx);
-        self.alter_partition_events(events, serving);
+        self.handle_alter_partition_events(events, serving);
     }
 
-    pub(super) fn alter_partition_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_alter_partition_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         let events = self.alter_partitions.channel.handle(input, serving.ctx);
-        self.alter_partition_events(events, serving);
+        self.handle_alter_partition_events(events, serving);
     }
 
-    fn alter_partition_events(&mut self, events: Vec<ChannelEvent<Changes>>, serving: &mut Serving<'_, '_>) {
+    fn handle_alter_partition_events(&mut self, events: Vec<ChannelEvent<ProposedChanges>>, serving: &mut Serving<'_, '_>) {
         for event in events {
             let ChannelEvent::Answered(sent, response) = event else { continue };
             let ResponseKind::AlterPartition(body) = &response.body else { continue };
             self.alter_partitions.in_flight = false;
             if ErrorCode(body.error_code) == ErrorCode::NONE {
                 for (tp, change) in sent {
-                    if let Some(answer) = answer_for(body, &change, tp.partition) {
-                        self.isr_altered(&tp, &change, answer, serving);
+                    if let Some(data) = find_partition_response(body, &change, tp.partition) {
+                        self.handle_isr_response(&tp, &change, data, serving);
                     }
                 }
             } else {
@@ -163,39 +163,39 @@ impl Broker {
     }
 
     /// Applies the controller's response to a change (`handleAlterPartitionUpdate`, `handleAlterPartitionError`).
-    fn isr_altered(
+    fn handle_isr_response(
         &mut self,
         tp: &TopicPartition,
-        change: &Change,
-        answer: &alter_partition_response::PartitionData,
+        change: &ProposedChange,
+        data: &alter_partition_response::PartitionData,
         serving: &mut Serving<'_, '_>,
     ) {
-        if ErrorCode(answer.error_code) == ErrorCode::NONE {
+        if ErrorCode(data.error_code) == ErrorCode::NONE {
             let counts = &mut self.alter_partitions.counts;
             *(if change.is_shrink { &mut counts.shrinks } else { &mut counts.expansions }) += 1;
         }
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let is_pending = partition.leader().is_some_and(|leader| leader.pending_isr.as_ref() == Some(&change.isr));
-        let known = &partition.metadata;
-        if !is_pending || (known.leader_epoch, known.partition_epoch) != (change.leader_epoch, change.partition_epoch) {
+        let current = &partition.metadata;
+        if !is_pending || (current.leader_epoch, current.partition_epoch) != (change.leader_epoch, change.partition_epoch) {
             // The metadata log delivered a newer state first.
             return;
         }
-        match ErrorCode(answer.error_code) {
+        match ErrorCode(data.error_code) {
             ErrorCode::NONE => {
-                if answer.partition_epoch < partition.metadata.partition_epoch {
+                if data.partition_epoch < partition.metadata.partition_epoch {
                     return;
                 }
                 let mut metadata = (*partition.metadata).clone();
-                metadata.isr = answer.isr.iter().map(|id| id.0).collect();
-                metadata.partition_epoch = answer.partition_epoch;
-                if let Some(state) = crate::cluster::LeaderRecoveryState::from_value(answer.leader_recovery_state) {
+                metadata.isr = data.isr.iter().map(|id| id.0).collect();
+                metadata.partition_epoch = data.partition_epoch;
+                if let Some(state) = crate::cluster::LeaderRecoveryState::from_value(data.leader_recovery_state) {
                     metadata.leader_recovery_state = state;
                 }
                 partition.metadata = Arc::new(metadata);
                 partition.log_isr_update(tp, serving.ctx);
                 partition.set_pending_isr(None);
-                self.stir(tp);
+                self.wake_partition(tp);
                 self.advance_high_watermark(tp, serving);
                 self.complete_touched(serving);
             }
@@ -212,10 +212,10 @@ impl Broker {
     }
 
     /// Injects the [`Mutant::IsrShrinksAlone`] bug.
-    fn shrink_alone(&mut self, tp: &TopicPartition, isr: Vec<i32>, serving: &mut Serving<'_, '_>) {
+    fn shrink_without_controller(&mut self, tp: &TopicPartition, isr: Vec<i32>, serving: &mut Serving<'_, '_>) {
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
         Arc::make_mut(&mut partition.metadata).isr = isr;
-        self.stir(tp);
+        self.wake_partition(tp);
         self.advance_high_watermark(tp, serving);
         self.complete_touched(serving);
     }
@@ -225,7 +225,7 @@ impl Broker {
         let mut shrunk = Vec::new();
         for (tp, partition) in self.partitions.iter() {
             let Some(log) = serving.disk.log(tp).filter(|_| partition.leader().is_some()) else { continue };
-            let isr = self.surrounded(serving.ctx.now(), |around| partition.shrunk_isr(log, around));
+            let isr = self.with_leader_context(serving.ctx.now(), |context| partition.shrunk_isr(log, context));
             if let Some(isr) = isr {
                 partition.log_isr_shrink(tp, log, &isr, serving.ctx);
                 shrunk.push((tp.clone(), isr));
@@ -233,7 +233,7 @@ impl Broker {
         }
         for (tp, isr) in shrunk {
             if serving.ctx.is_mutant(Mutant::IsrShrinksAlone) {
-                self.shrink_alone(&tp, isr, serving);
+                self.shrink_without_controller(&tp, isr, serving);
                 continue;
             }
             self.alter_isr(&tp, isr, serving);
@@ -241,7 +241,7 @@ impl Broker {
     }
 }
 
-fn request(broker: i32, epoch: i64, changes: &Changes) -> AlterPartitionRequest {
+fn alter_partition_request(broker: i32, epoch: i64, changes: &ProposedChanges) -> AlterPartitionRequest {
     let mut topics: SortedMap<uuid::Uuid, Vec<PartitionData>> = SortedMap::new();
     for (tp, change) in changes {
         let state = |(replica, epoch): (&i32, &i64)| {
@@ -261,9 +261,9 @@ fn request(broker: i32, epoch: i64, changes: &Changes) -> AlterPartitionRequest 
         .with_topics(topics.into_iter().map(topic).collect())
 }
 
-fn answer_for<'a>(
+fn find_partition_response<'a>(
     body: &'a AlterPartitionResponse,
-    change: &Change,
+    change: &ProposedChange,
     index: i32,
 ) -> Option<&'a alter_partition_response::PartitionData> {
     let topic = body.topics.iter().find(|topic| topic.topic_id == change.topic_id)?;

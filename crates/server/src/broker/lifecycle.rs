@@ -78,9 +78,9 @@ pub(super) struct Lifecycle {
     in_flight: bool,
     next_at: SimTime,
     /// Whether to send the next heartbeat immediately, because something changed while one was in flight.
-    in_haste: bool,
+    send_immediately: bool,
     ready_to_unfence: bool,
-    told_to_wait: bool,
+    got_shutdown_response: bool,
     offline_dirs: Vec<Uuid>,
     heartbeat_interval: SimDuration,
     /// `false` in ZooKeeper mode, where the ZooKeeper session tracks liveness.
@@ -104,9 +104,9 @@ impl Lifecycle {
             identity,
             in_flight: false,
             next_at: ctx.now(),
-            in_haste: false,
+            send_immediately: false,
             ready_to_unfence: false,
-            told_to_wait: false,
+            got_shutdown_response: false,
             offline_dirs: Vec::new(),
             heartbeat_interval: config.heartbeat_interval,
             sends_heartbeats: true,
@@ -130,7 +130,7 @@ impl Lifecycle {
         self.channel.owns(conn)
     }
 
-    pub(super) fn do_without_heartbeats(&mut self) {
+    pub(super) fn disable_heartbeats(&mut self) {
         self.sends_heartbeats = false;
     }
 
@@ -148,19 +148,19 @@ impl Lifecycle {
     /// Reports that the logs are open, so the broker can lead and follow.
     pub(super) fn set_ready_to_unfence(&mut self, now: SimTime) {
         self.ready_to_unfence = true;
-        self.hurry(now);
+        self.schedule_immediately(now);
     }
 
     /// Reports a failed log directory immediately, and in every later heartbeat.
     pub(super) fn report_offline_dir(&mut self, id: Uuid, now: SimTime) {
         self.offline_dirs.push(id);
-        self.hurry(now);
+        self.schedule_immediately(now);
     }
 
     /// Schedules a heartbeat now, or as soon as the in-flight one completes.
-    fn hurry(&mut self, now: SimTime) {
+    fn schedule_immediately(&mut self, now: SimTime) {
         self.next_at = now;
-        self.in_haste = self.in_flight;
+        self.send_immediately = self.in_flight;
     }
 
     /// Starts a controlled shutdown.
@@ -170,7 +170,7 @@ impl Lifecycle {
             // The broker doesn't lead any partitions yet.
             _ => BrokerProcess::ShuttingDown,
         };
-        self.hurry(now);
+        self.schedule_immediately(now);
     }
 
     /// Stops sending heartbeats and closes the channel.
@@ -181,24 +181,24 @@ impl Lifecycle {
 
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Vec<LifecycleEvent> {
         let events = self.channel.handle(input, ctx);
-        self.channel_events(events, ctx)
+        self.handle_channel_events(events, ctx)
     }
 
-    fn channel_events(
+    fn handle_channel_events(
         &mut self,
         events: Vec<ChannelEvent<LifecycleRequest>>,
         ctx: &mut Ctx<'_>,
     ) -> Vec<LifecycleEvent> {
-        let mut out = Vec::new();
+        let mut lifecycle_events = Vec::new();
         for event in events {
             self.in_flight = false;
             match event {
-                ChannelEvent::Answered(asked, response) => match (asked, &response.body) {
+                ChannelEvent::Answered(request, response) => match (request, &response.body) {
                     (LifecycleRequest::Registration, ResponseKind::BrokerRegistration(body)) => {
-                        self.registered(body, ctx)
+                        self.handle_registration_response(body, ctx)
                     }
                     (LifecycleRequest::Heartbeat, ResponseKind::BrokerHeartbeat(body)) => {
-                        out.extend(self.heartbeat_answered(body, ctx));
+                        lifecycle_events.extend(self.handle_heartbeat_response(body, ctx));
                     }
                     (_, other) => panic!("unexpected response type: {other:?}"),
                 },
@@ -214,11 +214,11 @@ impl Lifecycle {
                         "Unable to {} because the RPC got timed out before it could be sent.",
                         action
                     );
-                    self.failed(ctx);
+                    self.schedule_retry(ctx);
                 }
             }
         }
-        out
+        lifecycle_events
     }
 
     /// Sends a registration or heartbeat if one is due.
@@ -233,31 +233,31 @@ impl Lifecycle {
             let now = ctx.now();
             match self.epoch {
                 None => {
-                    let body = RequestKind::BrokerRegistration(self.registration());
+                    let body = RequestKind::BrokerRegistration(self.registration_request());
                     self.channel.enqueue(LifecycleRequest::Registration, ApiKey::BrokerRegistration, body, now);
                 }
                 Some(epoch) => {
-                    let body = RequestKind::BrokerHeartbeat(self.heartbeat(epoch, metadata_offset));
+                    let body = RequestKind::BrokerHeartbeat(self.heartbeat_request(epoch, metadata_offset));
                     self.channel.enqueue(LifecycleRequest::Heartbeat, ApiKey::BrokerHeartbeat, body, now);
                 }
             }
         }
         let events = self.channel.poll(leader, ctx);
-        self.channel_events(events, ctx)
+        self.handle_channel_events(events, ctx)
     }
 
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
         earlier(self.channel.next_deadline(leader), self.due_at())
     }
 
-    fn registration(&self) -> BrokerRegistrationRequest {
+    fn registration_request(&self) -> BrokerRegistrationRequest {
         let text = |text: &str| StrBytes::from_string(text.to_owned());
         let Identity { id, cluster_id, rack, listeners, log_dirs, previous_epoch } = &self.identity;
-        let listener = |it: &super::Listener| {
+        let listener = |listener: &super::Listener| {
             Listener::default()
-                .with_name(text(&it.name))
-                .with_host(text(&it.advertised.host))
-                .with_port(it.advertised.port)
+                .with_name(text(&listener.name))
+                .with_host(text(&listener.advertised.host))
+                .with_port(listener.advertised.port)
         };
         let feature = |feature: crate::wire::metadata_records::BrokerFeature| {
             Feature::default()
@@ -276,7 +276,7 @@ impl Lifecycle {
             .with_previous_broker_epoch(previous_epoch.unwrap_or(-1))
     }
 
-    fn heartbeat(&self, epoch: i64, metadata_offset: i64) -> BrokerHeartbeatRequest {
+    fn heartbeat_request(&self, epoch: i64, metadata_offset: i64) -> BrokerHeartbeatRequest {
         BrokerHeartbeatRequest::default()
             .with_broker_id(BrokerId(self.identity.id))
             .with_broker_epoch(epoch)
@@ -286,7 +286,7 @@ impl Lifecycle {
             .with_want_shut_down(self.state == BrokerProcess::PendingControlledShutdown)
     }
 
-    fn registered(&mut self, body: &BrokerRegistrationResponse, ctx: &mut Ctx<'_>) {
+    fn handle_registration_response(&mut self, body: &BrokerRegistrationResponse, ctx: &mut Ctx<'_>) {
         if ErrorCode(body.error_code) == ErrorCode::NONE {
             self.epoch = Some(body.broker_epoch);
             log!(
@@ -297,7 +297,7 @@ impl Lifecycle {
                 self.identity.id,
                 body.broker_epoch
             );
-            (self.next_at, self.in_haste) = (ctx.now(), false);
+            (self.next_at, self.send_immediately) = (ctx.now(), false);
         } else {
             log!(
                 ctx,
@@ -307,22 +307,22 @@ impl Lifecycle {
                 self.identity.id,
                 ErrorCode(body.error_code)
             );
-            self.failed(ctx);
+            self.schedule_retry(ctx);
         }
     }
 
     /// Schedules a retry after `broker.heartbeat.interval.ms`, no matter how many attempts have failed.
-    fn failed(&mut self, ctx: &Ctx<'_>) {
-        self.in_haste = false;
+    fn schedule_retry(&mut self, ctx: &Ctx<'_>) {
+        self.send_immediately = false;
         self.next_at = ctx.now() + self.heartbeat_interval;
     }
 
-    fn heartbeat_answered(&mut self, body: &BrokerHeartbeatResponse, ctx: &mut Ctx<'_>) -> Option<LifecycleEvent> {
+    fn handle_heartbeat_response(&mut self, body: &BrokerHeartbeatResponse, ctx: &mut Ctx<'_>) -> Option<LifecycleEvent> {
         if ErrorCode(body.error_code) != ErrorCode::NONE {
-            self.failed(ctx);
+            self.schedule_retry(ctx);
             return None;
         }
-        let (event, wait) = match self.state {
+        let (event, delay) = match self.state {
             BrokerProcess::Starting if body.is_caught_up => {
                 log!(ctx, Info, BROKER_LIFECYCLE, "The broker has caught up. Transitioning from STARTING to RECOVERY.");
                 self.state = BrokerProcess::Recovery;
@@ -347,13 +347,13 @@ impl Lifecycle {
                 self.state = BrokerProcess::ShuttingDown;
                 (Some(LifecycleEvent::MayStop), self.heartbeat_interval)
             }
-            BrokerProcess::PendingControlledShutdown if !self.told_to_wait => {
-                self.told_to_wait = true;
+            BrokerProcess::PendingControlledShutdown if !self.got_shutdown_response => {
+                self.got_shutdown_response = true;
                 (None, FIRST_SHUTDOWN_INTERVAL)
             }
             BrokerProcess::PendingControlledShutdown => (None, self.heartbeat_interval),
         };
-        self.next_at = ctx.now() + if std::mem::take(&mut self.in_haste) { SimDuration::ZERO } else { wait };
+        self.next_at = ctx.now() + if std::mem::take(&mut self.send_immediately) { SimDuration::ZERO } else { delay };
         event
     }
 }

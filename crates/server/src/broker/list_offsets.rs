@@ -22,27 +22,27 @@ const LATEST_TIERED: i64 = -5;
 
 /// The type of requester, which determines how much of the log is visible.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reader {
+enum Requester {
     /// A follower.
     Replica,
     Consumer,
     /// A consumer with `read_committed`.
-    OfCommitted,
+    ReadCommitted,
 }
 
 impl Broker {
     pub(super) fn list_offsets(&mut self, pending: &Pending, request: &ListOffsetsRequest, disk: &Disk) -> Served {
-        let reader = match request.replica_id.0 {
-            0.. => Reader::Replica,
-            _ if request.isolation_level == READ_COMMITTED => Reader::OfCommitted,
-            _ => Reader::Consumer,
+        let requester = match request.replica_id.0 {
+            0.. => Requester::Replica,
+            _ if request.isolation_level == READ_COMMITTED => Requester::ReadCommitted,
+            _ => Requester::Consumer,
         };
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let tp = TopicPartition::new(&**topic.name, asked.partition_index);
+            let partitions = topic.partitions.iter().map(|requested| {
+                let tp = TopicPartition::new(&**topic.name, requested.partition_index);
                 let allowed = self.authorize(pending.conn, AclOperation::Describe, Resource::Topic(&topic.name));
-                let found = allowed.and_then(|()| self.find_offset(&tp, asked, reader, disk));
-                answer(asked.partition_index, found, pending.version)
+                let found = allowed.and_then(|()| self.find_offset(&tp, requested, requester, disk));
+                partition_response(requested.partition_index, found, pending.version)
             });
             ListOffsetsTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
         });
@@ -54,25 +54,25 @@ impl Broker {
     fn find_offset(
         &self,
         tp: &TopicPartition,
-        asked: &ListOffsetsPartition,
-        reader: Reader,
+        requested: &ListOffsetsPartition,
+        requester: Requester,
         disk: &Disk,
     ) -> Result<Option<(i64, i64, i32)>, ErrorCode> {
-        let partition = self.replica(tp, asked.current_leader_epoch, true)?;
+        let partition = self.local_replica(tp, requested.current_leader_epoch, true)?;
         let leader = partition.leader().expect("`replica` checked for leadership");
         let log = disk.log(tp).expect("a leader has a log");
-        let end = match reader {
-            Reader::Replica => log.log_end_offset(),
-            Reader::Consumer => log.high_watermark(),
-            Reader::OfCommitted => log.last_stable_offset(),
+        let end = match requester {
+            Requester::Replica => log.log_end_offset(),
+            Requester::Consumer => log.high_watermark(),
+            Requester::ReadCommitted => log.last_stable_offset(),
         };
         // A new leader's high watermark may be lower than one that was already reported, until it reaches the start of
         // the leader's own epoch (KIP-207).
-        let unsettled = reader != Reader::Replica && leader.epoch_start_offset > log.high_watermark();
+        let is_high_watermark_stale = requester != Requester::Replica && leader.epoch_start_offset > log.high_watermark();
         let leader_epoch = partition.metadata.leader_epoch;
         let epoch_at = |offset| log.batch_at(offset).map_or(leader_epoch, |batch| batch.leader_epoch);
-        Ok(match asked.timestamp {
-            LATEST if unsettled => return Err(ErrorCode::OFFSET_NOT_AVAILABLE),
+        Ok(match requested.timestamp {
+            LATEST if is_high_watermark_stale => return Err(ErrorCode::OFFSET_NOT_AVAILABLE),
             LATEST => Some((end, -1, leader_epoch)),
             EARLIEST | EARLIEST_LOCAL => Some((log.log_start_offset(), -1, epoch_at(log.log_start_offset()))),
             LATEST_TIERED => Some((-1, -1, -1)),
@@ -81,7 +81,7 @@ impl Broker {
                     MAX_TIMESTAMP => max_timestamp(log, end),
                     _ => log.offset_for_timestamp(timestamp_ms, end),
                 };
-                if found.is_none() && unsettled {
+                if found.is_none() && is_high_watermark_stale {
                     return Err(ErrorCode::OFFSET_NOT_AVAILABLE);
                 }
                 found
@@ -97,15 +97,15 @@ fn max_timestamp(log: &Log, end: i64) -> Option<(i64, i64, i32)> {
     log.offset_for_timestamp(latest, end)
 }
 
-fn answer(index: i32, found: Result<Option<(i64, i64, i32)>, ErrorCode>, version: i16) -> ListOffsetsPartitionResponse {
-    let answer = ListOffsetsPartitionResponse::default().with_partition_index(index);
+fn partition_response(index: i32, found: Result<Option<(i64, i64, i32)>, ErrorCode>, version: i16) -> ListOffsetsPartitionResponse {
+    let response = ListOffsetsPartitionResponse::default().with_partition_index(index);
     match found {
-        Err(error) => answer.with_error_code(error.0).with_timestamp(-1).with_offset(-1),
+        Err(error) => response.with_error_code(error.0).with_timestamp(-1).with_offset(-1),
         Ok(found) => {
             let (offset, timestamp_ms, epoch) = found.unwrap_or((-1, -1, -1));
             // The leader epoch was added in version 4.
             let epoch = if version >= 4 { epoch } else { -1 };
-            answer.with_timestamp(timestamp_ms).with_offset(offset).with_leader_epoch(epoch)
+            response.with_timestamp(timestamp_ms).with_offset(offset).with_leader_epoch(epoch)
         }
     }
 }

@@ -22,8 +22,8 @@ pub struct Listener {
 
 impl Listener {
     /// Creates the default listener for a broker that doesn't configure any.
-    pub fn plaintext(at: &Endpoint) -> Self {
-        Self { name: "PLAINTEXT".into(), socket: at.clone(), advertised: at.clone() }
+    pub fn plaintext(endpoint: &Endpoint) -> Self {
+        Self { name: "PLAINTEXT".into(), socket: endpoint.clone(), advertised: endpoint.clone() }
     }
 
     /// Formats listeners as a Kafka config value, using `address` to choose the bound or advertised address.
@@ -38,12 +38,12 @@ impl Listener {
 pub(super) struct Listeners {
     all: Arc<[Listener]>,
     /// The listener index of each connection that didn't arrive on the first listener.
-    others: OrdMap<ConnId, usize>,
+    by_connection: OrdMap<ConnId, usize>,
 }
 
 impl Listeners {
     pub(super) fn new(all: Arc<[Listener]>) -> Self {
-        Self { all, others: OrdMap::new() }
+        Self { all, by_connection: OrdMap::new() }
     }
 }
 
@@ -55,13 +55,13 @@ impl Broker {
 
     pub(super) fn accept(&mut self, conn: ConnId, socket: &Endpoint) {
         self.server.accept(conn);
-        let Listeners { all, others } = &mut self.listeners;
+        let Listeners { all, by_connection } = &mut self.listeners;
         // Connections can close in many ways, so prune the closed ones here periodically.
-        if others.len() > 2 * self.server.connection_count() {
-            others.retain(|conn, _| self.server.owns(*conn));
+        if by_connection.len() > 2 * self.server.connection_count() {
+            by_connection.retain(|conn, _| self.server.owns(*conn));
         }
-        if let Some(place @ 1..) = all.iter().rposition(|listener| listener.socket == *socket) {
-            others.insert(conn, place);
+        if let Some(index @ 1..) = all.iter().rposition(|listener| listener.socket == *socket) {
+            by_connection.insert(conn, index);
         }
     }
 
@@ -70,7 +70,7 @@ impl Broker {
     /// If the broker doesn't have that listener, Kafka omits it. We use its first listener instead, so that brokers
     /// that join later are reachable.
     pub(super) fn address_for<'a>(&self, conn: ConnId, broker: &'a BrokerRegistration) -> Option<&'a BrokerEndpoint> {
-        let name = &self.listeners.all[self.listeners.others.get(&conn).copied().unwrap_or(0)].name;
+        let name = &self.listeners.all[self.listeners.by_connection.get(&conn).copied().unwrap_or(0)].name;
         broker.endpoints.iter().find(|endpoint| *endpoint.name == **name).or(broker.endpoints.first())
     }
 }

@@ -16,7 +16,7 @@ impl Broker {
         while let Some(dir) = serving.disk.take_failed_dir() {
             let (info, logs) = (serving.disk.dir_info(dir), serving.disk.logs_in(dir));
             serving.ctx.fact(Fact::LogDirFailed { path: info.path, full: !info.failed, partitions: logs.clone() });
-            let has_metadata = self.zookeeper.is_none() && ConfigLayers::file(&self.file).metadata_dir() == Some(dir);
+            let has_metadata = self.zookeeper.is_none() && ConfigLayers::file(&self.static_configs).metadata_dir() == Some(dir);
             if has_metadata || serving.disk.online_dirs().next().is_none() {
                 // The process exits before it can report the failure.
                 return;
@@ -30,14 +30,14 @@ impl Broker {
                 Some(mode) => mode.has_failed_dir = true,
                 None => self.lifecycle.report_offline_dir(self.log_dirs.id(dir), serving.ctx.now()),
             }
-            self.polled = None;
+            self.last_poll = None;
             self.complete_touched(serving);
         }
     }
 
     /// Returns the error for a partition that has no online replica on this broker.
-    pub(super) fn no_replica(&self, tp: &TopicPartition) -> ErrorCode {
-        match self.is_known(tp) {
+    pub(super) fn missing_replica_error(&self, tp: &TopicPartition) -> ErrorCode {
+        match self.partition_exists(tp) {
             true if self.log_dirs.offline.contains(tp) => ErrorCode::KAFKA_STORAGE_ERROR,
             true => ErrorCode::NOT_LEADER_OR_FOLLOWER,
             false => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,

@@ -76,7 +76,7 @@ impl Partition {
         log!(
             ctx,
             Info,
-            PARTITION.about(tp),
+            PARTITION.with_subject(tp),
             "Shrinking ISR from {} to {}. Leader: (highWatermark: {}, endOffset: {}). Out of sync replicas: {}.",
             self.metadata.isr,
             Value::list(",", isr),
@@ -90,7 +90,7 @@ impl Partition {
         log!(
             ctx,
             Info,
-            PARTITION.about(tp),
+            PARTITION.with_subject(tp),
             "ISR updated to {} {} and version updated to {}",
             self.metadata.isr,
             self.min_isr_note(),

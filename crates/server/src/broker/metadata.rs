@@ -2,7 +2,7 @@
 //!
 //! A response is only as fresh as this broker's view of the metadata log.
 
-use super::switched_off::TOPIC_OPERATIONS;
+use super::disabled_features::TOPIC_OPERATIONS;
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::OrdSet;
 use crate::cluster::{PartitionRegistration, Resource, TopicInfo, check_topic_name};
@@ -32,13 +32,13 @@ impl Broker {
     ) -> Served {
         let version = pending.version;
         let mut topics = match &body.topics {
-            None => self.every_topic(pending),
+            None => self.all_topics_metadata(pending),
             // Version 0 had no null array, so an empty list meant all topics.
-            Some(asked) if asked.is_empty() && version == 0 => self.every_topic(pending),
-            Some(asked) => {
+            Some(requested) if requested.is_empty() && version == 0 => self.all_topics_metadata(pending),
+            Some(requested) => {
                 // `allow_auto_topic_creation` was added in version 4.
                 let may_create = self.config.auto_create_topics && (version < 4 || body.allow_auto_topic_creation);
-                self.asked_topics(pending, asked, may_create, request, serving)
+                self.requested_topics_metadata(pending, requested, may_create, request, serving)
             }
         };
         if body.include_topic_authorized_operations {
@@ -49,17 +49,17 @@ impl Broker {
             }
         }
         let mut response = MetadataResponse::default()
-            .with_brokers(self.brokers_in_service(pending))
+            .with_brokers(self.unfenced_brokers(pending))
             .with_cluster_id(Some(self.cluster_id.clone()))
-            .with_controller_id(BrokerId(self.some_broker(serving)))
+            .with_controller_id(BrokerId(self.reported_controller_id(serving)))
             .with_topics(topics);
         if body.include_cluster_authorized_operations {
-            response.cluster_authorized_operations = self.allowed_with_cluster(pending.conn);
+            response.cluster_authorized_operations = self.allowed_cluster_operations(pending.conn);
         }
         Served::Now(ResponseKind::Metadata(response))
     }
 
-    fn brokers_in_service(&self, pending: &Pending) -> Vec<MetadataResponseBroker> {
+    fn unfenced_brokers(&self, pending: &Pending) -> Vec<MetadataResponseBroker> {
         let alive = self.metadata.brokers().iter().filter(|broker| !broker.fenced);
         let entry = |broker: &crate::cluster::BrokerRegistration| {
             let listener = self.address_for(pending.conn, broker)?;
@@ -75,62 +75,62 @@ impl Broker {
 
     /// Returns the controller ID for a Metadata response. In KRaft mode, this is a random unfenced broker, since any
     /// broker forwards to the real controller (KIP-590). ZooKeeper mode has no forwarding, so it's the real controller.
-    pub(super) fn some_broker(&self, serving: &mut Serving<'_, '_>) -> i32 {
+    pub(super) fn reported_controller_id(&self, serving: &mut Serving<'_, '_>) -> i32 {
         if let Some(mode) = &self.zookeeper {
             return mode.controller.unwrap_or(-1);
         }
         let alive: Vec<i32> = self.metadata.brokers().iter().filter(|b| !b.fenced).map(|b| b.id).collect();
-        let at = serving.ctx.rng().below(alive.len() as u64) as usize;
-        alive.get(at).copied().unwrap_or(-1)
+        let index = serving.ctx.rng().below(alive.len() as u64) as usize;
+        alive.get(index).copied().unwrap_or(-1)
     }
 
     /// Describes every topic that the caller is authorized to describe.
-    fn every_topic(&self, pending: &Pending) -> Vec<MetadataResponseTopic> {
+    fn all_topics_metadata(&self, pending: &Pending) -> Vec<MetadataResponseTopic> {
         let topics = self.metadata.topics().iter_by_name();
-        let seen =
+        let authorized =
             topics.filter(|topic| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(&topic.name)));
-        seen.map(|topic| self.describe(pending.version, topic)).collect()
+        authorized.map(|topic| self.topic_metadata(pending.version, topic)).collect()
     }
 
-    fn asked_topics(
+    fn requested_topics_metadata(
         &mut self,
         pending: &Pending,
-        asked: &[MetadataRequestTopic],
+        requested: &[MetadataRequestTopic],
         may_create: bool,
         request: &Request,
         serving: &mut Serving<'_, '_>,
     ) -> Vec<MetadataResponseTopic> {
-        let mut topics = Vec::with_capacity(asked.len());
-        let mut create: Vec<Arc<str>> = Vec::new();
+        let mut topics = Vec::with_capacity(requested.len());
+        let mut to_create: Vec<Arc<str>> = Vec::new();
         // As in Kafka, a topic that is requested twice is described once.
         let mut seen = OrdSet::new();
-        for topic in asked {
+        for topic in requested {
             if !seen.insert(topic.name.as_ref().map_or(&topic.topic_id.as_bytes()[..], |name| name.as_bytes())) {
                 continue;
             }
-            let known = match &topic.name {
+            let info = match &topic.name {
                 Some(name) => self.metadata.topics().by_name(name),
                 None => self.metadata.topics().by_id(topic.topic_id),
             };
-            let name = known.map(|known| &*known.name).or(topic.name.as_ref().map(|name| &***name));
+            let name = info.map(|info| &*info.name).or(topic.name.as_ref().map(|name| &***name));
             if name.is_some_and(|name| !self.allows(pending.conn, AclOperation::Describe, Resource::Topic(name))) {
                 // Don't reveal whether the topic exists.
-                topics.push(unauthorized(topic));
+                topics.push(unauthorized_topic(topic));
                 continue;
             }
-            topics.push(match (known, &topic.name) {
-                (Some(known), _) => self.describe(pending.version, known),
+            topics.push(match (info, &topic.name) {
+                (Some(info), _) => self.topic_metadata(pending.version, info),
                 (None, None) => MetadataResponseTopic::default()
                     .with_error_code(ErrorCode::UNKNOWN_TOPIC_ID.0)
                     .with_name(None)
                     .with_topic_id(topic.topic_id),
-                (None, Some(name)) if may_create && !self.may_create(pending, name) => unauthorized(topic),
+                (None, Some(name)) if may_create && !self.may_create(pending, name) => unauthorized_topic(topic),
                 (None, Some(name)) => {
                     // An auto-created topic appears in a later response, not this one.
                     let error = match check_topic_name(name) {
                         Err(_) => ErrorCode::INVALID_TOPIC_EXCEPTION,
                         Ok(()) if may_create => {
-                            create.push(Arc::from(&***name));
+                            to_create.push(Arc::from(&***name));
                             self.error_while_creating()
                         }
                         Ok(()) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
@@ -139,8 +139,8 @@ impl Broker {
                 }
             });
         }
-        if !create.is_empty() {
-            self.auto_create(create, (pending, request), serving);
+        if !to_create.is_empty() {
+            self.auto_create_topics(to_create, (pending, request), serving);
         }
         topics
     }
@@ -159,12 +159,12 @@ impl Broker {
     }
 
     fn may_create(&self, pending: &Pending, topic: &str) -> bool {
-        let create = |resource| self.allows(pending.conn, AclOperation::Create, resource);
-        create(Resource::Cluster) || create(Resource::Topic(topic))
+        let can_create = |resource| self.allows(pending.conn, AclOperation::Create, resource);
+        can_create(Resource::Cluster) || can_create(Resource::Topic(topic))
     }
 
-    fn describe(&self, version: i16, topic: &TopicInfo) -> MetadataResponseTopic {
-        let partitions = topic.partitions.iter().map(|(index, p)| self.describe_partition(version, *index, p));
+    fn topic_metadata(&self, version: i16, topic: &TopicInfo) -> MetadataResponseTopic {
+        let partitions = topic.partitions.iter().map(|(index, p)| self.partition_metadata(version, *index, p));
         MetadataResponseTopic::default()
             .with_name(Some(TopicName(str_bytes(&topic.name))))
             .with_topic_id(topic.id)
@@ -172,7 +172,7 @@ impl Broker {
             .with_partitions(partitions.collect())
     }
 
-    fn describe_partition(
+    fn partition_metadata(
         &self,
         version: i16,
         index: i32,
@@ -205,9 +205,9 @@ impl Broker {
 }
 
 /// Builds the response for a topic that the caller can't describe or create, echoing only the requested name and ID.
-fn unauthorized(asked: &MetadataRequestTopic) -> MetadataResponseTopic {
+fn unauthorized_topic(requested: &MetadataRequestTopic) -> MetadataResponseTopic {
     MetadataResponseTopic::default()
         .with_error_code(ErrorCode::TOPIC_AUTHORIZATION_FAILED.0)
-        .with_name(asked.name.clone())
-        .with_topic_id(asked.topic_id)
+        .with_name(requested.name.clone())
+        .with_topic_id(requested.topic_id)
 }

@@ -3,7 +3,7 @@
 //! The controller doesn't tell a broker to lead or follow. The broker reads that from the metadata log, which it
 //! fetches as an observer of the quorum. As a result, brokers learn about the same change at different times.
 
-use super::publish::{Delta, partitions_of};
+use super::publish::{MetadataDelta, partitions_of};
 use super::{Broker, Serving};
 use crate::base::TopicPartition;
 use crate::cluster::Controller;
@@ -13,14 +13,13 @@ use crate::storage::Log;
 use uuid::Uuid;
 
 impl Broker {
-    /// Applies the newly committed metadata records.
-    pub(super) fn take_in_metadata(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) {
+    pub(super) fn apply_committed_metadata(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) {
         let committed = match serving.ctx.is_mutant(Mutant::MetadataAppliedBeforeCommit) {
             true => Some(replica.log().end_offset()),
             false => replica.high_watermark(),
         };
         let Some(high_watermark) = committed else { return };
-        let mut delta = Delta::default();
+        let mut delta = MetadataDelta::default();
         self.load_snapshot(replica, &mut delta);
         let batches: Vec<LogBatch> = replica
             .log()
@@ -33,7 +32,7 @@ impl Broker {
                 serving.ctx.fact(batch.committed_fact());
             }
             for (offset, record) in batch.metadata_records() {
-                self.take_in(&record.record, offset, &mut delta);
+                self.replay_metadata_record(&record.record, offset, &mut delta);
             }
             self.metadata_offset = batch.header.next_offset();
         }
@@ -41,7 +40,7 @@ impl Broker {
     }
 
     /// Reloads the metadata from the latest snapshot, if it's ahead of what the broker has applied.
-    fn load_snapshot(&mut self, replica: &Replica, delta: &mut Delta) {
+    fn load_snapshot(&mut self, replica: &Replica, delta: &mut MetadataDelta) {
         let log = replica.log();
         let Some(id) = log.latest_snapshot().filter(|id| id.offset > self.metadata_offset) else { return };
         let content = log.snapshot(id).expect("the latest snapshot exists");
@@ -63,7 +62,7 @@ impl Broker {
     }
 
     /// Opens the logs and starts the replicas once the broker first catches up.
-    pub(super) fn publish_first(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(super) fn publish_initial_metadata(&mut self, serving: &mut Serving<'_, '_>) {
         self.recover_logs(serving);
         // Delete the logs of topics that were deleted, and possibly recreated, while the broker was down. Each log's
         // `partition.metadata` file has its topic ID.
@@ -73,13 +72,13 @@ impl Broker {
         for tp in strays {
             serving.disk.delete(&tp);
         }
-        let mut delta = Delta::default();
+        let mut delta = MetadataDelta::default();
         for topic in self.metadata.topics().iter() {
             delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
         }
         self.publish(&delta, serving);
         self.log_dirs.resume_moves(serving.disk, serving.ctx.now());
-        self.look_for_dirt(serving);
+        self.wake_cleaner_if_needed(serving);
     }
 
     fn is_replica_of(&self, tp: &TopicPartition, topic_id: Option<Uuid>) -> bool {

@@ -15,7 +15,7 @@
 //! a response body or parks the request. A frame that isn't a valid request closes its connection and affects nothing
 //! else.
 
-mod access;
+mod authorization;
 mod alter_configs;
 mod alter_replica_log_dirs;
 mod api_versions;
@@ -34,7 +34,7 @@ mod describe_topic_partitions;
 mod fetch;
 mod fetch_session;
 mod fetcher;
-mod fetchers;
+mod fetcher_manager;
 mod find_coordinator;
 mod forwarding;
 pub mod group;
@@ -61,7 +61,7 @@ mod rate;
 mod replication_quota;
 mod retention;
 mod share;
-mod switched_off;
+mod disabled_features;
 mod tasks;
 pub mod transaction;
 mod transaction_markers;
@@ -82,7 +82,7 @@ pub use partition::{FollowerState, Leader, Partition, PartitionRole};
 pub use zookeeper_mode::Delegated;
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};
-use crate::cluster::config_defs::is_built_in_mode;
+use crate::cluster::config_defs::is_simulated_in_mode;
 use crate::cluster::{ConfigMap, Controller, ControllerSettings};
 use crate::machine::{Ctx, Fact, Input, Mutant};
 use crate::network::controller_channel::ActiveController;
@@ -95,14 +95,14 @@ use auto_topic_creation::AutoTopicCreation;
 use controller_requests::UNKNOWN_BROKER_EPOCH;
 use coordinators::Coordinators;
 use fetch_session::FetchSessions;
-use fetchers::Fetchers;
+use fetcher_manager::FetcherManager;
 use forwarding::Forwarding;
 use init_producer_id::ProducerIds;
 use isr::AlterPartitions;
 use lifecycle::{Identity, Lifecycle, LifecycleEvent};
 use partition::{LeaderContext, Partitions};
 use purgatory::Purgatory;
-use replication_quota::ReplicationFlows;
+use replication_quota::ReplicationRates;
 use std::sync::Arc;
 use transaction::TransactionShard;
 use transaction_markers::MarkerSender;
@@ -117,7 +117,7 @@ pub struct Broker {
     rack: Option<Arc<str>>,
     cluster_id: StrBytes,
     /// The configs from the static config file.
-    file: Arc<ConfigMap>,
+    static_configs: Arc<ConfigMap>,
     config: BrokerConfig,
     topic_configs: OrdMap<Arc<str>, Arc<TopicConfig>>,
     /// Whether the process is also a controller, which then traces the committed metadata.
@@ -134,9 +134,9 @@ pub struct Broker {
     /// When the logs were opened. The transaction coordinator's periodic tasks are scheduled from this time.
     in_service_since: SimTime,
     partitions: Partitions,
-    fetchers: Fetchers,
-    flows: ReplicationFlows,
-    client_flows: client_quota::ClientFlows,
+    fetchers: FetcherManager,
+    replication_rates: ReplicationRates,
+    client_rates: client_quota::ClientQuotaUsage,
     logins: login::Logins,
     alter_partitions: AlterPartitions,
     forwarding: Forwarding,
@@ -152,14 +152,14 @@ pub struct Broker {
     verifications: Verifications,
     tasks: tasks::Tasks,
     cleaner: cleaner::LogCleaner,
-    polled: Option<Polled>,
+    last_poll: Option<ChannelPoll>,
     /// `None` in KRaft mode.
     zookeeper: Option<Box<ZooKeeperMode>>,
 }
 
 /// Records that the controller channels have nothing left to send, so they can be skipped until something changes.
 #[derive(Clone, Copy, Debug)]
-struct Polled {
+struct ChannelPoll {
     /// The active controller at the time of the poll.
     leader: Option<i32>,
     /// The earliest deadline of any channel.
@@ -191,11 +191,11 @@ enum Served {
     /// Respond immediately.
     Now(ResponseKind),
     /// Never respond (`acks=0`).
-    Silent,
+    NoResponse,
     /// Respond later. Whatever parked the request keeps its [`Pending`].
     Parked,
     /// Close the connection for this reason.
-    Hangup(String),
+    Disconnect(String),
 }
 
 /// The environment that a broker reads and changes while handling an input.
@@ -210,12 +210,12 @@ pub struct Serving<'a, 'c> {
 impl Broker {
     /// Starts a broker process on `disk`.
     pub fn new(setup: BrokerSetup, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
-        Self::in_mode(setup, None, disk, ctx)
+        Self::with_mode(setup, None, disk, ctx)
     }
 
-    fn in_mode(setup: BrokerSetup, zookeeper: Option<Box<ZooKeeperMode>>, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
+    fn with_mode(setup: BrokerSetup, zookeeper: Option<Box<ZooKeeperMode>>, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
         let config = BrokerConfig::new(&ConfigLayers::file(&setup.file));
-        for name in setup.file.keys().filter(|name| !is_built_in_mode(name, zookeeper.is_some())) {
+        for name in setup.file.keys().filter(|name| !is_simulated_in_mode(name, zookeeper.is_some())) {
             ctx.fact(Fact::ConfigNotBuilt { name: name.clone() });
         }
         let mut settings = ControllerSettings::new(setup.id, setup.cluster_id.clone());
@@ -234,7 +234,7 @@ impl Broker {
             rack: setup.rack,
             cluster_id: StrBytes::from_string(setup.cluster_id.to_string()),
             logins: login::Logins::new(&ConfigLayers::file(&setup.file), ctx),
-            file: setup.file,
+            static_configs: setup.file,
             topic_configs: OrdMap::new(),
             is_combined: setup.is_combined,
             server: SocketServer::new(setup.listeners[0].advertised.clone(), BROKER_APIS),
@@ -245,9 +245,9 @@ impl Broker {
             published: false,
             in_service_since: SimTime::ZERO,
             partitions: Partitions::default(),
-            fetchers: Fetchers::default(),
-            flows: ReplicationFlows::default(),
-            client_flows: client_quota::ClientFlows::default(),
+            fetchers: FetcherManager::default(),
+            replication_rates: ReplicationRates::default(),
+            client_rates: client_quota::ClientQuotaUsage::default(),
             alter_partitions: AlterPartitions::new(setup.id, config.request_timeout),
             forwarding: Forwarding::new(setup.id, config.request_timeout),
             auto_topics: AutoTopicCreation::new(setup.id, config.request_timeout),
@@ -262,7 +262,7 @@ impl Broker {
             sessions: FetchSessions::new(config.fetch_session_slots),
             tasks: tasks::Tasks::new(&config, ctx.now()),
             cleaner: cleaner::LogCleaner::default(),
-            polled: None,
+            last_poll: None,
             zookeeper,
             config,
         }
@@ -382,88 +382,88 @@ impl Broker {
         match input {
             Input::Started => {}
             Input::Woken => {
-                self.polled = None;
+                self.last_poll = None;
                 if self.channels_deadline(serving.leader).is_some_and(|at| at <= serving.ctx.now()) {
                     let events = self.lifecycle.handle(Input::Woken, serving.ctx);
-                    may_stop = self.lifecycle_events(events, serving);
-                    self.alter_partition_input(Input::Woken, serving);
-                    self.forwarding_input(Input::Woken, serving);
-                    self.auto_topics_input(Input::Woken, serving);
-                    self.producer_ids_input(Input::Woken, serving);
-                    self.log_dirs_input(Input::Woken, serving);
+                    may_stop = self.handle_lifecycle_events(events, serving);
+                    self.handle_alter_partition_input(Input::Woken, serving);
+                    self.handle_forwarding_input(Input::Woken, serving);
+                    self.handle_auto_topics_input(Input::Woken, serving);
+                    self.handle_producer_ids_input(Input::Woken, serving);
+                    self.handle_log_dirs_input(Input::Woken, serving);
                 }
                 for source in self.fetchers.due(serving.ctx.now()) {
-                    self.fetcher_input(source, Input::Woken, serving);
+                    self.handle_fetcher_input(source, Input::Woken, serving);
                 }
-                self.markers_input(Input::Woken, serving);
-                self.verifications_input(Input::Woken, serving);
-                self.share_calls_input(&Input::Woken, serving);
+                self.handle_markers_input(Input::Woken, serving);
+                self.handle_verifications_input(Input::Woken, serving);
+                self.handle_share_calls_input(&Input::Woken, serving);
                 self.run_tasks(serving);
                 self.run_cleaner(serving);
                 self.copy_logs(serving);
                 self.poll_coordinators(serving);
-                self.expire(serving);
+                self.expire_parked_requests(serving);
                 while let Some(conn) = self.server.release(serving.ctx) {
-                    self.drain(conn, serving);
+                    self.serve_queued_requests(conn, serving);
                 }
             }
             Input::Accepted(conn, socket) => self.accept(conn, &socket),
             Input::Received(conn, message) if self.server.owns(conn) => {
                 self.server.receive(conn, message);
-                self.drain(conn, serving);
+                self.serve_queued_requests(conn, serving);
             }
             Input::Disconnected(conn) if self.server.owns(conn) => {
                 self.server.disconnected(conn);
-                self.forget(conn);
+                self.forget_connection(conn);
             }
             Input::Connected(conn) | Input::Disconnected(conn) | Input::Received(conn, _) => {
-                may_stop = self.own_connection(conn, input, serving);
+                may_stop = self.handle_outbound_input(conn, input, serving);
             }
         }
         self.poll(serving) || may_stop
     }
 
     /// Handles an input on an outbound connection.
-    fn own_connection(&mut self, conn: ConnId, input: Input, serving: &mut Serving<'_, '_>) -> bool {
+    fn handle_outbound_input(&mut self, conn: ConnId, input: Input, serving: &mut Serving<'_, '_>) -> bool {
         if let Some(source) = self.fetchers.owner(conn) {
-            self.fetcher_input(source, input, serving);
+            self.handle_fetcher_input(source, input, serving);
             return false;
         }
         if self.markers.peers.owns(conn) {
-            self.markers_input(input, serving);
+            self.handle_markers_input(input, serving);
             return false;
         }
         if self.verifications.peers.owns(conn) {
-            self.verifications_input(input, serving);
+            self.handle_verifications_input(input, serving);
             return false;
         }
         if self.shares.owns(conn) {
-            self.share_calls_input(&input, serving);
+            self.handle_share_calls_input(&input, serving);
             return false;
         }
-        self.polled = None;
+        self.last_poll = None;
         if self.lifecycle.owns(conn) {
             let events = self.lifecycle.handle(input, serving.ctx);
-            return self.lifecycle_events(events, serving);
+            return self.handle_lifecycle_events(events, serving);
         }
         if self.alter_partitions.owns(conn) {
-            self.alter_partition_input(input, serving);
+            self.handle_alter_partition_input(input, serving);
         } else if self.forwarding.owns(conn) {
-            self.forwarding_input(input, serving);
+            self.handle_forwarding_input(input, serving);
         } else if self.auto_topics.owns(conn) {
-            self.auto_topics_input(input, serving);
+            self.handle_auto_topics_input(input, serving);
         } else if self.producer_ids.owns(conn) {
-            self.producer_ids_input(input, serving);
+            self.handle_producer_ids_input(input, serving);
         } else if self.log_dirs.owns(conn) {
-            self.log_dirs_input(input, serving);
+            self.handle_log_dirs_input(input, serving);
         }
         false
     }
 
     /// Handles newly committed metadata or a change in the metadata log's leader.
     pub fn metadata_event(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) -> bool {
-        self.polled = None;
-        self.take_in_metadata(replica, serving);
+        self.last_poll = None;
+        self.apply_committed_metadata(replica, serving);
         self.poll(serving)
     }
 
@@ -471,34 +471,34 @@ impl Broker {
     fn poll(&mut self, serving: &mut Serving<'_, '_>) -> bool {
         self.handle_failed_dirs(serving);
         self.run_shares(serving);
-        let is_due = |polled: &Polled| polled.deadline.is_some_and(|at| at <= serving.ctx.now());
-        let may_stop = match self.polled_for(serving.leader) {
+        let is_due = |polled: &ChannelPoll| polled.deadline.is_some_and(|at| at <= serving.ctx.now());
+        let may_stop = match self.cached_poll(serving.leader) {
             Some(polled) if !is_due(polled) => false,
             _ => self.poll_channels(serving),
         };
         self.poll_fetchers(serving);
         self.send_markers(serving);
-        self.send_questions(serving);
+        self.send_verifications(serving);
         may_stop
     }
 
     /// Returns the cached poll result if it's still valid for this controller.
-    fn polled_for(&self, leader: &ActiveController) -> Option<&Polled> {
-        self.polled.as_ref().filter(|polled| polled.leader == leader.as_ref().map(|(id, _)| *id))
+    fn cached_poll(&self, leader: &ActiveController) -> Option<&ChannelPoll> {
+        self.last_poll.as_ref().filter(|polled| polled.leader == leader.as_ref().map(|(id, _)| *id))
     }
 
     fn poll_channels(&mut self, serving: &mut Serving<'_, '_>) -> bool {
         let leader = serving.leader;
         // Cleared again if new work comes up during the poll.
-        self.polled = Some(Polled { leader: leader.as_ref().map(|(id, _)| *id), deadline: None });
+        self.last_poll = Some(ChannelPoll { leader: leader.as_ref().map(|(id, _)| *id), deadline: None });
         let offset = self.metadata_offset();
         let events = self.lifecycle.poll(serving.leader, offset, serving.ctx);
-        let may_stop = self.lifecycle_events(events, serving);
+        let may_stop = self.handle_lifecycle_events(events, serving);
         self.send_alter_partition(serving);
         self.send_forwarded(serving);
         self.send_auto_topics(serving);
         self.send_allocate_producer_ids(serving);
-        self.send_log_dirs(serving);
+        self.send_dir_assignments(serving);
         let is_settled = self.lifecycle.is_settled(leader)
             && self.alter_partitions.is_settled(leader)
             && self.forwarding.is_settled(leader)
@@ -506,17 +506,17 @@ impl Broker {
             && self.producer_ids.is_settled(leader)
             && self.log_dirs.is_settled(leader);
         let deadline = self.channels_deadline(leader);
-        self.polled = self.polled.filter(|_| is_settled).map(|polled| Polled { deadline, ..polled });
+        self.last_poll = self.last_poll.filter(|_| is_settled).map(|polled| ChannelPoll { deadline, ..polled });
         may_stop
     }
 
-    fn lifecycle_events(&mut self, events: Vec<LifecycleEvent>, serving: &mut Serving<'_, '_>) -> bool {
+    fn handle_lifecycle_events(&mut self, events: Vec<LifecycleEvent>, serving: &mut Serving<'_, '_>) -> bool {
         let mut may_stop = false;
         for event in events {
             match event {
                 LifecycleEvent::CaughtUp => {
-                    self.publish_first(serving);
-                    self.ask_to_be_unfenced(serving.ctx.now());
+                    self.publish_initial_metadata(serving);
+                    self.maybe_request_unfence(serving.ctx.now());
                 }
                 LifecycleEvent::Unfenced => {}
                 LifecycleEvent::MayStop => may_stop = true,
@@ -528,8 +528,8 @@ impl Broker {
     /// Starts a graceful shutdown. Returns `true` if there's nothing to hand over or the handoff is disabled, so the
     /// broker can shut down immediately.
     pub fn begin_controlled_shutdown(&mut self, serving: &mut Serving<'_, '_>) -> bool {
-        self.polled = None;
-        if !ConfigLayers::file(&self.file).truth("controlled.shutdown.enable") {
+        self.last_poll = None;
+        if !ConfigLayers::file(&self.static_configs).boolean("controlled.shutdown.enable") {
             return true;
         }
         self.lifecycle.begin_controlled_shutdown(serving.ctx.now());
@@ -557,7 +557,7 @@ impl Broker {
 
     /// Returns when the broker next needs to wake up.
     pub fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let channels = self.polled_for(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
+        let channels = self.cached_poll(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
         debug_assert_eq!(channels, self.channels_deadline(leader), "a channel changed without clearing `polled`");
         let mut deadline = earlier(self.purgatory.next_deadline(), channels);
         deadline = earlier(deadline, self.server.next_deadline());
@@ -567,7 +567,7 @@ impl Broker {
         deadline = earlier(deadline, self.shares.next_deadline());
         deadline = earlier(deadline, self.fetchers.next_deadline());
         deadline = earlier(deadline, self.cleaner.next_deadline());
-        deadline = earlier(deadline, self.log_dirs.next_piece());
+        deadline = earlier(deadline, self.log_dirs.next_chunk_at());
         earlier(deadline, self.published.then(|| self.tasks.next_deadline()))
     }
 
@@ -581,65 +581,65 @@ impl Broker {
     }
 
     /// Serves a connection's queued requests until it's muted or the queue is empty.
-    fn drain(&mut self, conn: ConnId, serving: &mut Serving<'_, '_>) {
+    fn serve_queued_requests(&mut self, conn: ConnId, serving: &mut Serving<'_, '_>) {
         loop {
             let is_logging_in = self.is_logging_in(conn);
-            if is_logging_in && self.serve_bare_token(conn, serving.ctx) {
+            if is_logging_in && self.serve_raw_token(conn, serving.ctx) {
                 continue;
             }
             match self.server.next(conn, serving.ctx) {
                 Ok(Some(request)) if is_logging_in => self.serve_login(conn, &request, serving),
                 Ok(Some(request)) => self.serve(conn, &request, serving),
                 Ok(None) => return,
-                Err(HungUp) => return self.forget(conn),
+                Err(HungUp) => return self.forget_connection(conn),
             }
         }
     }
 
     /// Drops the state of a closed connection.
-    fn forget(&mut self, conn: ConnId) {
-        self.purgatory.forget(conn);
+    fn forget_connection(&mut self, conn: ConnId) {
+        self.purgatory.remove_connection(conn);
         self.logins.forget(conn);
-        self.shares.disconnected(conn);
+        self.shares.on_disconnected(conn);
     }
 
     fn serve(&mut self, conn: ConnId, request: &Arc<Request>, serving: &mut Serving<'_, '_>) {
         let pending = Pending::new(conn, request);
         if !matches!(request.body, RequestKind::Fetch(_) | RequestKind::Produce(_)) {
-            self.polled = None;
+            self.last_poll = None;
         }
-        if let Some(refused) = self.unauthorized(&pending, &request.body) {
-            return self.finish(&pending, Served::Now(refused), serving);
+        if let Some(response) = self.unauthorized_response(&pending, &request.body) {
+            return self.apply_outcome(&pending, Served::Now(response), serving);
         }
         let served = match &request.body {
             RequestKind::ApiVersions(body) => self.api_versions(&pending, body),
             RequestKind::Metadata(body) => self.metadata(&pending, request, body, serving),
-            RequestKind::Produce(body) if self.verifies_produce(&pending, request, body, serving) => Served::Parked,
+            RequestKind::Produce(body) if self.maybe_verify_produce(&pending, request, body, serving) => Served::Parked,
             RequestKind::Produce(body) => {
                 self.produce(&pending, &request.client_id, body, &RejectedPartitions::new(), serving)
             }
             RequestKind::Fetch(body) => self.fetch(&pending, request, body, serving),
             RequestKind::ListOffsets(body) => self.list_offsets(&pending, body, serving.disk),
             RequestKind::InitProducerId(body) => self.init_producer_id(&pending, request, body, serving),
-            RequestKind::AddPartitionsToTxn(body) => self.add_partitions_to_txn(&pending, request, body, serving),
-            RequestKind::AddOffsetsToTxn(body) => self.add_offsets_to_txn(&pending, request, body, serving),
-            RequestKind::EndTxn(body) => self.end_txn(&pending, request, body, serving),
-            RequestKind::DescribeTransactions(body) => self.describe_transactions(&pending, body),
-            RequestKind::ListTransactions(body) => self.list_transactions(&pending, body, serving),
+            RequestKind::AddPartitionsToTxn(body) => self.handle_add_partitions_to_txn(&pending, request, body, serving),
+            RequestKind::AddOffsetsToTxn(body) => self.handle_add_offsets_to_txn(&pending, request, body, serving),
+            RequestKind::EndTxn(body) => self.handle_end_txn(&pending, request, body, serving),
+            RequestKind::DescribeTransactions(body) => self.handle_describe_transactions(&pending, body),
+            RequestKind::ListTransactions(body) => self.handle_list_transactions(&pending, body, serving),
             RequestKind::OffsetForLeaderEpoch(body) => self.offset_for_leader_epoch(&pending, body, serving.disk),
             RequestKind::FindCoordinator(body) => self.find_coordinator(&pending, body, serving),
             RequestKind::JoinGroup(_)
             | RequestKind::SyncGroup(_)
             | RequestKind::Heartbeat(_)
-            | RequestKind::LeaveGroup(_) => self.ask_coordinator(&pending, request, serving),
+            | RequestKind::LeaveGroup(_) => self.send_to_group_coordinator(&pending, request, serving),
             RequestKind::ConsumerGroupHeartbeat(_) if self.has_consumer_groups() => {
-                self.ask_coordinator(&pending, request, serving)
+                self.send_to_group_coordinator(&pending, request, serving)
             }
             RequestKind::ConsumerGroupDescribe(body) if self.has_consumer_groups() => {
                 self.describe_consumer_groups(&pending, body)
             }
             RequestKind::OffsetCommit(body) => self.offset_commit(&pending, request, body, serving),
-            RequestKind::TxnOffsetCommit(body) => self.txn_offset_commit((&pending, request), body, None, serving),
+            RequestKind::TxnOffsetCommit(body) => self.handle_txn_offset_commit((&pending, request), body, None, serving),
             RequestKind::OffsetFetch(body) => self.offset_fetch(&pending, request, body, serving),
             RequestKind::OffsetDelete(body) => self.offset_delete(&pending, request, body, serving),
             RequestKind::DescribeGroups(body) => self.describe_groups(&pending, body),
@@ -655,7 +655,7 @@ impl Broker {
             RequestKind::DescribeLogDirs(body) => self.describe_log_dirs(body, serving.disk),
             RequestKind::AlterReplicaLogDirs(body) => self.alter_replica_log_dirs(&pending, body, serving),
             RequestKind::DescribeProducers(body) => self.describe_producers(&pending, body, serving.disk),
-            RequestKind::WriteTxnMarkers(body) => self.write_txn_markers(&pending, body, serving),
+            RequestKind::WriteTxnMarkers(body) => self.handle_write_txn_markers(&pending, body, serving),
             RequestKind::DeleteRecords(body) => self.delete_records(&pending, body, serving),
             RequestKind::DescribeTopicPartitions(body) => self.describe_topic_partitions(&pending, body),
             RequestKind::ListConfigResources(body) => self.list_config_resources(&pending, body),
@@ -669,103 +669,103 @@ impl Broker {
             }
             _ if is_share_api(request.api as i16) => self.serve_share(&pending, request, serving),
             body if is_forwarded(body) => self.forward(pending.clone(), request, serving),
-            body => Served::Now(switched_off::refused(body, self.server.user(conn))),
+            body => Served::Now(disabled_features::disabled_feature_response(body, self.server.user(conn))),
         };
-        self.finish(&pending, served, serving);
+        self.apply_outcome(&pending, served, serving);
     }
 
     /// Applies a request's outcome to its connection.
-    fn finish(&mut self, pending: &Pending, served: Served, serving: &mut Serving<'_, '_>) {
+    fn apply_outcome(&mut self, pending: &Pending, served: Served, serving: &mut Serving<'_, '_>) {
         match served {
             Served::Now(body) => self.respond(pending, body, serving.ctx),
-            Served::Silent => {
-                if let Some(wait) = self.throttle_produce(pending, serving.ctx) {
-                    self.server.throttle(pending.conn, serving.ctx.after(wait));
+            Served::NoResponse => {
+                if let Some(throttle_time) = self.throttle_produce(pending, serving.ctx) {
+                    self.server.throttle(pending.conn, serving.ctx.after(throttle_time));
                 }
                 self.server.unmute(pending.conn);
             }
             Served::Parked => {}
-            Served::Hangup(reason) => {
+            Served::Disconnect(reason) => {
                 self.server.hang_up(pending.conn, reason, serving.ctx);
-                self.purgatory.forget(pending.conn);
-                self.shares.disconnected(pending.conn);
+                self.purgatory.remove_connection(pending.conn);
+                self.shares.on_disconnected(pending.conn);
             }
         }
     }
 
     /// Sends a response. If it has a throttle time, the connection stays muted for that long.
     fn respond(&mut self, pending: &Pending, mut body: ResponseKind, ctx: &mut Ctx<'_>) {
-        if let Some(wait) = self.throttle_produce(pending, ctx) {
-            body.set_throttle_time(wait);
+        if let Some(throttle_time) = self.throttle_produce(pending, ctx) {
+            body.set_throttle_time(throttle_time);
         }
-        if let Some(wait) = body.throttle_time() {
-            self.server.throttle(pending.conn, ctx.after(wait));
+        if let Some(throttle_time) = body.throttle_time() {
+            self.server.throttle(pending.conn, ctx.after(throttle_time));
         }
         self.server.respond(pending, body, ctx);
     }
 
     /// Responds to a parked request, then serves the requests queued after it.
-    fn complete(&mut self, pending: &Pending, body: ResponseKind, serving: &mut Serving<'_, '_>) {
+    fn complete_request(&mut self, pending: &Pending, body: ResponseKind, serving: &mut Serving<'_, '_>) {
         self.respond(pending, body, serving.ctx);
-        self.drain(pending.conn, serving);
+        self.serve_queued_requests(pending.conn, serving);
     }
 
-    /// Calls `look` with the broker state that a partition leader needs.
-    fn surrounded<R>(&self, now: SimTime, look: impl FnOnce(&LeaderContext<'_>) -> R) -> R {
+    /// Calls `f` with the broker state that a partition leader needs.
+    fn with_leader_context<R>(&self, now: SimTime, f: impl FnOnce(&LeaderContext<'_>) -> R) -> R {
         let brokers = self.metadata.brokers();
         let is_eligible = |replica: i32, epoch: Option<i64>| {
             let registered = brokers.registration(replica).filter(|broker| broker.is_active());
             // Followers that predate KIP-903 don't send their broker epoch.
-            let is_same = |known: i64, epoch: i64| epoch == -1 || epoch == known || known == UNKNOWN_BROKER_EPOCH;
+            let is_same = |registered_epoch: i64, epoch: i64| epoch == -1 || epoch == registered_epoch || registered_epoch == UNKNOWN_BROKER_EPOCH;
             registered.is_some_and(|broker| epoch.is_some_and(|epoch| is_same(broker.epoch, epoch)))
         };
         let lag_time_max = self.config.replica_lag_time_max;
-        look(&LeaderContext { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })
+        f(&LeaderContext { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })
     }
 
     /// Moves a leader's high watermark incorrectly, as the active test mutant requires.
-    fn move_wrongly(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
+    fn move_mutant_high_watermark(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
         let leader = self.partitions.get(tp).and_then(|partition| partition.leader());
         let Some((leader, mutant)) = leader.zip(serving.ctx.mutant()) else { return };
         let log = serving.disk.log_mut(tp).expect("a leader has a log");
-        let Some(to) = wrong_high_watermark(leader, log, mutant) else { return };
+        let Some(to) = mutant_high_watermark(leader, log, mutant) else { return };
         let from = log.high_watermark();
         if log.update_high_watermark(to).is_some() {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
-            self.touch(tp, to);
-            self.coordinated_partition_moved(tp);
-            self.shares.high_watermark_moved(tp, to);
+            self.touch_partition(tp, to);
+            self.on_coordinator_high_watermark(tp);
+            self.shares.on_high_watermark_moved(tp, to);
         }
     }
 
     /// Advances a leader's high watermark as far as possible.
     fn advance_high_watermark(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
         if let Some(id) = self.partitions.log(tp) {
-            self.advance_high_watermark_of((tp, id), serving);
+            self.advance_log_high_watermark((tp, id), serving);
         }
     }
 
-    fn advance_high_watermark_of(&mut self, (tp, id): (&TopicPartition, LogId), serving: &mut Serving<'_, '_>) {
+    fn advance_log_high_watermark(&mut self, (tp, id): (&TopicPartition, LogId), serving: &mut Serving<'_, '_>) {
         let Some((partition, log)) = self.partitions.by_log(id).zip(serving.disk.get(id)) else { return };
         let moved = match partition.leader().zip(serving.ctx.mutant()) {
-            Some((leader, mutant)) if wrong_high_watermark(leader, log, mutant).is_some() => {
-                return self.move_wrongly(tp, serving);
+            Some((leader, mutant)) if mutant_high_watermark(leader, log, mutant).is_some() => {
+                return self.move_mutant_high_watermark(tp, serving);
             }
-            _ => self.surrounded(serving.ctx.now(), |around| partition.new_high_watermark(log, around)),
+            _ => self.with_leader_context(serving.ctx.now(), |context| partition.new_high_watermark(log, context)),
         };
         let Some(to) = moved else { return };
         let log = serving.disk.get_mut(id).expect("the log was just looked up");
         if let Some(from) = log.advance_high_watermark(to) {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
-            self.touch(tp, to);
-            self.coordinated_partition_moved(tp);
-            self.shares.high_watermark_moved(tp, to);
+            self.touch_partition(tp, to);
+            self.on_coordinator_high_watermark(tp);
+            self.shares.on_high_watermark_moved(tp, to);
         }
     }
 }
 
 /// Returns the incorrect high watermark for a mutant, if the mutant affects it.
-fn wrong_high_watermark(leader: &Leader, log: &crate::storage::Log, mutant: Mutant) -> Option<i64> {
+fn mutant_high_watermark(leader: &Leader, log: &crate::storage::Log, mutant: Mutant) -> Option<i64> {
     let end = log.log_end_offset();
     match mutant {
         Mutant::HighWatermarkIgnoresFollowers => Some(end),

@@ -1,7 +1,7 @@
 //! Handles OffsetFetch, which returns the committed offsets of one group, or of several since version 8 (KIP-709).
 
-use super::coordinators::token;
-use super::group_requests::{PartialGroupResponse, context};
+use super::coordinators::request_token;
+use super::group_requests::{PartialGroupResponse, request_context};
 use super::{Broker, Served, Serving};
 use crate::cluster::Resource;
 use crate::network::Pending;
@@ -22,7 +22,7 @@ const FIRST_WITH_GROUPS: i16 = 8;
 const FIRST_WITH_ERROR: i16 = 2;
 
 /// The per-group responses, in request order. An entry is `None` until its coordinator responds.
-pub(super) type Groups = Vec<Option<OffsetFetchResponseGroup>>;
+pub(super) type GroupResponses = Vec<Option<OffsetFetchResponseGroup>>;
 
 impl Broker {
     pub(super) fn offset_fetch(
@@ -32,23 +32,23 @@ impl Broker {
         body: &OffsetFetchRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let groups = groups(pending.version, body);
-        let answer = |asked: &OffsetFetchRequestGroup| {
-            let allowed = self.authorize(pending.conn, AclOperation::Describe, Resource::Group(&asked.group_id));
-            match allowed.and_then(|()| self.coordinators.shard(self.partition_of_group(&asked.group_id))) {
-                Err(error) => Some(failed(pending.version, asked, error)),
-                Ok(shard) => (!body.require_stable).then(|| shard.fetch_offsets(asked)),
+        let groups = requested_groups(pending.version, body);
+        let fetch_now = |requested: &OffsetFetchRequestGroup| {
+            let allowed = self.authorize(pending.conn, AclOperation::Describe, Resource::Group(&requested.group_id));
+            match allowed.and_then(|()| self.coordinators.shard(self.partition_of_group(&requested.group_id))) {
+                Err(error) => Some(group_error(pending.version, requested, error)),
+                Ok(shard) => (!body.require_stable).then(|| shard.fetch_offsets(requested)),
             }
         };
-        let answered: Groups = groups.iter().map(answer).collect();
-        let waiting: Vec<usize> = (0..groups.len()).filter(|part| answered[*part].is_none()).collect();
+        let responses: GroupResponses = groups.iter().map(fetch_now).collect();
+        let waiting: Vec<usize> = (0..groups.len()).filter(|part| responses[*part].is_none()).collect();
         if waiting.is_empty() {
-            return Served::Now(self.offsets_fetched(pending, body, answered.into_iter().flatten().collect()));
+            return Served::Now(self.offset_fetch_response(pending, body, responses.into_iter().flatten().collect()));
         }
-        let number = self.coordinators.ask(pending, request, PartialGroupResponse::OffsetFetch(answered));
+        let request_id = self.coordinators.add_pending(pending, request, PartialGroupResponse::OffsetFetch(responses));
         for part in waiting {
-            let mut context = context(number, request);
-            context.token = token(number, part);
+            let mut context = request_context(request_id, request);
+            context.token = request_token(request_id, part);
             let partition = self.partition_of_group(&groups[part].group_id);
             self.with_shard(partition, serving, |shard, turn| {
                 shard.fetch_stable_offsets(turn, &context, &groups[part]);
@@ -58,30 +58,30 @@ impl Broker {
     }
 
     /// Builds the response, withholding the offsets of topics that the caller can't describe.
-    pub(super) fn offsets_fetched(
+    pub(super) fn offset_fetch_response(
         &self,
         pending: &Pending,
         body: &OffsetFetchRequest,
-        mut found: Vec<OffsetFetchResponseGroup>,
+        mut responses: Vec<OffsetFetchResponseGroup>,
     ) -> ResponseKind {
-        for (group, asked) in found.iter_mut().zip(groups(pending.version, body)) {
-            let hidden = |topic: &OffsetFetchResponseTopics| {
+        for (group, requested) in responses.iter_mut().zip(requested_groups(pending.version, body)) {
+            let is_unauthorized = |topic: &OffsetFetchResponseTopics| {
                 !self.allows(pending.conn, AclOperation::Describe, Resource::Topic(&topic.name))
             };
             // If the caller requested all topics, don't reveal that the unauthorized ones exist.
-            group.topics.retain(|topic| asked.topics.is_some() || !hidden(topic));
-            for topic in group.topics.iter_mut().filter(|topic| hidden(topic)) {
+            group.topics.retain(|topic| requested.topics.is_some() || !is_unauthorized(topic));
+            for topic in group.topics.iter_mut().filter(|topic| is_unauthorized(topic)) {
                 let indexes = topic.partitions.iter().map(|partition| partition.partition_index);
                 topic.partitions =
-                    indexes.map(|index| no_offset(index, ErrorCode::TOPIC_AUTHORIZATION_FAILED)).collect();
+                    indexes.map(|index| partition_error(index, ErrorCode::TOPIC_AUTHORIZATION_FAILED)).collect();
             }
         }
-        response(pending.version, found)
+        versioned_response(pending.version, responses)
     }
 }
 
 /// Returns the requested groups, regardless of the request version.
-fn groups(version: i16, body: &OffsetFetchRequest) -> Vec<OffsetFetchRequestGroup> {
+fn requested_groups(version: i16, body: &OffsetFetchRequest) -> Vec<OffsetFetchRequestGroup> {
     if version >= FIRST_WITH_GROUPS {
         return body.groups.clone();
     }
@@ -95,21 +95,21 @@ fn groups(version: i16, body: &OffsetFetchRequest) -> Vec<OffsetFetchRequestGrou
 }
 
 /// Builds the error response for one group.
-fn failed(version: i16, asked: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
-    let group = OffsetFetchResponseGroup::default().with_group_id(asked.group_id.clone());
+fn group_error(version: i16, requested: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
+    let group = OffsetFetchResponseGroup::default().with_group_id(requested.group_id.clone());
     if version >= FIRST_WITH_ERROR {
         return group.with_error_code(error.0);
     }
-    let partition = |index: &i32| no_offset(*index, error);
+    let partition = |index: &i32| partition_error(*index, error);
     let topic = |topic: &OffsetFetchRequestTopics| {
         OffsetFetchResponseTopics::default()
             .with_name(topic.name.clone())
             .with_partitions(topic.partition_indexes.iter().map(partition).collect())
     };
-    group.with_topics(asked.topics.iter().flatten().map(topic).collect())
+    group.with_topics(requested.topics.iter().flatten().map(topic).collect())
 }
 
-fn no_offset(index: i32, error: ErrorCode) -> OffsetFetchResponsePartitions {
+fn partition_error(index: i32, error: ErrorCode) -> OffsetFetchResponsePartitions {
     OffsetFetchResponsePartitions::default()
         .with_partition_index(index)
         .with_committed_offset(-1)
@@ -119,7 +119,7 @@ fn no_offset(index: i32, error: ErrorCode) -> OffsetFetchResponsePartitions {
 }
 
 /// Builds the response in the format for `version`.
-fn response(version: i16, mut groups: Vec<OffsetFetchResponseGroup>) -> ResponseKind {
+fn versioned_response(version: i16, mut groups: Vec<OffsetFetchResponseGroup>) -> ResponseKind {
     if version >= FIRST_WITH_GROUPS {
         return ResponseKind::OffsetFetch(OffsetFetchResponse::default().with_groups(groups));
     }
@@ -137,7 +137,7 @@ fn response(version: i16, mut groups: Vec<OffsetFetchResponseGroup>) -> Response
             .with_name(topic.name)
             .with_partitions(topic.partitions.into_iter().map(partition).collect())
     };
-    let answer = OffsetFetchResponse::default().with_topics(group.topics.into_iter().map(topic).collect());
+    let response = OffsetFetchResponse::default().with_topics(group.topics.into_iter().map(topic).collect());
     let error = if version >= FIRST_WITH_ERROR { group.error_code } else { 0 };
-    ResponseKind::OffsetFetch(answer.with_error_code(error))
+    ResponseKind::OffsetFetch(response.with_error_code(error))
 }

@@ -27,10 +27,10 @@ impl Broker {
                 true => Ok(()),
                 false => self.authorize(pending.conn, AclOperation::Describe, Resource::Topic(&topic.topic)),
             };
-            let partitions = topic.partitions.iter().map(|asked| {
-                let tp = TopicPartition::new(&**topic.topic, asked.partition);
-                allowed.and_then(|()| self.end_of_epoch(&tp, asked, disk)).unwrap_or_else(|error| {
-                    EpochEndOffset::default().with_partition(asked.partition).with_error_code(error.0)
+            let partitions = topic.partitions.iter().map(|requested| {
+                let tp = TopicPartition::new(&**topic.topic, requested.partition);
+                allowed.and_then(|()| self.epoch_end_offset(&tp, requested, disk)).unwrap_or_else(|error| {
+                    EpochEndOffset::default().with_partition(requested.partition).with_error_code(error.0)
                 })
             });
             OffsetForLeaderTopicResult::default().with_topic(topic.topic.clone()).with_partitions(partitions.collect())
@@ -39,17 +39,17 @@ impl Broker {
         Served::Now(ResponseKind::OffsetForLeaderEpoch(OffsetForLeaderEpochResponse::default().with_topics(topics)))
     }
 
-    fn end_of_epoch(
+    fn epoch_end_offset(
         &self,
         tp: &TopicPartition,
-        asked: &OffsetForLeaderPartition,
+        requested: &OffsetForLeaderPartition,
         disk: &Disk,
     ) -> Result<EpochEndOffset, ErrorCode> {
-        self.replica(tp, asked.current_leader_epoch, true)?;
+        self.local_replica(tp, requested.current_leader_epoch, true)?;
         let log = disk.log(tp).expect("a leader has a log");
-        let end = log.end_offset_for_epoch(asked.leader_epoch);
+        let end = log.end_offset_for_epoch(requested.leader_epoch);
         Ok(EpochEndOffset::default()
-            .with_partition(asked.partition)
+            .with_partition(requested.partition)
             .with_leader_epoch(end.epoch)
             .with_end_offset(end.end_offset))
     }

@@ -45,7 +45,7 @@ impl Partitions {
     }
 
     /// Like `get`, but faster if the partition still has the log that it had earlier.
-    pub(super) fn get_again(&self, tp: &TopicPartition, log: Option<LogId>) -> Option<&Partition> {
+    pub(super) fn get_with_hint(&self, tp: &TopicPartition, log: Option<LogId>) -> Option<&Partition> {
         log.and_then(|log| self.by_log(log)).or_else(|| self.get(tp))
     }
 
@@ -147,7 +147,7 @@ impl FollowerState {
     }
 
     /// Records a fetch from `offset`.
-    fn fetched(&mut self, offset: i64, start: i64, leader_log_end_offset: i64, now: SimTime, broker_epoch: i64) {
+    fn record_fetch(&mut self, offset: i64, start: i64, leader_log_end_offset: i64, now: SimTime, broker_epoch: i64) {
         if offset >= leader_log_end_offset {
             self.last_caught_up = self.last_caught_up.max(Some(now));
         } else if offset >= self.last_fetch_leader_log_end_offset {
@@ -216,9 +216,9 @@ impl Partition {
         } else {
             let leader = self.leader_mut().expect("the replica is already the leader");
             leader.pending_isr = None;
-            let known = std::mem::take(&mut leader.followers);
-            let new = |replica: &i32| FollowerState::new(metadata.isr.contains(replica), now);
-            let state = |replica: &i32| (*replica, known.get(replica).copied().unwrap_or_else(|| new(replica)));
+            let previous = std::mem::take(&mut leader.followers);
+            let new_state = |replica: &i32| FollowerState::new(metadata.isr.contains(replica), now);
+            let state = |replica: &i32| (*replica, previous.get(replica).copied().unwrap_or_else(|| new_state(replica)));
             leader.followers = metadata.replicas.iter().filter(|replica| **replica != broker).map(state).collect();
         }
         self.metadata = metadata;
@@ -258,7 +258,7 @@ impl Partition {
         let follower = self.leader_mut().and_then(|leader| leader.followers.get_mut(&replica));
         let Some(follower) = follower else { return FollowerMoved::default() };
         let moved = FollowerMoved { start: follower.log_start_offset != start, end: follower.log_end_offset != offset };
-        follower.fetched(offset, start, log_end_offset, now, broker_epoch);
+        follower.record_fetch(offset, start, log_end_offset, now, broker_epoch);
         moved
     }
 
@@ -273,12 +273,12 @@ impl Partition {
 
     /// Returns the ISR with `replica` added, if it should join (`maybeExpandIsr`). It must be eligible, outside the
     /// ISR, and caught up to both the high watermark and the start of the leader's epoch.
-    pub fn expanded_isr(&self, replica: i32, log: &Log, around: &LeaderContext<'_>) -> Option<Vec<i32>> {
+    pub fn expanded_isr(&self, replica: i32, log: &Log, context: &LeaderContext<'_>) -> Option<Vec<i32>> {
         let leader = self.leader().filter(|leader| leader.pending_isr.is_none())?;
         let follower = leader.followers.get(&replica)?;
         let in_sync =
             follower.log_end_offset >= log.high_watermark() && follower.log_end_offset >= leader.epoch_start_offset;
-        if self.metadata.isr.contains(&replica) || !in_sync || !(around.is_eligible)(replica, follower.broker_epoch) {
+        if self.metadata.isr.contains(&replica) || !in_sync || !(context.is_eligible)(replica, follower.broker_epoch) {
             return None;
         }
         let mut isr = self.metadata.isr.clone();
@@ -287,14 +287,14 @@ impl Partition {
     }
 
     /// Returns the ISR without its lagging followers, if there are any (`maybeShrinkIsr`).
-    pub fn shrunk_isr(&self, log: &Log, around: &LeaderContext<'_>) -> Option<Vec<i32>> {
+    pub fn shrunk_isr(&self, log: &Log, context: &LeaderContext<'_>) -> Option<Vec<i32>> {
         let leader = self.leader().filter(|leader| leader.pending_isr.is_none())?;
-        let keeps_up = |replica: &&i32| {
+        let is_in_sync = |replica: &&i32| {
             let follower = leader.followers.get(*replica);
-            let caught_up = |f: &FollowerState| f.is_caught_up(log.log_end_offset(), around.now, around.lag_time_max);
-            **replica == around.broker || follower.is_some_and(caught_up)
+            let caught_up = |f: &FollowerState| f.is_caught_up(log.log_end_offset(), context.now, context.lag_time_max);
+            **replica == context.broker || follower.is_some_and(caught_up)
         };
-        let isr: Vec<i32> = self.metadata.isr.iter().filter(keeps_up).copied().collect();
+        let isr: Vec<i32> = self.metadata.isr.iter().filter(is_in_sync).copied().collect();
         (isr.len() < self.metadata.isr.len()).then_some(isr)
     }
 
@@ -308,7 +308,7 @@ impl Partition {
     /// Returns the candidate high watermark (`maybeIncrementLeaderHW`): the smallest log end offset among the leader,
     /// the maximal ISR, and caught-up followers waiting to join. Returns `None` while the ISR is below
     /// `min.insync.replicas` (KIP-966).
-    pub fn new_high_watermark(&self, log: &Log, around: &LeaderContext<'_>) -> Option<i64> {
+    pub fn new_high_watermark(&self, log: &Log, context: &LeaderContext<'_>) -> Option<i64> {
         let leader = self.leader()?;
         if self.is_under_min_isr() {
             return None;
@@ -316,12 +316,12 @@ impl Partition {
         let end = log.log_end_offset();
         let mut high_watermark = end;
         for (replica, follower) in leader.followers.iter() {
-            let waits = || {
+            let must_wait = || {
                 self.maximal_isr().any(|in_sync| in_sync == *replica)
-                    || (follower.is_caught_up(end, around.now, around.lag_time_max)
-                        && (around.is_eligible)(*replica, follower.broker_epoch))
+                    || (follower.is_caught_up(end, context.now, context.lag_time_max)
+                        && (context.is_eligible)(*replica, follower.broker_epoch))
             };
-            if follower.log_end_offset < high_watermark && waits() {
+            if follower.log_end_offset < high_watermark && must_wait() {
                 high_watermark = follower.log_end_offset;
             }
         }

@@ -21,7 +21,7 @@ pub(super) enum PeerEvent<E> {
 pub(super) struct Peers<E> {
     api: ApiKey,
     net: NetworkClient<Vec<E>>,
-    waiting: SortedMap<i32, Vec<E>>,
+    queued: SortedMap<i32, Vec<E>>,
 }
 
 impl<E: Clone> Peers<E> {
@@ -32,7 +32,7 @@ impl<E: Clone> Peers<E> {
             max_in_flight: 1,
             ..NetworkConfig::new(client_id)
         };
-        Self { api, net: NetworkClient::new(config), waiting: SortedMap::new() }
+        Self { api, net: NetworkClient::new(config), queued: SortedMap::new() }
     }
 
     pub(super) fn owns(&self, conn: ConnId) -> bool {
@@ -44,18 +44,18 @@ impl<E: Clone> Peers<E> {
     }
 
     /// Returns the queue of unsent entries for a broker.
-    pub(super) fn waiting_mut(&mut self, broker: i32) -> &mut Vec<E> {
-        self.waiting.entry(broker).or_default()
+    pub(super) fn queue_mut(&mut self, broker: i32) -> &mut Vec<E> {
+        self.queued.entry(broker).or_default()
     }
 
     /// Drops the unsent entries for which `keep` returns `false`.
     pub(super) fn retain(&mut self, mut keep: impl FnMut(&E) -> bool) {
-        self.waiting.values_mut().for_each(|entries| entries.retain(&mut keep));
+        self.queued.values_mut().for_each(|entries| entries.retain(&mut keep));
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        let waiting = self.waiting.iter().filter(|(_, entries)| !entries.is_empty());
-        waiting.fold(self.net.next_deadline(), |deadline, (broker, _)| earlier(deadline, self.net.retry_at(*broker)))
+        let queued = self.queued.iter().filter(|(_, entries)| !entries.is_empty());
+        queued.fold(self.net.next_deadline(), |deadline, (broker, _)| earlier(deadline, self.net.retry_at(*broker)))
     }
 
     /// Handles an input on one of these connections.
@@ -66,7 +66,7 @@ impl<E: Clone> Peers<E> {
                 NetEvent::Response(_, entries, response) => events.push(PeerEvent::Answered(entries, response)),
                 NetEvent::Failed(_, entries, _) => events.push(PeerEvent::Failed(entries)),
                 NetEvent::Disconnected(broker) => {
-                    let entries = self.waiting.remove(&broker).unwrap_or_default();
+                    let entries = self.queued.remove(&broker).unwrap_or_default();
                     events.extend((!entries.is_empty()).then_some(PeerEvent::Failed(entries)));
                 }
             }
@@ -81,7 +81,7 @@ impl<E: Clone> Peers<E> {
         body: impl Fn(&[E]) -> RequestKind,
         ctx: &mut Ctx<'_>,
     ) {
-        for (broker, entries) in self.waiting.iter_mut() {
+        for (broker, entries) in self.queued.iter_mut() {
             let Some(endpoint) = endpoint_of(*broker).filter(|_| !entries.is_empty()) else { continue };
             if self.net.ready(*broker, &endpoint, ctx) {
                 let entries = std::mem::take(entries);

@@ -4,9 +4,9 @@
 //! the ISR has them. `min.insync.replicas` is checked before the append. It isn't the number of replicas to wait for.
 
 use super::metadata::is_internal;
-use super::purgatory::{Parked, RECORDS, Waiting};
-use super::transaction_verification::{PRODUCE, RejectedPartitions};
-use super::validator::{Refusal, validate};
+use super::purgatory::{Parked, NEW_RECORDS, DelayedOperation};
+use super::transaction_verification::{PRODUCE_VERSIONS, RejectedPartitions};
+use super::validator::{BatchRejection, validate};
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::cluster::Resource;
@@ -38,30 +38,30 @@ const ADMIN_CLIENT: &str = "__admin_client";
 #[derive(Clone, Debug)]
 pub(super) struct DelayedProduce {
     response: ProduceResponse,
-    waiting: Vec<Wait>,
+    waiting: Vec<PendingPartition>,
 }
 
 /// A pending partition in a delayed produce.
 #[derive(Clone, Debug)]
-struct Wait {
+struct PendingPartition {
     tp: TopicPartition,
     log: Option<LogId>,
     /// The topic and partition indexes in the response.
-    place: (usize, usize),
+    response_index: (usize, usize),
     /// The offset that the high watermark must reach.
     required_offset: i64,
 }
 
 impl DelayedProduce {
     #[cfg(test)]
-    pub(super) fn waiting(awaited: impl Iterator<Item = (TopicPartition, i64)>) -> Self {
-        let wait = |(tp, required_offset)| Wait { tp, log: None, place: (0, 0), required_offset };
-        Self { response: ProduceResponse::default(), waiting: awaited.map(wait).collect() }
+    pub(super) fn awaiting(awaited: impl Iterator<Item = (TopicPartition, i64)>) -> Self {
+        let to_pending = |(tp, required_offset)| PendingPartition { tp, log: None, response_index: (0, 0), required_offset };
+        Self { response: ProduceResponse::default(), waiting: awaited.map(to_pending).collect() }
     }
 
     /// Returns the pending partitions with their required high watermarks.
     pub(super) fn awaited(&self) -> impl Iterator<Item = (&TopicPartition, i64)> {
-        self.waiting.iter().map(|wait| (&wait.tp, wait.required_offset))
+        self.waiting.iter().map(|partition| (&partition.tp, partition.required_offset))
     }
 }
 
@@ -71,76 +71,76 @@ impl Broker {
         pending: &Pending,
         client_id: &str,
         request: &ProduceRequest,
-        refused: &RejectedPartitions,
+        rejected: &RejectedPartitions,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let mut first_error = ErrorCode::NONE;
-        let id_allowed = self.may_use_transactional_id(pending, request);
+        let id_allowed = self.authorize_transactional_id(pending, request);
         let mut responses = Vec::with_capacity(request.topic_data.len());
         let mut waiting = Vec::new();
-        for (topic_at, asked) in request.topic_data.iter().enumerate() {
-            let topic = id_allowed.and_then(|()| self.produced_topic(pending, client_id, asked));
-            let mut answers = Vec::with_capacity(asked.partition_data.len());
-            for (partition_at, data) in asked.partition_data.iter().enumerate() {
+        for (topic_index, topic_data) in request.topic_data.iter().enumerate() {
+            let topic = id_allowed.and_then(|()| self.resolve_produce_topic(pending, client_id, topic_data));
+            let mut partition_responses = Vec::with_capacity(topic_data.partition_data.len());
+            for (partition_index, data) in topic_data.partition_data.iter().enumerate() {
                 let result = match &topic {
-                    Ok(topic) => match refused.get(&TopicPartition::new(topic.clone(), data.index)) {
-                        Some(error) => Err(unverified(*error, pending.version)),
-                        None => self.append(topic, data, (pending.version, request.acks), serving),
+                    Ok(topic) => match rejected.get(&TopicPartition::new(topic.clone(), data.index)) {
+                        Some(error) => Err(verification_rejection(*error, pending.version)),
+                        None => self.append_partition_data(topic, data, (pending.version, request.acks), serving),
                     },
-                    Err(error) => Err(Refusal::from(*error)),
+                    Err(error) => Err(BatchRejection::from(*error)),
                 };
                 match (&result, &topic) {
                     (Ok((info, _)), Ok(topic)) => {
-                        let (tp, place) = (TopicPartition::new(topic.clone(), data.index), (topic_at, partition_at));
+                        let (tp, response_index) = (TopicPartition::new(topic.clone(), data.index), (topic_index, partition_index));
                         let (log, required_offset) = (self.partitions.log(&tp), info.last_offset + 1);
-                        waiting.push(Wait { tp, log, place, required_offset });
+                        waiting.push(PendingPartition { tp, log, response_index, required_offset });
                     }
-                    (Err(refusal), _) if first_error == ErrorCode::NONE => first_error = refusal.error,
+                    (Err(rejection), _) if first_error == ErrorCode::NONE => first_error = rejection.error,
                     _ => {}
                 }
-                answers.push(answer(data.index, result));
+                partition_responses.push(partition_response(data.index, result));
             }
             responses.push(
                 TopicProduceResponse::default()
-                    .with_name(asked.name.clone())
-                    .with_topic_id(asked.topic_id)
-                    .with_partition_responses(answers),
+                    .with_name(topic_data.name.clone())
+                    .with_topic_id(topic_data.topic_id)
+                    .with_partition_responses(partition_responses),
             );
         }
         let response = ProduceResponse::default().with_responses(responses);
         let served = match (request.acks, first_error) {
-            (0, ErrorCode::NONE) => Served::Silent,
+            (0, ErrorCode::NONE) => Served::NoResponse,
             // With `acks=0`, there's no response to carry an error. Kafka closes the connection instead, which makes
             // the producer refresh its metadata.
-            (0, error) => Served::Hangup(format!("a produce with acks=0 failed with {error}")),
+            (0, error) => Served::Disconnect(format!("a produce with acks=0 failed with {error}")),
             (-1, _) if serving.ctx.is_mutant(Mutant::AcksAllAnsweredAtOnce) => {
-                Served::Now(self.produced(pending, response))
+                Served::Now(self.finish_produce_response(pending, response))
             }
             (-1, _) => self.wait_for_followers(pending, DelayedProduce { response, waiting }, request, serving),
-            _ => Served::Now(self.produced(pending, response)),
+            _ => Served::Now(self.finish_produce_response(pending, response)),
         };
         self.complete_touched(serving);
         served
     }
 
     /// Checks that the producer is authorized to use the request's transactional ID.
-    pub(super) fn may_use_transactional_id(&self, pending: &Pending, body: &ProduceRequest) -> Result<(), ErrorCode> {
+    pub(super) fn authorize_transactional_id(&self, pending: &Pending, body: &ProduceRequest) -> Result<(), ErrorCode> {
         let Some(id) = &body.transactional_id else { return Ok(()) };
         self.authorize(pending.conn, AclOperation::Write, Resource::TransactionalId(id))
     }
 
     /// Resolves and authorizes the topic, and returns its name. Only `ADMIN_CLIENT` can write to internal topics.
-    pub(super) fn produced_topic(
+    pub(super) fn resolve_produce_topic(
         &self,
         pending: &Pending,
         client_id: &str,
-        asked: &TopicProduceData,
+        topic_data: &TopicProduceData,
     ) -> Result<Arc<str>, ErrorCode> {
         let allowed = |name: &str| self.authorize(pending.conn, AclOperation::Write, Resource::Topic(name));
         let topic = if pending.version >= FIRST_WITH_TOPIC_ID {
-            self.metadata.topics().by_id(asked.topic_id).ok_or(ErrorCode::UNKNOWN_TOPIC_ID)?
+            self.metadata.topics().by_id(topic_data.topic_id).ok_or(ErrorCode::UNKNOWN_TOPIC_ID)?
         } else {
-            let TopicName(name) = &asked.name;
+            let TopicName(name) = &topic_data.name;
             // Authorize first, so an unauthorized client can't tell whether the topic exists.
             allowed(name)?;
             self.metadata.topics().by_name(name).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?
@@ -152,18 +152,18 @@ impl Broker {
         }
     }
 
-    fn append(
+    fn append_partition_data(
         &mut self,
         topic: &Arc<str>,
         data: &PartitionProduceData,
         (version, acks): (i16, i16),
         serving: &mut Serving<'_, '_>,
-    ) -> Result<(AppendInfo, i64), Refusal> {
+    ) -> Result<(AppendInfo, i64), BatchRejection> {
         let tp = TopicPartition::new(topic.clone(), data.index);
-        let batch = one_batch(data.records.as_ref(), version);
+        let batch = single_batch(data.records.as_ref(), version);
         let result = batch.and_then(|batch| self.try_append(&tp, batch, acks, serving));
-        if let Err(refusal) = &result {
-            serving.ctx.fact(Fact::Refused { partition: tp, error: refusal.error });
+        if let Err(rejection) = &result {
+            serving.ctx.fact(Fact::Refused { partition: tp, error: rejection.error });
         }
         result
     }
@@ -174,11 +174,11 @@ impl Broker {
         (sent, batch): (BatchHeader, Bytes),
         acks: i16,
         serving: &mut Serving<'_, '_>,
-    ) -> Result<(AppendInfo, i64), Refusal> {
+    ) -> Result<(AppendInfo, i64), BatchRejection> {
         if !(-1..=1).contains(&acks) {
             return Err(ErrorCode::INVALID_REQUIRED_ACKS.into());
         }
-        let partition = self.led_partition(tp)?;
+        let partition = self.leader_partition(tp)?;
         if acks == -1 && partition.is_under_min_isr() {
             partition.log_not_enough_replicas(tp, serving.ctx);
             return Err(ErrorCode::NOT_ENOUGH_REPLICAS.into());
@@ -188,12 +188,12 @@ impl Broker {
         let now_ms = serving.ctx.wall_clock_ms();
         let (header, batch) = validate((&sent, &batch), tp, &partition.config, log.log_start_offset(), now_ms)?;
         if !serving.ctx.is_mutant(Mutant::LeaderIgnoresSequences)
-            && let Some(known) = log.check_producer(&header, &batch, Origin::Client)?
+            && let Some(duplicate) = log.check_producer(&header, &batch, Origin::Client)?
         {
             // This is a duplicate whose acknowledgment was lost, so return the original result.
-            return Ok((known, log.log_start_offset()));
+            return Ok((duplicate, log.log_start_offset()));
         }
-        if self.verifications.overtakes(tp, &header, log) {
+        if self.verifications.overtakes_first_batch(tp, &header, log) {
             return Err(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER.into());
         }
         let appended = self.append_as_leader((tp, id), &header, &batch, leader_epoch, serving)?;
@@ -213,14 +213,14 @@ impl Broker {
     ///
     /// # Errors
     /// Returns the reason the batch was rejected.
-    pub(super) fn append_of_coordinator(
+    pub(super) fn append_from_coordinator(
         &mut self,
         tp: &TopicPartition,
         batch: &Bytes,
         needs_min_isr: bool,
         serving: &mut Serving<'_, '_>,
     ) -> Result<i64, ErrorCode> {
-        let partition = self.led_partition(tp)?;
+        let partition = self.leader_partition(tp)?;
         if needs_min_isr && partition.is_under_min_isr() {
             partition.log_not_enough_replicas(tp, serving.ctx);
             return Err(ErrorCode::NOT_ENOUGH_REPLICAS);
@@ -254,9 +254,9 @@ impl Broker {
         }
         let info = log.append_as_leader(header, batch, leader_epoch);
         let log_start_offset = log.log_start_offset();
-        serving.disk.did(&info.work);
-        self.verifications.appended(tp, header);
-        self.stir_cleaner(id, &info.work, serving);
+        serving.disk.record_work(&info.work);
+        self.verifications.on_appended(tp, header);
+        self.wake_cleaner_after_roll(id, &info.work, serving);
         serving.ctx.fact(Fact::Appended {
             partition: tp.clone(),
             base_offset: info.base_offset,
@@ -266,26 +266,26 @@ impl Broker {
             size: info.size as u32,
         });
         // Followers are waiting for new records, even if the high watermark doesn't move.
-        self.touch(tp, RECORDS);
-        self.advance_high_watermark_of((tp, id), serving);
+        self.touch_partition(tp, NEW_RECORDS);
+        self.advance_log_high_watermark((tp, id), serving);
         Ok((info, log_start_offset))
     }
 
     /// Returns the partition if this broker leads it, or else the error for the client.
-    pub(super) fn led_partition(&self, tp: &TopicPartition) -> Result<&super::Partition, ErrorCode> {
-        self.led_again(tp, None)
+    pub(super) fn leader_partition(&self, tp: &TopicPartition) -> Result<&super::Partition, ErrorCode> {
+        self.leader_partition_with_hint(tp, None)
     }
 
-    fn led_again(&self, tp: &TopicPartition, log: Option<LogId>) -> Result<&super::Partition, ErrorCode> {
-        match self.partitions.get_again(tp, log) {
+    fn leader_partition_with_hint(&self, tp: &TopicPartition, log: Option<LogId>) -> Result<&super::Partition, ErrorCode> {
+        match self.partitions.get_with_hint(tp, log) {
             Some(partition) if partition.leader().is_some() => Ok(partition),
             Some(_) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
-            None => Err(self.no_replica(tp)),
+            None => Err(self.missing_replica_error(tp)),
         }
     }
 
     /// Returns `true` if the partition exists in the cluster metadata.
-    pub(super) fn is_known(&self, tp: &TopicPartition) -> bool {
+    pub(super) fn partition_exists(&self, tp: &TopicPartition) -> bool {
         let topic = self.metadata.topics().by_name(&tp.topic);
         topic.is_some_and(|topic| topic.partitions.contains_key(&tp.partition))
     }
@@ -298,35 +298,35 @@ impl Broker {
         request: &ProduceRequest,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        self.settle(&mut produce, serving);
+        self.update_delayed_produce(&mut produce, serving);
         if produce.waiting.is_empty() {
-            return Served::Now(self.produced(pending, produce.response));
+            return Served::Now(self.finish_produce_response(pending, produce.response));
         }
         let deadline = serving.ctx.after(SimDuration::from_millis(request.timeout_ms.max(0) as u64));
-        let request = Waiting::Produce(Box::new(produce));
+        let request = DelayedOperation::Produce(Box::new(produce));
         self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
         Served::Parked
     }
 
     /// Removes the partitions that are no longer pending and records their results (`checkEnoughReplicasReachOffset`).
-    pub(super) fn settle(&self, produce: &mut DelayedProduce, serving: &Serving<'_, '_>) {
-        produce.waiting.retain(|wait| {
-            let end = self.end_of_wait((&wait.tp, wait.log), wait.required_offset, serving);
-            if let Some(error) = end.filter(|error| *error != ErrorCode::NONE) {
-                fail(&mut produce.response, wait.place, error);
+    pub(super) fn update_delayed_produce(&self, produce: &mut DelayedProduce, serving: &Serving<'_, '_>) {
+        produce.waiting.retain(|partition| {
+            let result = self.replication_result((&partition.tp, partition.log), partition.required_offset, serving);
+            if let Some(error) = result.filter(|error| *error != ErrorCode::NONE) {
+                set_partition_error(&mut produce.response, partition.response_index, error);
             }
-            end.is_none()
+            result.is_none()
         });
     }
 
     /// Returns the result of waiting for a high watermark, or `None` if the wait isn't over.
-    pub(super) fn end_of_wait(
+    pub(super) fn replication_result(
         &self,
         (tp, log): (&TopicPartition, Option<LogId>),
         required_offset: i64,
         serving: &Serving<'_, '_>,
     ) -> Option<ErrorCode> {
-        let partition = match self.led_again(tp, log) {
+        let partition = match self.leader_partition_with_hint(tp, log) {
             Ok(partition) => partition,
             Err(error) => return Some(error),
         };
@@ -339,31 +339,31 @@ impl Broker {
     }
 
     /// Returns `true` if none of a delayed produce's partitions has to wait any longer.
-    pub(super) fn has_ended(&self, produce: &DelayedProduce, serving: &Serving<'_, '_>) -> bool {
-        produce.waiting.iter().all(|it| self.end_of_wait((&it.tp, it.log), it.required_offset, serving).is_some())
+    pub(super) fn can_complete_produce(&self, produce: &DelayedProduce, serving: &Serving<'_, '_>) -> bool {
+        produce.waiting.iter().all(|it| self.replication_result((&it.tp, it.log), it.required_offset, serving).is_some())
     }
 
     /// Builds the response for a delayed produce. Partitions that are still pending time out.
-    pub(super) fn give_up(&self, pending: &Pending, mut produce: DelayedProduce) -> ResponseKind {
-        for wait in &produce.waiting {
-            fail(&mut produce.response, wait.place, ErrorCode::REQUEST_TIMED_OUT);
+    pub(super) fn delayed_produce_response(&self, pending: &Pending, mut produce: DelayedProduce) -> ResponseKind {
+        for partition in &produce.waiting {
+            set_partition_error(&mut produce.response, partition.response_index, ErrorCode::REQUEST_TIMED_OUT);
         }
-        self.produced(pending, produce.response)
+        self.finish_produce_response(pending, produce.response)
     }
 
     /// Adds the current leader to each partition response that failed because this broker isn't the leader (KIP-951).
-    fn produced(&self, pending: &Pending, mut response: ProduceResponse) -> ResponseKind {
+    fn finish_produce_response(&self, pending: &Pending, mut response: ProduceResponse) -> ResponseKind {
         if pending.version >= FIRST_WITH_CURRENT_LEADER {
             let mut leaders = Vec::new();
             for topic in &mut response.responses {
-                let known = match pending.version >= FIRST_WITH_TOPIC_ID {
+                let info = match pending.version >= FIRST_WITH_TOPIC_ID {
                     true => self.metadata.topics().by_id(topic.topic_id),
                     false => self.metadata.topics().by_name(&topic.name),
                 };
-                let Some(known) = known else { continue };
-                for answer in topic.partition_responses.iter_mut().filter(|answer| is_wrong_leader(answer.error_code)) {
-                    let Some(partition) = known.partitions.get(&answer.index) else { continue };
-                    answer.current_leader = LeaderIdAndEpoch::default()
+                let Some(info) = info else { continue };
+                for partition_response in topic.partition_responses.iter_mut().filter(|partition_response| is_wrong_leader(partition_response.error_code)) {
+                    let Some(partition) = info.partitions.get(&partition_response.index) else { continue };
+                    partition_response.current_leader = LeaderIdAndEpoch::default()
                         .with_leader_id(BrokerId(partition.leader))
                         .with_leader_epoch(partition.leader_epoch);
                     leaders.push(partition.leader);
@@ -403,10 +403,10 @@ pub(super) fn is_wrong_leader(error: i16) -> bool {
 
 /// Converts a failed transaction verification into a produce error. Transient errors are mapped to one that every
 /// producer recognizes and retries.
-fn unverified(error: ErrorCode, version: i16) -> Refusal {
+fn verification_rejection(error: ErrorCode, version: i16) -> BatchRejection {
     let (error, message) = match error {
         ErrorCode::INVALID_TXN_STATE => (error, "Partition was not added to the transaction".to_owned()),
-        ErrorCode::CONCURRENT_TRANSACTIONS if version >= PRODUCE.1 => return error.into(),
+        ErrorCode::CONCURRENT_TRANSACTIONS if version >= PRODUCE_VERSIONS.1 => return error.into(),
         ErrorCode::CONCURRENT_TRANSACTIONS
         | ErrorCode::NETWORK_EXCEPTION
         | ErrorCode::COORDINATOR_LOAD_IN_PROGRESS
@@ -417,20 +417,20 @@ fn unverified(error: ErrorCode, version: i16) -> Refusal {
         }
         error => return error.into(),
     };
-    Refusal { message: Some(message), ..error.into() }
+    BatchRejection { message: Some(message), ..error.into() }
 }
 
 /// Turns a partition's successful response into an error.
-fn fail(response: &mut ProduceResponse, (topic, partition): (usize, usize), error: ErrorCode) {
-    let answer = &mut response.responses[topic].partition_responses[partition];
-    answer.error_code = error.0;
+fn set_partition_error(response: &mut ProduceResponse, (topic, partition): (usize, usize), error: ErrorCode) {
+    let partition_response = &mut response.responses[topic].partition_responses[partition];
+    partition_response.error_code = error.0;
     if error != ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND {
-        answer.base_offset = -1;
+        partition_response.base_offset = -1;
     }
 }
 
 /// Extracts a partition's batch, of which there must be exactly one (`ProduceRequest.validateRecords`).
-fn one_batch(records: Option<&Bytes>, version: i16) -> Result<(BatchHeader, Bytes), Refusal> {
+fn single_batch(records: Option<&Bytes>, version: i16) -> Result<(BatchHeader, Bytes), BatchRejection> {
     let records = records.filter(|bytes| !bytes.is_empty()).ok_or(ErrorCode::INVALID_RECORD)?;
     match records::header(records) {
         Ok(header) if version < FIRST_WITH_ZSTD && header.compression() == Ok(Compression::Zstd) => {
@@ -439,26 +439,26 @@ fn one_batch(records: Option<&Bytes>, version: i16) -> Result<(BatchHeader, Byte
         Ok(header) if header.size == records.len() => Ok((header, records.clone())),
         // There's a second batch, a pre-v2 format, or a truncated batch, which Kafka treats as missing.
         Ok(_) | Err(BatchError::Truncated | BatchError::Magic(0 | 1)) => Err(ErrorCode::INVALID_RECORD.into()),
-        Err(error) => Err(Refusal { message: Some(error.to_string()), ..ErrorCode::CORRUPT_MESSAGE.into() }),
+        Err(error) => Err(BatchRejection { message: Some(error.to_string()), ..ErrorCode::CORRUPT_MESSAGE.into() }),
     }
 }
 
-fn record_error((place, why): (i32, String)) -> BatchIndexAndErrorMessage {
-    BatchIndexAndErrorMessage::default().with_batch_index(place).with_batch_index_error_message(Some(str_bytes(&why)))
+fn record_error((index, message): (i32, String)) -> BatchIndexAndErrorMessage {
+    BatchIndexAndErrorMessage::default().with_batch_index(index).with_batch_index_error_message(Some(str_bytes(&message)))
 }
 
-fn answer(index: i32, result: Result<(AppendInfo, i64), Refusal>) -> PartitionProduceResponse {
-    let answer = PartitionProduceResponse::default().with_index(index).with_log_append_time_ms(-1);
+fn partition_response(index: i32, result: Result<(AppendInfo, i64), BatchRejection>) -> PartitionProduceResponse {
+    let response = PartitionProduceResponse::default().with_index(index).with_log_append_time_ms(-1);
     match result {
-        Ok((info, log_start_offset)) => answer
+        Ok((info, log_start_offset)) => response
             .with_base_offset(info.base_offset)
             .with_log_append_time_ms(info.append_time_ms)
             .with_log_start_offset(log_start_offset),
-        Err(refusal) => answer
-            .with_error_code(refusal.error.0)
-            .with_record_errors(refusal.records.into_iter().map(record_error).collect())
-            .with_error_message(refusal.message.as_deref().map(str_bytes))
+        Err(rejection) => response
+            .with_error_code(rejection.error.0)
+            .with_record_errors(rejection.record_errors.into_iter().map(record_error).collect())
+            .with_error_message(rejection.message.as_deref().map(str_bytes))
             .with_base_offset(-1)
-            .with_log_start_offset(refusal.log_start_offset),
+            .with_log_start_offset(rejection.log_start_offset),
     }
 }

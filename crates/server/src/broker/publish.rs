@@ -5,7 +5,7 @@
 
 use super::config::{BrokerConfig, ConfigLayers, TopicConfig};
 use super::partition::Partition;
-use super::purgatory::LEADER;
+use super::purgatory::LEADER_CHANGED;
 use super::{Broker, BrokerProcess, Serving};
 use crate::base::{OrdMap, SortedMap, SortedSet, TopicPartition};
 use crate::cluster::{PartitionRegistration, ResourceType, TopicInfo};
@@ -21,7 +21,7 @@ pub(super) fn partitions_of(topic: &TopicInfo) -> Vec<TopicPartition> {
 
 /// The changes to replicas and configs made by a set of metadata records.
 #[derive(Default)]
-pub(super) struct Delta {
+pub(super) struct MetadataDelta {
     pub(super) partitions: SortedSet<(Uuid, i32)>,
     /// The deleted topics and their partitions.
     pub(super) deleted: SortedMap<Uuid, Vec<TopicPartition>>,
@@ -34,27 +34,27 @@ pub(super) struct Delta {
     pub(super) has_new_topics: bool,
     pub(super) group_configs: bool,
     /// Whether to skip the replicas because separate requests update them, as in ZooKeeper mode.
-    leaves_replicas: bool,
+    skips_replicas: bool,
     /// Whether the cluster's feature levels changed.
     pub(super) features: bool,
 }
 
-impl Delta {
+impl MetadataDelta {
     /// Returns the same delta, marked to leave the replicas alone.
     pub(super) fn without_replicas(self) -> Self {
-        Self { leaves_replicas: true, ..self }
+        Self { skips_replicas: true, ..self }
     }
 }
 
 impl Broker {
     /// Replays a metadata record and adds it to `delta`. [`Broker::publish`] acts on the change.
-    pub(super) fn take_in(&mut self, record: &MetadataRecord, offset: i64, delta: &mut Delta) {
-        self.note(record, delta);
+    pub(super) fn replay_metadata_record(&mut self, record: &MetadataRecord, offset: i64, delta: &mut MetadataDelta) {
+        self.add_to_delta(record, delta);
         self.metadata.replay(record, offset);
     }
 
     /// Adds a record's changes to `delta` before the record is replayed.
-    fn note(&self, record: &MetadataRecord, delta: &mut Delta) {
+    fn add_to_delta(&self, record: &MetadataRecord, delta: &mut MetadataDelta) {
         match record {
             MetadataRecord::Topic(r) => {
                 delta.topics.insert((*r.name).into());
@@ -104,12 +104,12 @@ impl Broker {
     }
 
     fn reconfigure(&mut self, serving: &Serving<'_, '_>) {
-        self.config = BrokerConfig::new(&ConfigLayers::with_dynamic(&self.metadata, &self.file));
+        self.config = BrokerConfig::new(&ConfigLayers::with_dynamic(&self.metadata, &self.static_configs));
         self.cleaner.configure(&self.config.cleaner, serving.ctx.now());
     }
 
     /// Acts on the replayed changes, provided that the logs are open.
-    pub(super) fn publish(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+    pub(super) fn publish(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
         if !self.published {
             return;
         }
@@ -117,18 +117,18 @@ impl Broker {
             self.reconfigure(serving);
         }
         if !delta.topics.is_empty() || delta.group_configs {
-            self.tell_coordinators(&delta.topics, delta.has_new_topics, serving);
+            self.notify_group_coordinators(&delta.topics, delta.has_new_topics, serving);
         }
         if delta.features {
-            self.tell_transactions_version(serving);
-            self.share_version_changed(serving);
+            self.update_transaction_version(serving);
+            self.on_share_version_changed(serving);
         }
-        if !delta.leaves_replicas {
+        if !delta.skips_replicas {
             self.apply_partitions(delta, serving);
         }
         self.apply_configs(delta, serving);
         if delta.broker_configs || !delta.configs.is_empty() {
-            self.look_for_dirt(serving);
+            self.wake_cleaner_if_needed(serving);
         }
         let deleted: Vec<TopicPartition> = delta.deleted.values().flatten().cloned().collect();
         if !deleted.is_empty() {
@@ -137,7 +137,7 @@ impl Broker {
         self.complete_touched(serving);
     }
 
-    fn apply_partitions(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+    fn apply_partitions(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
         for (topic_id, partitions) in &delta.deleted {
             self.delete_topic(*topic_id, partitions, serving);
         }
@@ -174,11 +174,11 @@ impl Broker {
             // An AlterPartition response already delivered a newer state.
             return;
         }
-        let stays = serving.ctx.is_mutant(Mutant::DeposedLeaderStays) && self.partitions[&tp].leader().is_some();
-        if registration.leader == self.id || stays {
-            self.lead(&tp, topic_id, registration, is_new, serving);
+        let stays_leader = serving.ctx.is_mutant(Mutant::DeposedLeaderStays) && self.partitions[&tp].leader().is_some();
+        if registration.leader == self.id || stays_leader {
+            self.become_leader(&tp, topic_id, registration, is_new, serving);
         } else {
-            self.follow(&tp, topic_id, registration, is_new, serving);
+            self.become_follower(&tp, topic_id, registration, is_new, serving);
         }
     }
 
@@ -208,7 +208,7 @@ impl Broker {
         is_online
     }
 
-    fn lead(
+    fn become_leader(
         &mut self,
         tp: &TopicPartition,
         topic_id: Uuid,
@@ -217,14 +217,14 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) {
         self.stop_fetching(topic_id, tp.partition);
-        self.alter_partitions.forget(tp);
+        self.alter_partitions.cancel(tp);
         let key = (topic_id, tp.partition);
         if serving.disk.stalled.get(&key).is_some_and(|since| registration.leader_epoch > *since) {
             serving.disk.stalled.remove(&key);
         }
         // Parked requests keep waiting unless the high watermark moves, even if their leader epoch has ended
         // (`Partition.makeLeader`).
-        self.stir(tp);
+        self.wake_partition(tp);
         let now = serving.ctx.now();
         let log = serving.disk.log_mut(tp).expect("a replica has a log");
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
@@ -236,10 +236,10 @@ impl Broker {
             serving.ctx.fact(Fact::BecameLeader { partition: tp.clone(), leader_epoch, start_offset });
         }
         self.advance_high_watermark(tp, serving);
-        self.coordinated_partition_led(tp, leader_epoch, serving);
+        self.on_coordinator_election(tp, leader_epoch, serving);
     }
 
-    fn follow(
+    fn become_follower(
         &mut self,
         tp: &TopicPartition,
         topic_id: Uuid,
@@ -247,9 +247,9 @@ impl Broker {
         is_new: bool,
         serving: &mut Serving<'_, '_>,
     ) {
-        self.alter_partitions.forget(tp);
-        self.verifications.forget(tp);
-        self.touch(tp, LEADER);
+        self.alter_partitions.cancel(tp);
+        self.verifications.remove_partition(tp);
+        self.touch_partition(tp, LEADER_CHANGED);
         let (leader, leader_epoch) = (registration.leader, registration.leader_epoch);
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
         let in_isr = registration.isr.contains(&self.id);
@@ -258,7 +258,7 @@ impl Broker {
             // Kafka updates a follower first, so it logs the new leader as the previous one.
             partition.log_new_epoch(tp, log, Some((leader, leader_epoch)), serving.ctx);
         }
-        self.coordinated_partition_lost(tp, serving);
+        self.on_coordinator_resignation(tp, serving);
         // A broker in controlled shutdown would only get in the leader's way (`isInControlledShutdown`).
         if self.lifecycle.state() == BrokerProcess::PendingControlledShutdown && (leader < 0 || !in_isr) {
             return self.stop_fetching(topic_id, tp.partition);
@@ -269,7 +269,7 @@ impl Broker {
         if serving.ctx.is_mutant(Mutant::FollowerTruncatesToHighWatermark)
             && let Some((end, high_watermark)) = serving.disk.log(tp).map(|l| (l.log_end_offset(), l.high_watermark()))
         {
-            self.cut(tp, end, high_watermark, serving);
+            self.truncate_log(tp, end, high_watermark, serving);
         }
         self.stop_fetching(topic_id, tp.partition);
         if leader >= 0 {
@@ -289,11 +289,11 @@ impl Broker {
     /// Stops leading or following a partition.
     pub(super) fn stop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
         self.stop_fetching(topic_id, tp.partition);
-        self.alter_partitions.forget(tp);
+        self.alter_partitions.cancel(tp);
         self.partitions.remove(tp);
-        self.verifications.forget(tp);
-        self.touch(tp, LEADER);
-        self.coordinated_partition_lost(tp, serving);
+        self.verifications.remove_partition(tp);
+        self.touch_partition(tp, LEADER_CHANGED);
+        self.on_coordinator_resignation(tp, serving);
     }
 
     fn delete_topic(&mut self, topic_id: Uuid, partitions: &[TopicPartition], serving: &mut Serving<'_, '_>) {
@@ -316,18 +316,18 @@ impl Broker {
     }
 
     /// Applies changed topic configs to the affected logs and partitions.
-    fn apply_configs(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+    fn apply_configs(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
         if delta.broker_configs {
             self.topic_configs = OrdMap::new();
         }
         for topic in &delta.configs {
             self.topic_configs.remove(topic);
         }
-        let touched: Vec<TopicPartition> = match delta.broker_configs {
+        let affected: Vec<TopicPartition> = match delta.broker_configs {
             true => self.partitions.iter().map(|(tp, _)| tp.clone()).collect(),
             false => delta.configs.iter().flat_map(|topic| self.partitions.of_topic(topic)).cloned().collect(),
         };
-        for tp in touched {
+        for tp in affected {
             let config = self.topic_config(&tp.topic);
             if self.partitions[&tp].config == config {
                 continue;

@@ -11,21 +11,21 @@ use std::sync::Arc;
 
 /// A sentinel high watermark that means the partition has new records. A request that waits for it is touched by every
 /// change to the partition.
-pub(super) const RECORDS: i64 = -1;
+pub(super) const NEW_RECORDS: i64 = -1;
 /// A sentinel high watermark that means the partition changed leaders or was removed.
-pub(super) const LEADER: i64 = i64::MAX;
+pub(super) const LEADER_CHANGED: i64 = i64::MAX;
 
 /// A request in the purgatory.
 #[derive(Clone, Debug)]
 pub(super) struct Parked {
     pub(super) pending: Pending,
-    pub(super) request: Waiting,
+    pub(super) request: DelayedOperation,
     pub(super) deadline: SimTime,
 }
 
 /// The type of a parked request and its completion condition.
 #[derive(Clone, Debug)]
-pub(super) enum Waiting {
+pub(super) enum DelayedOperation {
     /// A fetch, waiting until `fetch.min.bytes` are available or `fetch.max.wait.ms` expires.
     Fetch(Arc<Fetch>),
     /// An `acks=all` produce, waiting until the high watermark passes its records or it times out.
@@ -36,18 +36,18 @@ pub(super) enum Waiting {
     Delete(Box<DelayedDelete>),
 }
 
-impl Waiting {
+impl DelayedOperation {
     /// Returns the partitions to watch, each with the lowest high watermark that affects the request. Excludes
     /// partitions that a fetch session watches.
     fn watched(&self) -> Vec<(&TopicPartition, i64)> {
         match self {
-            Self::Fetch(fetch) => match &fetch.wanted {
-                Some(wanted) => wanted.iter().map(|asked| (&asked.wanted.tp, RECORDS)).collect(),
+            Self::Fetch(fetch) => match &fetch.partitions {
+                Some(partitions) => partitions.iter().map(|entry| (&entry.requested.tp, NEW_RECORDS)).collect(),
                 None => Vec::new(),
             },
             Self::Produce(produce) => produce.awaited().collect(),
             Self::Markers(markers) => markers.awaited().collect(),
-            Self::Delete(delete) => delete.waiting().map(|tp| (tp, RECORDS)).collect(),
+            Self::Delete(delete) => delete.pending_partitions().map(|tp| (tp, NEW_RECORDS)).collect(),
         }
     }
 }
@@ -82,17 +82,17 @@ impl Purgatory {
         id
     }
 
-    fn watch(&mut self, id: u64, request: &Waiting) {
+    fn watch(&mut self, id: u64, request: &DelayedOperation) {
         for (tp, awaited) in request.watched() {
             self.watchers.insert((tp.clone(), awaited, id));
         }
     }
 
     /// Makes a fetch watch its own partitions, because its session may now change.
-    pub(super) fn leave_session(&mut self, id: u64, wanted: FetchOrder) {
-        let Some(Waiting::Fetch(fetch)) = self.parked.get_mut(&id).map(|parked| &mut parked.request) else { return };
-        Arc::make_mut(fetch).wanted = Some(wanted);
-        let request = Waiting::Fetch(fetch.clone());
+    pub(super) fn leave_session(&mut self, id: u64, partitions: FetchOrder) {
+        let Some(DelayedOperation::Fetch(fetch)) = self.parked.get_mut(&id).map(|parked| &mut parked.request) else { return };
+        Arc::make_mut(fetch).partitions = Some(partitions);
+        let request = DelayedOperation::Fetch(fetch.clone());
         self.watch(id, &request);
     }
 
@@ -101,11 +101,11 @@ impl Purgatory {
     }
 
     /// Replaces a request with one that waits for fewer partitions.
-    pub(super) fn replace(&mut self, id: u64, request: Waiting) {
+    pub(super) fn replace(&mut self, id: u64, request: DelayedOperation) {
         let Some(parked) = self.parked.get_mut(&id) else { return };
         let before = std::mem::replace(&mut parked.request, request);
-        let left = parked.request.watched();
-        for (tp, awaited) in before.watched().into_iter().filter(|watched| !left.contains(watched)) {
+        let still_watched = parked.request.watched();
+        for (tp, awaited) in before.watched().into_iter().filter(|watched| !still_watched.contains(watched)) {
             self.watchers.remove(&(tp.clone(), awaited, id));
         }
     }
@@ -124,7 +124,7 @@ impl Purgatory {
         if self.watchers.is_empty() {
             return;
         }
-        for (watched, awaited, id) in self.watchers.range((tp.clone(), RECORDS, 0)..) {
+        for (watched, awaited, id) in self.watchers.range((tp.clone(), NEW_RECORDS, 0)..) {
             if watched.cmp(tp).is_ne() || *awaited > high_watermark {
                 break;
             }
@@ -154,10 +154,10 @@ impl Purgatory {
     }
 
     /// Drops the parked requests of a closed connection.
-    pub(super) fn forget(&mut self, conn: ConnId) {
-        let gone: Vec<u64> =
+    pub(super) fn remove_connection(&mut self, conn: ConnId) {
+        let ids: Vec<u64> =
             self.parked.iter().filter(|(_, parked)| parked.pending.conn == conn).map(|(id, _)| *id).collect();
-        for id in gone {
+        for id in ids {
             self.remove(id);
         }
     }
@@ -166,7 +166,7 @@ impl Purgatory {
 #[cfg(test)]
 mod tests {
     use super::super::fetch::RequestedPartition;
-    use super::super::fetch_session::{SessionUse, as_listed};
+    use super::super::fetch_session::{SessionUse, in_request_order};
     use super::*;
     use crate::wire::ApiKey;
 
@@ -174,28 +174,28 @@ mod tests {
         TopicPartition::new("orders", partition)
     }
 
-    fn parked(request: Waiting) -> Parked {
+    fn parked(request: DelayedOperation) -> Parked {
         let conn = ConnId(1);
         let pending = Pending { conn, api: ApiKey::Produce, version: 13, correlation_id: 1, envelope: None };
         Parked { pending, request, deadline: SimTime(9) }
     }
 
-    fn produce(awaited: &[(i32, i64)]) -> Waiting {
+    fn produce(awaited: &[(i32, i64)]) -> DelayedOperation {
         let awaited = awaited.iter().map(|(partition, hw)| (orders(*partition), *hw));
-        Waiting::Produce(Box::new(DelayedProduce::waiting(awaited)))
+        DelayedOperation::Produce(Box::new(DelayedProduce::awaiting(awaited)))
     }
 
     #[test]
     fn a_produce_is_touched_by_its_high_watermark_or_a_leader_change() {
         let mut purgatory = Purgatory::default();
         purgatory.park(parked(produce(&[(0, 10)])));
-        purgatory.touch(&orders(0), RECORDS);
+        purgatory.touch(&orders(0), NEW_RECORDS);
         purgatory.touch(&orders(0), 9);
-        purgatory.touch(&orders(1), LEADER);
+        purgatory.touch(&orders(1), LEADER_CHANGED);
         assert!(purgatory.take_touched().is_empty());
         purgatory.touch(&orders(0), 10);
         assert_eq!(purgatory.take_touched(), [0].into());
-        purgatory.touch(&orders(0), LEADER);
+        purgatory.touch(&orders(0), LEADER_CHANGED);
         assert_eq!(purgatory.take_touched(), [0].into());
     }
 
@@ -213,15 +213,15 @@ mod tests {
     #[test]
     fn a_fetch_watches_its_own_partitions_after_leaving_its_session() {
         let mut purgatory = Purgatory::default();
-        let wanted = as_listed(vec![RequestedPartition::named(orders(0))]);
-        let fetch = Fetch::of_session(SessionUse::Incremental(1));
-        let place = purgatory.park(parked(Waiting::Fetch(Arc::new(fetch))));
-        purgatory.touch(&orders(0), RECORDS);
+        let partitions = in_request_order(vec![RequestedPartition::by_name(orders(0))]);
+        let fetch = Fetch::for_session(SessionUse::Incremental(1));
+        let id = purgatory.park(parked(DelayedOperation::Fetch(Arc::new(fetch))));
+        purgatory.touch(&orders(0), NEW_RECORDS);
         assert!(purgatory.take_touched().is_empty() && purgatory.watchers() == 0);
-        purgatory.leave_session(place, wanted);
-        purgatory.touch(&orders(0), RECORDS);
-        assert_eq!(purgatory.take_touched(), [place].into());
-        purgatory.remove(place);
+        purgatory.leave_session(id, partitions);
+        purgatory.touch(&orders(0), NEW_RECORDS);
+        assert_eq!(purgatory.take_touched(), [id].into());
+        purgatory.remove(id);
         assert_eq!((purgatory.watchers(), purgatory.len()), (0, 0));
     }
 }

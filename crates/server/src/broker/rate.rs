@@ -13,16 +13,16 @@ pub struct Windows {
 impl Windows {
     /// Returns the total duration of all windows.
     pub fn all(self) -> SimDuration {
-        self.times(self.count)
+        self.duration_of(self.count)
     }
 
     /// Returns the shortest period that a client's rate is averaged over: every window except the current one.
-    pub(super) fn shortest(self) -> SimDuration {
-        self.times(self.count - 1)
+    pub(super) fn min_period(self) -> SimDuration {
+        self.duration_of(self.count - 1)
     }
 
     /// Returns the duration of `count` windows, capped so that adding it to a `SimTime` can't overflow.
-    fn times(self, count: u32) -> SimDuration {
+    fn duration_of(self, count: u32) -> SimDuration {
         SimDuration(self.size.0.saturating_mul(u64::from(count)).min(u64::MAX / 4))
     }
 }
@@ -37,7 +37,7 @@ pub struct RateLimit {
 
 /// The bytes transferred in recent windows (`SampledStat`).
 #[derive(Clone, Debug, Default)]
-pub(super) struct Flow {
+pub(super) struct Rate {
     samples: VecDeque<Sample>,
 }
 
@@ -48,7 +48,7 @@ struct Sample {
     bytes: u64,
 }
 
-impl Flow {
+impl Rate {
     /// Adds transferred bytes to the current window.
     pub(super) fn record(&mut self, bytes: usize, windows: Windows, now: SimTime) {
         match self.samples.back_mut().filter(|sample| now.since(sample.start) < windows.size) {
@@ -64,7 +64,7 @@ impl Flow {
     }
 
     /// Undoes the last `record` for bytes that weren't sent after all.
-    pub(super) fn take_back(&mut self, bytes: usize) {
+    pub(super) fn unrecord(&mut self, bytes: usize) {
         self.samples.back_mut().expect("the bytes were just recorded").bytes -= bytes as u64;
     }
 
@@ -77,16 +77,16 @@ impl Flow {
 
     /// Returns `true` if the rate exceeds a replication throttle (`SimpleRate`).
     pub(super) fn exceeds(&self, limit: &RateLimit, now: SimTime) -> bool {
-        let Some(most) = limit.bytes_per_second else { return false };
+        let Some(max_rate) = limit.bytes_per_second else { return false };
         let (bytes, elapsed) = self.recent(limit.windows, now);
-        u128::from(bytes) * 1_000_000 > u128::from(most) * u128::from(elapsed.max(limit.windows.size).0)
+        u128::from(bytes) * 1_000_000 > u128::from(max_rate) * u128::from(elapsed.max(limit.windows.size).0)
     }
 
     /// Returns how long a client must pause for its average to drop to its quota (`Rate`). Windows before the first
     /// sample count as empty, so an idle client can start with a burst.
-    pub(super) fn time_to_average(&self, bytes_per_second: f64, windows: Windows, now: SimTime) -> Option<SimDuration> {
+    pub(super) fn throttle_time(&self, bytes_per_second: f64, windows: Windows, now: SimTime) -> Option<SimDuration> {
         let (bytes, elapsed) = self.recent(windows, now);
-        let elapsed = elapsed.max(windows.shortest() + SimDuration(elapsed.0 % windows.size.0));
+        let elapsed = elapsed.max(windows.min_period() + SimDuration(elapsed.0 % windows.size.0));
         let ms = (bytes as f64 * 1_000.0 / bytes_per_second - elapsed.as_millis().max(1) as f64).round() as i32;
         (ms > 0).then(|| SimDuration::from_millis(ms as u64))
     }
@@ -102,15 +102,15 @@ mod tests {
     #[test]
     fn measures_the_rate_over_recent_windows() {
         let at = |ms: u64| SimTime(ms * 1_000);
-        let mut flow = Flow::default();
-        assert!(!flow.exceeds(&LIMIT, at(0)));
-        flow.record(5_000, WINDOWS, at(0));
-        assert!(flow.exceeds(&LIMIT, at(0)) && flow.exceeds(&LIMIT, at(4_999)));
-        assert!(!flow.exceeds(&LIMIT, at(5_000)), "5000 bytes in 5 s are what is allowed");
-        let endless = RateLimit { bytes_per_second: None, ..LIMIT };
-        assert!(!flow.exceeds(&endless, at(0)));
+        let mut rate = Rate::default();
+        assert!(!rate.exceeds(&LIMIT, at(0)));
+        rate.record(5_000, WINDOWS, at(0));
+        assert!(rate.exceeds(&LIMIT, at(0)) && rate.exceeds(&LIMIT, at(4_999)));
+        assert!(!rate.exceeds(&LIMIT, at(5_000)), "5000 bytes in 5 s are what is allowed");
+        let unlimited = RateLimit { bytes_per_second: None, ..LIMIT };
+        assert!(!rate.exceeds(&unlimited, at(0)));
         // Samples older than all the windows don't count.
-        flow.record(900_000, WINDOWS, at(6_000));
-        assert!(flow.exceeds(&LIMIT, at(16_999)) && !flow.exceeds(&LIMIT, at(17_000)));
+        rate.record(900_000, WINDOWS, at(6_000));
+        assert!(rate.exceeds(&LIMIT, at(16_999)) && !rate.exceeds(&LIMIT, at(17_000)));
     }
 }

@@ -5,7 +5,7 @@
 //! average. In-sync replicas are never throttled, because they must stay in sync.
 
 use super::fetch::Fetcher;
-use super::rate::Flow;
+use super::rate::Rate;
 use super::{Broker, Partition};
 use crate::base::{SimTime, TopicPartition};
 use std::sync::Arc;
@@ -28,8 +28,8 @@ impl ThrottledReplicas {
             return Self::All;
         }
         let replicas = text.split(',').filter_map(|replica| replica.trim().split_once(':'));
-        let own = replicas.filter(|(_, id)| id.parse() == Ok(broker));
-        let partitions: Vec<i32> = own.filter_map(|(partition, _)| partition.parse().ok()).collect();
+        let local = replicas.filter(|(_, id)| id.parse() == Ok(broker));
+        let partitions: Vec<i32> = local.filter_map(|(partition, _)| partition.parse().ok()).collect();
         if partitions.is_empty() { Self::None } else { Self::Of(partitions.into()) }
     }
 
@@ -45,14 +45,14 @@ impl ThrottledReplicas {
 
 /// The bytes that a broker has sent and fetched for throttled replicas.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ReplicationFlows {
-    pub(super) sent: Flow,
-    pub(super) fetched: Flow,
+pub(super) struct ReplicationRates {
+    pub(super) sent: Rate,
+    pub(super) fetched: Rate,
 }
 
 impl Broker {
     /// Returns `true` if the leader should omit a partition's records from a fetch response (`shouldLeaderThrottle`).
-    pub(super) fn holds_back_sending(
+    pub(super) fn should_leader_throttle(
         &self,
         fetcher: &Fetcher,
         partition: &Partition,
@@ -65,37 +65,36 @@ impl Broker {
         }
         let Fetcher::Follower { id, .. } = fetcher else { return false };
         let is_throttled = partition.config.throttled_leaders.contain(index);
-        is_throttled && !partition.metadata.isr.contains(id) && self.flows.sent.exceeds(limit, now)
+        is_throttled && !partition.metadata.isr.contains(id) && self.replication_rates.sent.exceeds(limit, now)
     }
 
     /// Returns `true` if the leader throttle applies to a partition.
-    pub(super) fn sends_slowly(&self, tp: &TopicPartition) -> bool {
+    pub(super) fn is_leader_throttled(&self, tp: &TopicPartition) -> bool {
         self.config.leader_throttle.bytes_per_second.is_some()
             && self.partitions.get(tp).is_some_and(|p| p.config.throttled_leaders.contain(tp.partition))
     }
 
     /// Records a whole response's throttled bytes at once, so a burst has records from every partition that is moving.
-    pub(super) fn sent_to_follower(&mut self, bytes: usize, now: SimTime) {
+    pub(super) fn record_throttled_send(&mut self, bytes: usize, now: SimTime) {
         if bytes > 0 {
-            self.flows.sent.record(bytes, self.config.leader_throttle.windows, now);
+            self.replication_rates.sent.record(bytes, self.config.leader_throttle.windows, now);
         }
     }
 
-    /// Returns `true` if the follower throttle is exceeded.
-    pub(super) fn has_fetched_too_much(&self, now: SimTime) -> bool {
-        self.flows.fetched.exceeds(&self.config.follower_throttle, now)
+    pub(super) fn is_follower_quota_exceeded(&self, now: SimTime) -> bool {
+        self.replication_rates.fetched.exceeds(&self.config.follower_throttle, now)
     }
 
     /// Returns `true` if the follower throttle applies to a partition.
-    pub(super) fn fetches_slowly(&self, tp: &TopicPartition) -> bool {
+    pub(super) fn is_follower_throttled(&self, tp: &TopicPartition) -> bool {
         self.partitions.get(tp).is_some_and(|p| p.config.throttled_followers.contain(tp.partition))
     }
 
     /// Records the bytes fetched from a leader.
-    pub(super) fn fetched_from_leader(&mut self, tp: &TopicPartition, bytes: usize, now: SimTime) {
+    pub(super) fn record_throttled_fetch(&mut self, tp: &TopicPartition, bytes: usize, now: SimTime) {
         let limit = self.config.follower_throttle;
-        if limit.bytes_per_second.is_some() && bytes > 0 && self.fetches_slowly(tp) {
-            self.flows.fetched.record(bytes, limit.windows, now);
+        if limit.bytes_per_second.is_some() && bytes > 0 && self.is_follower_throttled(tp) {
+            self.replication_rates.fetched.record(bytes, limit.windows, now);
         }
     }
 }
@@ -110,7 +109,7 @@ mod tests {
         assert_eq!(read("*"), ThrottledReplicas::All);
         assert_eq!(read(""), ThrottledReplicas::None);
         assert_eq!(read("0:1,0:2"), ThrottledReplicas::None);
-        let own = read("0:1, 1:3,12:3");
-        assert!(own.contain(1) && own.contain(12) && !own.contain(0));
+        let local = read("0:1, 1:3,12:3");
+        assert!(local.contain(1) && local.contain(12) && !local.contain(0));
     }
 }

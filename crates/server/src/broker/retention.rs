@@ -13,14 +13,14 @@ impl Broker {
     /// Deletes old segments from either the compacted or the non-compacted logs.
     pub(super) fn delete_old_segments(&mut self, are_compacted: bool, serving: &mut Serving<'_, '_>) {
         let now_ms = serving.ctx.wall_clock_ms();
-        let is_wanted = |config: &LogConfig| config.compaction.is_some() == are_compacted;
-        for (partition, deleted) in serving.disk.delete_old_segments(now_ms, is_wanted) {
-            self.log_start_moved(&partition);
+        let is_selected = |config: &LogConfig| config.compaction.is_some() == are_compacted;
+        for (partition, deleted) in serving.disk.delete_old_segments(now_ms, is_selected) {
+            self.propagate_log_start_offset(&partition);
             if deleted.cause != SegmentDeletion::LogStart {
                 log!(
                     serving.ctx,
                     Info,
-                    UNIFIED_LOG.about(&log_location(&partition, serving.disk)),
+                    UNIFIED_LOG.with_subject(&log_location(&partition, serving.disk)),
                     "Incremented log start offset to {} due to segment deletion",
                     deleted.to
                 );
@@ -38,10 +38,10 @@ impl Broker {
 
     /// Propagates a new log start offset: to followers in the next fetch response, or to the leader in the next fetch
     /// request.
-    pub(super) fn log_start_moved(&mut self, tp: &TopicPartition) {
-        self.stir(tp);
+    pub(super) fn propagate_log_start_offset(&mut self, tp: &TopicPartition) {
+        self.wake_partition(tp);
         if let Some(topic_id) = self.partitions.get(tp).map(|partition| partition.topic_id) {
-            self.name_again(topic_id, tp.partition);
+            self.resend_log_start_offset(topic_id, tp.partition);
         }
     }
 }

@@ -9,47 +9,47 @@ use crate::storage::Checkpoint;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Tasks {
     shrink_isrs: SimTime,
-    high_watermarks: SimTime,
-    recovery_points: SimTime,
-    log_starts: SimTime,
-    old_segments: SimTime,
+    checkpoint_high_watermarks: SimTime,
+    checkpoint_recovery_points: SimTime,
+    checkpoint_log_start_offsets: SimTime,
+    check_retention: SimTime,
     flush: Option<SimTime>,
 }
 
 impl Tasks {
     pub(super) fn new(config: &BrokerConfig, now: SimTime) -> Self {
-        let later = now + config.initial_task_delay;
+        let first_run = now + config.initial_task_delay;
         Self {
-            shrink_isrs: now + isr_interval(config),
-            high_watermarks: again(now, config.high_watermark_checkpoint_interval),
-            recovery_points: later,
-            log_starts: later,
-            old_segments: later,
-            flush: config.flush_scheduler_interval.map(|_| later),
+            shrink_isrs: now + isr_check_interval(config),
+            checkpoint_high_watermarks: next_run(now, config.high_watermark_checkpoint_interval),
+            checkpoint_recovery_points: first_run,
+            checkpoint_log_start_offsets: first_run,
+            check_retention: first_run,
+            flush: config.flush_scheduler_interval.map(|_| first_run),
         }
     }
 
     pub(super) fn next_deadline(&self) -> SimTime {
-        let first = self.shrink_isrs.min(self.high_watermarks).min(self.recovery_points).min(self.log_starts);
-        let first = first.min(self.old_segments);
-        self.flush.map_or(first, |flush| first.min(flush))
+        let earliest = self.shrink_isrs.min(self.checkpoint_high_watermarks).min(self.checkpoint_recovery_points).min(self.checkpoint_log_start_offsets);
+        let earliest = earliest.min(self.check_retention);
+        self.flush.map_or(earliest, |flush| earliest.min(flush))
     }
 }
 
 /// Returns when a task is next due. An interval of 0 means never.
-fn again(now: SimTime, interval: SimDuration) -> SimTime {
+fn next_run(now: SimTime, interval: SimDuration) -> SimTime {
     if interval == SimDuration::ZERO { SimTime(u64::MAX) } else { now + interval }
 }
 
 /// Returns the interval between ISR checks, which is half of `replica.lag.time.max.ms`.
-fn isr_interval(config: &BrokerConfig) -> SimDuration {
+fn isr_check_interval(config: &BrokerConfig) -> SimDuration {
     SimDuration((config.replica_lag_time_max.0 / 2).max(1_000))
 }
 
 impl Broker {
     /// Returns the time of the first retention check at or after `at`.
-    pub fn looks_for_old_segments(&self, at: SimTime) -> SimTime {
-        let (next, interval) = (self.tasks.old_segments, self.config.retention_check_interval);
+    pub fn next_retention_check(&self, at: SimTime) -> SimTime {
+        let (next, interval) = (self.tasks.check_retention, self.config.retention_check_interval);
         let missed = at.since(next).0.div_ceil(interval.0.max(1));
         if at <= next { next } else { next + SimDuration(missed * interval.0) }
     }
@@ -61,29 +61,32 @@ impl Broker {
         }
         let now = serving.ctx.now();
         if self.tasks.shrink_isrs <= now {
-            self.tasks.shrink_isrs = now + isr_interval(&self.config);
+            self.tasks.shrink_isrs = now + isr_check_interval(&self.config);
             self.shrink_isrs(serving);
-            self.client_flows.expire(now);
+            self.client_rates.expire(now);
         }
-        if self.tasks.high_watermarks <= now {
-            self.tasks.high_watermarks = again(now, self.config.high_watermark_checkpoint_interval);
+        if self.tasks.checkpoint_high_watermarks <= now {
+            self.tasks.checkpoint_high_watermarks = next_run(now, self.config.high_watermark_checkpoint_interval);
             serving.disk.write_checkpoint(Checkpoint::HighWatermark);
         }
-        if self.tasks.recovery_points <= now {
-            self.tasks.recovery_points = again(now, self.config.recovery_point_checkpoint_interval);
+        if self.tasks.checkpoint_recovery_points <= now {
+            self.tasks.checkpoint_recovery_points = next_run(now, self.config.recovery_point_checkpoint_interval);
             serving.disk.write_checkpoint(Checkpoint::RecoveryPoint);
         }
-        if self.tasks.log_starts <= now {
-            self.tasks.log_starts = again(now, self.config.log_start_checkpoint_interval);
+        if self.tasks.checkpoint_log_start_offsets <= now {
+            self.tasks.checkpoint_log_start_offsets = next_run(now, self.config.log_start_checkpoint_interval);
             serving.disk.write_checkpoint(Checkpoint::LogStart);
         }
-        if self.tasks.old_segments <= now {
-            self.tasks.old_segments = now + self.config.retention_check_interval;
+        if self.tasks.check_retention <= now {
+            self.tasks.check_retention = now + self.config.retention_check_interval;
             self.delete_old_segments(false, serving);
         }
         if self.tasks.flush.is_some_and(|at| at <= now) {
-            self.tasks.flush = self.config.flush_scheduler_interval.map(|interval| again(now, interval));
+            self.tasks.flush = self.config.flush_scheduler_interval.map(|interval| next_run(now, interval));
             serving.disk.flush_due();
         }
     }
+
+    #[deprecated(note = "renamed to `next_retention_check`")]
+    pub fn looks_for_old_segments(&self, at: SimTime) -> SimTime { self.next_retention_check(at) }
 }

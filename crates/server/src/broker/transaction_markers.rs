@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 /// The markers for one leader, and the `__transaction_state` partition whose coordinator requested them.
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
+pub(super) struct QueuedMarkers {
     coordinator: i32,
     markers: Markers,
 }
@@ -20,9 +20,9 @@ pub(super) struct Entry {
 /// The markers that still have to be written.
 #[derive(Clone, Debug)]
 pub(super) struct MarkerSender {
-    pub(super) peers: Peers<Entry>,
+    pub(super) peers: Peers<QueuedMarkers>,
     /// Markers for partitions that currently have no leader.
-    leaderless: Vec<Entry>,
+    leaderless: Vec<QueuedMarkers>,
 }
 
 impl MarkerSender {
@@ -35,56 +35,56 @@ impl MarkerSender {
 impl Broker {
     /// Queues a coordinator's markers by partition leader. Markers for deleted partitions count as written.
     pub(super) fn write_markers(&mut self, coordinator: i32, markers: Markers, serving: &mut Serving<'_, '_>) {
-        let (id, mut gone) = (markers.id.clone(), Vec::new());
+        let (id, mut deleted) = (markers.id.clone(), Vec::new());
         let mut by_leader: OrdMap<i32, Vec<TopicPartition>> = OrdMap::new();
         for tp in &markers.partitions {
             let topic = self.metadata.topics().by_name(&tp.topic);
             match topic.and_then(|topic| topic.partitions.get(&tp.partition)) {
                 Some(partition) => by_leader.entry(partition.leader).or_default().push(tp.clone()),
-                None => gone.push(tp.clone()),
+                None => deleted.push(tp.clone()),
             }
         }
         for (leader, partitions) in by_leader.iter() {
-            let entry = Entry { coordinator, markers: Markers { partitions: partitions.clone(), ..markers.clone() } };
+            let entry = QueuedMarkers { coordinator, markers: Markers { partitions: partitions.clone(), ..markers.clone() } };
             match self.metadata.brokers().endpoint(*leader) {
-                Some(_) => self.markers.peers.waiting_mut(*leader).push(entry),
+                Some(_) => self.markers.peers.queue_mut(*leader).push(entry),
                 None => self.markers.leaderless.push(entry),
             }
         }
-        if !gone.is_empty() {
+        if !deleted.is_empty() {
             self.with_coordinator(coordinator, serving, |shard: &mut TransactionShard, turn| {
-                shard.markers_written(turn, &id, &gone);
+                shard.markers_written(turn, &id, &deleted);
             });
         }
     }
 
     /// Drops a `__transaction_state` partition's queued markers, because its next coordinator will write them.
-    pub(super) fn forget_markers(&mut self, coordinator: i32) {
+    pub(super) fn drop_queued_markers(&mut self, coordinator: i32) {
         self.markers.peers.retain(|entry| entry.coordinator != coordinator);
         self.markers.leaderless.retain(|entry| entry.coordinator != coordinator);
     }
 
     /// Sends the queued markers to the partition leaders.
     pub(super) fn send_markers(&mut self, serving: &mut Serving<'_, '_>) {
-        for Entry { coordinator, markers } in std::mem::take(&mut self.markers.leaderless) {
+        for QueuedMarkers { coordinator, markers } in std::mem::take(&mut self.markers.leaderless) {
             self.write_markers(coordinator, markers, serving);
         }
         let brokers = self.metadata.brokers();
-        self.markers.peers.poll(|broker| brokers.endpoint(broker), request, serving.ctx);
+        self.markers.peers.poll(|broker| brokers.endpoint(broker), build_request, serving.ctx);
     }
 
-    pub(super) fn markers_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_markers_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         for event in self.markers.peers.handle(input, serving.ctx) {
             match event {
                 PeerEvent::Answered(entries, response) => {
-                    let ResponseKind::WriteTxnMarkers(answer) = &response.body else {
+                    let ResponseKind::WriteTxnMarkers(body) = &response.body else {
                         panic!("expected a WriteTxnMarkers response, found {:?}", response.body)
                     };
-                    entries.into_iter().for_each(|entry| self.markers_answered(entry, answer, serving));
+                    entries.into_iter().for_each(|entry| self.handle_markers_response(entry, body, serving));
                 }
                 // Route the markers again, because the leaders may have changed.
                 PeerEvent::Failed(entries) => {
-                    for entry in entries.into_iter().filter(|entry| self.still_coordinates(entry)).collect::<Vec<_>>() {
+                    for entry in entries.into_iter().filter(|entry| self.is_coordinator_current(entry)).collect::<Vec<_>>() {
                         self.write_markers(entry.coordinator, entry.markers, serving);
                     }
                 }
@@ -93,19 +93,19 @@ impl Broker {
     }
 
     /// Returns `true` if the coordinator that requested the markers is still active in the same epoch.
-    fn still_coordinates(&self, entry: &Entry) -> bool {
+    fn is_coordinator_current(&self, entry: &QueuedMarkers) -> bool {
         let shard = self.transactions.shard(entry.coordinator);
         shard.is_ok_and(|shard| shard.epoch() == entry.markers.coordinator_epoch)
     }
 
-    fn markers_answered(&mut self, entry: Entry, answer: &WriteTxnMarkersResponse, serving: &mut Serving<'_, '_>) {
-        if !self.still_coordinates(&entry) {
+    fn handle_markers_response(&mut self, entry: QueuedMarkers, response: &WriteTxnMarkersResponse, serving: &mut Serving<'_, '_>) {
+        if !self.is_coordinator_current(&entry) {
             return;
         }
-        let Entry { coordinator, markers } = entry;
-        let (mut written, mut again) = (Vec::new(), Vec::new());
-        let of_producer = answer.markers.iter().filter(|result| result.producer_id.0 == markers.producer_id);
-        for topic in of_producer.flat_map(|result| &result.topics) {
+        let QueuedMarkers { coordinator, markers } = entry;
+        let (mut written, mut to_retry) = (Vec::new(), Vec::new());
+        let producer_results = response.markers.iter().filter(|result| result.producer_id.0 == markers.producer_id);
+        for topic in producer_results.flat_map(|result| &result.topics) {
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(&**topic.name, partition.partition_index);
                 if !markers.partitions.contains(&tp) {
@@ -117,12 +117,12 @@ impl Broker {
                     }
                     // A newer coordinator or producer has taken over, so stop writing these markers.
                     ErrorCode::INVALID_PRODUCER_EPOCH | ErrorCode::TRANSACTION_COORDINATOR_FENCED => return,
-                    _ => again.push(tp),
+                    _ => to_retry.push(tp),
                 }
             }
         }
-        if !again.is_empty() {
-            self.write_markers(coordinator, Markers { partitions: again, ..markers.clone() }, serving);
+        if !to_retry.is_empty() {
+            self.write_markers(coordinator, Markers { partitions: to_retry, ..markers.clone() }, serving);
         }
         self.with_coordinator(coordinator, serving, |shard: &mut TransactionShard, turn| {
             shard.markers_written(turn, &markers.id, &written);
@@ -131,8 +131,8 @@ impl Broker {
 }
 
 /// Builds one WriteTxnMarkers request with all the markers for a leader.
-fn request(entries: &[Entry]) -> RequestKind {
-    let marker = |Entry { markers, .. }: &Entry| {
+fn build_request(entries: &[QueuedMarkers]) -> RequestKind {
+    let marker = |QueuedMarkers { markers, .. }: &QueuedMarkers| {
         let topic = |(name, indexes): (Arc<str>, Vec<i32>)| {
             let name = TopicName(str_bytes(&name));
             WritableTxnMarkerTopic::default().with_name(name).with_partition_indexes(indexes)

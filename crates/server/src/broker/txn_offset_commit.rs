@@ -3,7 +3,7 @@
 //! The request is converted to an OffsetCommit for the group coordinator.
 
 use super::group::response_error;
-use super::group_requests::Commit;
+use super::group_requests::SplitCommit;
 use super::{Broker, Served, Serving};
 use crate::cluster::Resource;
 use crate::network::Pending;
@@ -20,42 +20,41 @@ use crate::wire::{ErrorCode, Request, ResponseKind};
 use std::sync::Arc;
 
 /// The first version whose clients can handle COORDINATOR_LOAD_IN_PROGRESS.
-const FIRST_WITH_LOADING: i16 = 2;
+const MIN_VERSION_WITH_LOAD_IN_PROGRESS: i16 = 2;
 
 impl Broker {
     /// Handles a TxnOffsetCommit request. `verified` is the transaction coordinator's result, if it has been consulted.
-    pub(super) fn txn_offset_commit(
+    pub(super) fn handle_txn_offset_commit(
         &mut self,
         (pending, request): (&Pending, &Arc<Request>),
         body: &TxnOffsetCommitRequest,
         verified: Option<Result<(), ErrorCode>>,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
-        let write =
+        let may_write =
             self.authorize(pending.conn, AclOperation::Write, Resource::TransactionalId(&body.transactional_id));
-        let read = || self.authorize(pending.conn, AclOperation::Read, Resource::Group(&body.group_id));
-        if let Err(error) = write.and_then(|()| read()) {
-            return Served::Now(response(pending.version, Commit::whole(&as_commit(body)).refused(error)));
+        let may_read = || self.authorize(pending.conn, AclOperation::Read, Resource::Group(&body.group_id));
+        if let Err(error) = may_write.and_then(|()| may_read()) {
+            return Served::Now(response(pending.version, SplitCommit::from_request(&to_offset_commit(body)).into_error_response(error)));
         }
-        let commit = self.known_offsets(pending, &as_commit(body));
-        if commit.known.topics.is_empty() {
-            return Served::Now(response(pending.version, commit.unknown));
+        let commit = self.split_commit(pending, &to_offset_commit(body));
+        if commit.accepted.topics.is_empty() {
+            return Served::Now(response(pending.version, commit.rejected));
         }
-        let refusal = match verified {
+        let rejection = match verified {
             _ if body.group_id.is_empty() => Some(ErrorCode::INVALID_GROUP_ID),
-            None if self.verifies_offsets((pending, request), body, serving) => return Served::Parked,
+            None if self.maybe_verify_offsets((pending, request), body, serving) => return Served::Parked,
             None | Some(Ok(())) => None,
             Some(Err(error)) => Some(response_error(error)),
         };
-        match refusal {
-            Some(error) => Served::Now(response(pending.version, commit.refused(error))),
+        match rejection {
+            Some(error) => Served::Now(response(pending.version, commit.into_error_response(error))),
             None => self.commit_offsets((pending, request), commit, serving),
         }
     }
 }
 
-/// Converts the request to an OffsetCommit.
-pub(super) fn as_commit(body: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
+pub(super) fn to_offset_commit(body: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
     let partition = |partition: &TxnOffsetCommitRequestPartition| {
         OffsetCommitRequestPartition::default()
             .with_partition_index(partition.partition_index)
@@ -77,12 +76,12 @@ pub(super) fn as_commit(body: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
 }
 
 /// Converts an OffsetCommit response to a TxnOffsetCommit response.
-pub(super) fn response(version: i16, answer: OffsetCommitResponse) -> ResponseKind {
+pub(super) fn response(version: i16, commit_response: OffsetCommitResponse) -> ResponseKind {
     let error = |error: i16| match ErrorCode(error) {
-        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS if version < FIRST_WITH_LOADING => ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS if version < MIN_VERSION_WITH_LOAD_IN_PROGRESS => ErrorCode::COORDINATOR_NOT_AVAILABLE,
         error => error,
     };
-    let topics = answer.topics.into_iter().map(|topic| {
+    let topics = commit_response.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.into_iter().map(|partition| {
             TxnOffsetCommitResponsePartition::default()
                 .with_partition_index(partition.partition_index)

@@ -4,7 +4,7 @@
 //! waits until the high watermark has passed every marker. At that point, `read_committed` consumers can continue.
 
 use super::coordinators::OFFSETS_TOPIC;
-use super::purgatory::{Parked, Waiting};
+use super::purgatory::{Parked, DelayedOperation};
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{SortedMap, TopicPartition};
 use crate::cluster::Resource;
@@ -20,14 +20,14 @@ use crate::wire::{Compression, ErrorCode, ResponseKind, TopicName, control, reco
 use std::sync::Arc;
 
 /// A producer ID and a partition in which its transaction ends.
-type Ending = (i64, TopicPartition);
+type MarkerKey = (i64, TopicPartition);
 
 /// Markers that are waiting for replication.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DelayedMarkers {
-    results: SortedMap<Ending, ErrorCode>,
+    results: SortedMap<MarkerKey, ErrorCode>,
     /// The appended markers, each with the high watermark that it must reach to be committed.
-    waiting: Vec<(Ending, i64)>,
+    waiting: Vec<(MarkerKey, i64)>,
 }
 
 impl DelayedMarkers {
@@ -36,14 +36,14 @@ impl DelayedMarkers {
         self.waiting.iter().map(|((_, tp), required_offset)| (tp, *required_offset))
     }
 
-    pub(super) fn is_settled(&self) -> bool {
+    pub(super) fn is_complete(&self) -> bool {
         self.waiting.is_empty()
     }
 
     /// Builds the response. Markers that are still pending time out.
-    pub(super) fn answer(mut self) -> ResponseKind {
-        let late = self.waiting.into_iter().map(|(ending, _)| (ending, ErrorCode::REQUEST_TIMED_OUT));
-        self.results.extend(late);
+    pub(super) fn into_response(mut self) -> ResponseKind {
+        let timed_out = self.waiting.into_iter().map(|(key, _)| (key, ErrorCode::REQUEST_TIMED_OUT));
+        self.results.extend(timed_out);
         let mut producers: SortedMap<i64, SortedMap<Arc<str>, Vec<WritableTxnMarkerPartitionResult>>> =
             SortedMap::new();
         for ((producer_id, tp), error) in self.results {
@@ -64,7 +64,7 @@ impl DelayedMarkers {
 }
 
 impl Broker {
-    pub(super) fn write_txn_markers(
+    pub(super) fn handle_write_txn_markers(
         &mut self,
         pending: &Pending,
         request: &WriteTxnMarkersRequest,
@@ -78,23 +78,23 @@ impl Broker {
                 for partition in &topic.partition_indexes {
                     let tp = TopicPartition::new(&**topic.name, *partition);
                     let written = allowed.and_then(|()| self.write_marker(&tp, marker, serving));
-                    let ending = (marker.producer_id.0, tp);
+                    let key = (marker.producer_id.0, tp);
                     match written {
-                        Ok(end) => markers.waiting.push((ending, end)),
+                        Ok(end) => markers.waiting.push((key, end)),
                         Err(error) => {
-                            serving.ctx.fact(Fact::Refused { partition: ending.1.clone(), error });
-                            markers.results.insert(ending, error);
+                            serving.ctx.fact(Fact::Refused { partition: key.1.clone(), error });
+                            markers.results.insert(key, error);
                         }
                     }
                 }
             }
         }
-        self.settle_markers(&mut markers, serving);
-        let served = if markers.is_settled() {
-            Served::Now(markers.answer())
+        self.try_complete_markers(&mut markers, serving);
+        let served = if markers.is_complete() {
+            Served::Now(markers.into_response())
         } else {
             let deadline = serving.ctx.after(self.config.request_timeout);
-            let request = Waiting::Markers(Box::new(markers));
+            let request = DelayedOperation::Markers(Box::new(markers));
             self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
             Served::Parked
         };
@@ -123,23 +123,23 @@ impl Broker {
         }
         if *tp.topic == *OFFSETS_TOPIC {
             let is_commit = marker.transaction_result || serving.ctx.is_mutant(Mutant::GroupKeepsAbortedOffsets);
-            let ending = (producer.0, is_commit);
-            return self.end_transaction_of_groups(tp.partition, &batch, ending, serving);
+            let outcome = (producer.0, is_commit);
+            return self.complete_group_transaction(tp.partition, &batch, outcome, serving);
         }
-        self.append_of_coordinator(tp, &batch, true, serving)
+        self.append_from_coordinator(tp, &batch, true, serving)
     }
 
     /// Removes the markers that are no longer pending and records their results.
-    pub(super) fn settle_markers(&self, markers: &mut DelayedMarkers, serving: &Serving<'_, '_>) {
+    pub(super) fn try_complete_markers(&self, markers: &mut DelayedMarkers, serving: &Serving<'_, '_>) {
         let results = &mut markers.results;
-        markers.waiting.retain(|(ending, required_offset)| {
-            let ended = self.end_of_wait((&ending.1, None), *required_offset, serving).map(|error| match error {
+        markers.waiting.retain(|(key, required_offset)| {
+            let result = self.replication_result((&key.1, None), *required_offset, serving).map(|error| match error {
                 // The group coordinator writes as if with `acks=1`.
-                ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND if *ending.1.topic == *OFFSETS_TOPIC => ErrorCode::NONE,
+                ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND if *key.1.topic == *OFFSETS_TOPIC => ErrorCode::NONE,
                 error => error,
             });
-            ended.is_none_or(|error| {
-                results.insert(ending.clone(), error);
+            result.is_none_or(|error| {
+                results.insert(key.clone(), error);
                 false
             })
         });

@@ -3,8 +3,8 @@
 //! The broker doesn't send heartbeats or forward requests. If it can't handle a request alone, it *delegates* it to the
 //! enclosing process, which owns the ZooKeeper session and may be running the controller.
 
-use super::alter_configs::{Refused, put_among};
-use super::publish::Delta;
+use super::alter_configs::{RejectedResources, insert_rejected};
+use super::publish::MetadataDelta;
 use super::{Broker, BrokerSetup, Served, Serving};
 use crate::cluster::{ConfigMap, Controller, ControllerSettings, ResourceType};
 use crate::machine::Ctx;
@@ -27,14 +27,14 @@ pub(super) struct ZooKeeperMode {
     delegated: VecDeque<Delegated>,
 }
 
-/// A request that needs ZooKeeper or the controller. Complete it with [`Broker::answer_delegated`].
+/// A request that needs ZooKeeper or the controller. Complete it with [`Broker::complete_delegated`].
 #[derive(Clone, Debug)]
 pub struct Delegated {
     pub request: Arc<Request>,
     /// The client waiting for the response, or `None` for automatic topic creation.
     pending: Option<Pending>,
     /// The resources that the broker rejected before delegating.
-    refused: Refused,
+    rejected: RejectedResources,
 }
 
 impl Delegated {
@@ -47,12 +47,12 @@ impl Delegated {
 impl Broker {
     /// Starts a broker process in ZooKeeper mode.
     pub fn on_zookeeper(setup: BrokerSetup, defaults: &ControllerSettings, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
-        let mut broker = Self::in_mode(setup, Some(Box::default()), disk, ctx);
+        let mut broker = Self::with_mode(setup, Some(Box::default()), disk, ctx);
         let mut static_configs = broker.metadata.settings.static_configs.clone();
         static_configs.retain(|name, _| !matches!(&**name, "process.roles" | "controller.listener.names"));
         broker.metadata = Controller::on_zookeeper(ControllerSettings { static_configs, ..defaults.clone() });
         broker.server = SocketServer::new(broker.listener().clone(), zookeeper_broker_apis());
-        broker.lifecycle.do_without_heartbeats();
+        broker.lifecycle.disable_heartbeats();
         broker
     }
 
@@ -67,7 +67,7 @@ impl Broker {
     /// Handles a registration in ZooKeeper, either at startup or after a session expiration.
     pub fn registered(&mut self, epoch: i64, serving: &mut Serving<'_, '_>) {
         self.lifecycle.registered_in_zookeeper(epoch);
-        self.go_on(serving);
+        self.resume(serving);
     }
 
     /// Returns the controller named in the last UpdateMetadata request.
@@ -86,9 +86,9 @@ impl Broker {
         self.zookeeper.as_mut().is_some_and(|mode| std::mem::take(&mut mode.has_failed_dir))
     }
 
-    pub(super) fn delegate(&mut self, pending: Option<Pending>, request: Arc<Request>, refused: Refused) -> Served {
+    pub(super) fn delegate(&mut self, pending: Option<Pending>, request: Arc<Request>, rejected: RejectedResources) -> Served {
         let mode = self.zookeeper.as_mut().expect("only a broker in ZooKeeper mode delegates");
-        mode.delegated.push_back(Delegated { request, pending, refused });
+        mode.delegated.push_back(Delegated { request, pending, rejected });
         Served::Parked
     }
 
@@ -101,30 +101,39 @@ impl Broker {
     }
 
     /// Completes a delegated request with its response.
-    pub fn answer_delegated(&mut self, delegated: Delegated, mut answer: ResponseKind, serving: &mut Serving<'_, '_>) {
-        put_among(&mut answer, delegated.refused);
-        match (delegated.pending, answer) {
-            (Some(pending), answer) if self.server.owns(pending.conn) => self.complete(&pending, answer, serving),
-            (None, ResponseKind::CreateTopics(answer)) => self.auto_created(&answer, serving),
+    pub fn complete_delegated(&mut self, delegated: Delegated, mut response: ResponseKind, serving: &mut Serving<'_, '_>) {
+        insert_rejected(&mut response, delegated.rejected);
+        match (delegated.pending, response) {
+            (Some(pending), response) if self.server.owns(pending.conn) => self.complete_request(&pending, response, serving),
+            (None, ResponseKind::CreateTopics(response)) => self.handle_auto_create_response(&response, serving),
             _ => {}
         }
-        self.go_on(serving);
+        self.resume(serving);
     }
 
     /// Applies topic or broker configs that were read from ZooKeeper.
-    pub fn take_in_configs(&mut self, kind: ResourceType, name: &str, set: &ConfigMap, serving: &mut Serving<'_, '_>) {
-        let mut delta = Delta::default();
-        for record in self.metadata.records_for_configs(kind, name, set) {
-            self.take_in(&record, self.metadata_offset, &mut delta);
+    pub fn apply_zookeeper_configs(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap, serving: &mut Serving<'_, '_>) {
+        let mut delta = MetadataDelta::default();
+        for record in self.metadata.records_for_configs(kind, name, configs) {
+            self.replay_metadata_record(&record, self.metadata_offset, &mut delta);
         }
         self.publish(&delta, serving);
-        self.go_on(serving);
+        self.resume(serving);
     }
 
     /// Sends the responses and requests that became ready while the enclosing process was updating the broker.
-    pub fn go_on(&mut self, serving: &mut Serving<'_, '_>) {
-        self.polled = None;
+    pub fn resume(&mut self, serving: &mut Serving<'_, '_>) {
+        self.last_poll = None;
         self.complete_touched(serving);
         self.poll(serving);
     }
+
+    #[deprecated(note = "renamed to `complete_delegated`")]
+    pub fn answer_delegated(&mut self, delegated: Delegated, response: ResponseKind, serving: &mut Serving<'_, '_>) { self.complete_delegated(delegated, response, serving) }
+
+    #[deprecated(note = "renamed to `apply_zookeeper_configs`")]
+    pub fn take_in_configs(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap, serving: &mut Serving<'_, '_>) { self.apply_zookeeper_configs(kind, name, configs, serving) }
+
+    #[deprecated(note = "renamed to `resume`")]
+    pub fn go_on(&mut self, serving: &mut Serving<'_, '_>) { self.resume(serving) }
 }

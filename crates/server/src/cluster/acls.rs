@@ -47,11 +47,11 @@ impl AclControl {
 
     /// Returns the ACL records for a snapshot.
     pub(super) fn to_records(&self) -> impl Iterator<Item = VersionedRecord> {
-        self.acls.iter().map(|(id, acl)| record(*id, acl))
+        self.acls.iter().map(|(id, acl)| acl_record(*id, acl))
     }
 }
 
-fn record(id: Uuid, acl: &Acl) -> VersionedRecord {
+fn acl_record(id: Uuid, acl: &Acl) -> VersionedRecord {
     v0(AccessControlEntryRecord {
         id,
         resource_type: acl.resource as i8,
@@ -69,14 +69,14 @@ impl Controller {
     pub fn create_acls(&self, request: &CreateAclsRequest, rng: &mut Rng) -> Outcome<CreateAclsResponse> {
         let mut added: Vec<Acl> = Vec::new();
         let mut records = Vec::new();
-        let mut create = |asked: &AclCreation| {
-            let acl = to_create(asked);
+        let mut create = |creation: &AclCreation| {
+            let acl = to_acl(creation);
             let result = AclCreationResult::default();
-            if let Err(refused) = check(&acl) {
-                return result.with_error_code(refused.error.0).with_error_message(refused.text());
+            if let Err(rejection) = validate_new_acl(&acl) {
+                return result.with_error_code(rejection.error.0).with_error_message(rejection.wire_message());
             }
-            if !added.contains(&acl) && !self.acls.iter().any(|known| *known == acl) {
-                records.push(record(rng.uuid(), &acl));
+            if !added.contains(&acl) && !self.acls.iter().any(|existing| *existing == acl) {
+                records.push(acl_record(rng.uuid(), &acl));
                 added.push(acl);
             }
             result
@@ -88,11 +88,11 @@ impl Controller {
     /// Handles DeleteAcls by removing every ACL that matches a filter.
     pub fn delete_acls(&self, request: &DeleteAclsRequest) -> Outcome<DeleteAclsResponse> {
         let mut removed: Vec<Uuid> = Vec::new();
-        let mut delete = |asked: &DeleteAclsFilter| {
+        let mut delete = |delete_filter: &DeleteAclsFilter| {
             let result = DeleteAclsFilterResult::default().with_error_message(None);
-            let filter = to_delete(asked);
-            if let Err(refused) = check_filter(&filter) {
-                return result.with_error_code(refused.error.0).with_error_message(refused.text());
+            let filter = to_filter(delete_filter);
+            if let Err(rejection) = validate_filter(&filter) {
+                return result.with_error_code(rejection.error.0).with_error_message(rejection.wire_message());
             }
             let matching: Vec<(&Uuid, &Acl)> = self.acls.acls.iter().filter(|(_, acl)| filter.matches(acl)).collect();
             for (id, _) in &matching {
@@ -100,7 +100,7 @@ impl Controller {
                     removed.push(**id);
                 }
             }
-            result.with_matching_acls(matching.into_iter().map(|(_, acl)| deleted(acl)).collect())
+            result.with_matching_acls(matching.into_iter().map(|(_, acl)| to_matching_acl(acl)).collect())
         };
         let results = request.filters.iter().map(&mut delete).collect();
         let records = removed.iter().map(|id| v0(RemoveAccessControlEntryRecord { id: *id })).collect();
@@ -146,31 +146,31 @@ impl Controller {
     }
 }
 
-fn to_create(asked: &AclCreation) -> Acl {
+fn to_acl(creation: &AclCreation) -> Acl {
     Acl {
-        resource: AclResource::of(asked.resource_type),
-        name: asked.resource_name.clone(),
-        pattern: PatternType::of(asked.resource_pattern_type),
-        principal: asked.principal.clone(),
-        host: asked.host.clone(),
-        operation: AclOperation::of(asked.operation),
-        permission: AclPermission::of(asked.permission_type),
+        resource: AclResource::of(creation.resource_type),
+        name: creation.resource_name.clone(),
+        pattern: PatternType::of(creation.resource_pattern_type),
+        principal: creation.principal.clone(),
+        host: creation.host.clone(),
+        operation: AclOperation::of(creation.operation),
+        permission: AclPermission::of(creation.permission_type),
     }
 }
 
-fn to_delete(asked: &DeleteAclsFilter) -> AclFilter {
+fn to_filter(filter: &DeleteAclsFilter) -> AclFilter {
     AclFilter {
-        resource: AclResource::of(asked.resource_type_filter),
-        name: asked.resource_name_filter.clone(),
-        pattern: PatternType::of(asked.pattern_type_filter),
-        principal: asked.principal_filter.clone(),
-        host: asked.host_filter.clone(),
-        operation: AclOperation::of(asked.operation),
-        permission: AclPermission::of(asked.permission_type),
+        resource: AclResource::of(filter.resource_type_filter),
+        name: filter.resource_name_filter.clone(),
+        pattern: PatternType::of(filter.pattern_type_filter),
+        principal: filter.principal_filter.clone(),
+        host: filter.host_filter.clone(),
+        operation: AclOperation::of(filter.operation),
+        permission: AclPermission::of(filter.permission_type),
     }
 }
 
-fn deleted(acl: &Acl) -> DeleteAclsMatchingAcl {
+fn to_matching_acl(acl: &Acl) -> DeleteAclsMatchingAcl {
     DeleteAclsMatchingAcl::default()
         .with_error_message(None)
         .with_resource_type(acl.resource as i8)
@@ -182,8 +182,7 @@ fn deleted(acl: &Acl) -> DeleteAclsMatchingAcl {
         .with_permission_type(acl.permission as i8)
 }
 
-/// Validates an ACL before it's created.
-fn check(acl: &Acl) -> Result<(), ApiError> {
+fn validate_new_acl(acl: &Acl) -> Result<(), ApiError> {
     let invalid = |message: String| Err(ApiError::new(ErrorCode::INVALID_REQUEST, message));
     let Acl { resource, pattern, operation, permission, .. } = acl;
     match acl {
@@ -211,7 +210,7 @@ fn check(acl: &Acl) -> Result<(), ApiError> {
     }
 }
 
-fn check_filter(filter: &AclFilter) -> Result<(), ApiError> {
+fn validate_filter(filter: &AclFilter) -> Result<(), ApiError> {
     let invalid = |message: &str| Err(ApiError::new(ErrorCode::INVALID_REQUEST, message));
     if filter.resource == AclResource::Unknown || filter.pattern == PatternType::Unknown {
         invalid("Unknown patternFilter.")

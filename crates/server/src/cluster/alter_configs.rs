@@ -10,7 +10,7 @@
 use super::config_defs::{self, Scope};
 use super::configs::default_value;
 use super::names::check_topic_name;
-use super::result::{ApiError, text, v0};
+use super::result::{ApiError, str_bytes, v0};
 use super::{ConfigMap, Controller, Outcome, ResourceType};
 use crate::base::{SortedMap, SortedSet};
 use crate::wire::messages::incremental_alter_configs_request::AlterConfigsResource;
@@ -23,8 +23,7 @@ use crate::wire::metadata_records::{ClearElrRecord, ConfigRecord};
 use crate::wire::{ErrorCode, VersionedRecord};
 use std::sync::Arc;
 
-/// The maximum length of a config value.
-const LONGEST_VALUE: usize = i16::MAX as usize;
+const MAX_VALUE_LEN: usize = i16::MAX as usize;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum ConfigOp<'a> {
@@ -46,9 +45,9 @@ impl Controller {
             let response = AlterConfigsResourceResponse::default()
                 .with_resource_type(resource.resource_type)
                 .with_resource_name(resource.resource_name.clone());
-            let again =
+            let is_duplicate =
                 request.resources.iter().filter(|other| resource_of(other) == resource_of(resource)).count() > 1;
-            let altered = if again {
+            let altered = if is_duplicate {
                 Err(ApiError::new(ErrorCode::INVALID_REQUEST, "Each resource must appear at most once."))
             } else {
                 self.alter_resource(resource)
@@ -58,7 +57,7 @@ impl Controller {
                     records.extend(altered);
                     response.with_error_message(None)
                 }
-                Err(refused) => response.with_error_code(refused.error.0).with_error_message(refused.text()),
+                Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
             }
         });
         let response = IncrementalAlterConfigsResponse::default().with_responses(responses.collect());
@@ -77,7 +76,7 @@ impl Controller {
                     records.extend(altered);
                     response.with_error_message(None)
                 }
-                Err(refused) => response.with_error_code(refused.error.0).with_error_message(refused.text()),
+                Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
             }
         });
         let response = AlterConfigsResponse::default().with_responses(responses.collect());
@@ -91,12 +90,12 @@ impl Controller {
         let kind = resource_type(resource.resource_type)?;
         let nulls = resource.configs.iter().filter(|config| config.value.is_none()).map(|config| &*config.name);
         check_no_nulls(nulls.collect())?;
-        let named = |name: &str| resource.configs.iter().any(|config| &*config.name == name);
-        let set = resource.configs.iter().map(|config| (&*config.name, config.value.as_deref().unwrap_or_default()));
-        let mut ops: Vec<(&str, ConfigOp<'_>)> = set.map(|(name, value)| (name, ConfigOp::Set(value))).collect();
+        let is_listed = |name: &str| resource.configs.iter().any(|config| &*config.name == name);
+        let entries = resource.configs.iter().map(|config| (&*config.name, config.value.as_deref().unwrap_or_default()));
+        let mut ops: Vec<(&str, ConfigOp<'_>)> = entries.map(|(name, value)| (name, ConfigOp::Set(value))).collect();
         let current = self.configs.of(kind, &resource.resource_name).into_iter().flat_map(|configs| configs.keys());
-        ops.extend(current.filter(|name| !named(name)).map(|name| (&**name, ConfigOp::Delete)));
-        self.alter(kind, &resource.resource_name, &ops, false)
+        ops.extend(current.filter(|name| !is_listed(name)).map(|name| (&**name, ConfigOp::Delete)));
+        self.alter_config_ops(kind, &resource.resource_name, &ops, false)
     }
 
     fn alter_resource(&self, resource: &AlterConfigsResource) -> Result<Vec<VersionedRecord>, ApiError> {
@@ -120,7 +119,7 @@ impl Controller {
             };
             ops.push((&*config.name, op));
         }
-        self.alter(kind, &resource.resource_name, &ops, false)
+        self.alter_config_ops(kind, &resource.resource_name, &ops, false)
     }
 
     /// Validates a new topic's configs and returns their records.
@@ -136,10 +135,10 @@ impl Controller {
         }
         let ops: Vec<(&str, ConfigOp<'_>)> =
             configs.iter().filter_map(|(name, value)| Some((*name, ConfigOp::Set((*value)?)))).collect();
-        if ops.is_empty() { Ok(Vec::new()) } else { self.alter(ResourceType::Topic, topic, &ops, true) }
+        if ops.is_empty() { Ok(Vec::new()) } else { self.alter_config_ops(ResourceType::Topic, topic, &ops, true) }
     }
 
-    fn alter(
+    fn alter_config_ops(
         &self,
         kind: ResourceType,
         name: &str,
@@ -150,7 +149,7 @@ impl Controller {
         let mut changes: Vec<(&str, Option<Arc<str>>)> = Vec::new();
         for (key, op) in ops {
             let current = configs.get(*key).cloned();
-            let value = apply(kind, key, current.as_ref(), op)?;
+            let value = apply_op(kind, key, current.as_ref(), op)?;
             // Write a broker config even if it's unchanged: the record triggers a reload, and a password file may have
             // changed.
             if value != current || kind == ResourceType::Broker {
@@ -160,10 +159,10 @@ impl Controller {
         for (key, value) in &changes {
             self.check_min_isr_change(kind, name, key, value.is_some())?;
             match value {
-                Some(value) if value.len() > LONGEST_VALUE => {
+                Some(value) if value.len() > MAX_VALUE_LEN => {
                     return Err(invalid_config(format!(
                         "The configuration value cannot be added because it exceeds the maximum value size of \
-                         {LONGEST_VALUE} bytes."
+                         {MAX_VALUE_LEN} bytes."
                     )));
                 }
                 Some(value) => drop(configs.insert((*key).into(), value.clone())),
@@ -187,14 +186,14 @@ impl Controller {
         let record = |(key, value): (&str, Option<Arc<str>>)| {
             v0(ConfigRecord {
                 resource_type: kind as i8,
-                resource_name: text(name),
-                name: text(key),
-                value: value.as_deref().map(text),
+                resource_name: str_bytes(name),
+                name: str_bytes(key),
+                value: value.as_deref().map(str_bytes),
             })
         };
         let mut records: Vec<VersionedRecord> = changes.into_iter().map(record).collect();
         if clears_elr {
-            let topic_name = if kind == ResourceType::Topic { text(name) } else { text("") };
+            let topic_name = if kind == ResourceType::Topic { str_bytes(name) } else { str_bytes("") };
             records.push(v0(ClearElrRecord { topic_name }));
         }
         records
@@ -206,11 +205,11 @@ impl Controller {
         if kind != ResourceType::Broker || !self.clears_elr(key) {
             return Ok(());
         }
-        let refuse = |what: &str| Err(invalid_config(format!("{what} while ELR is enabled.")));
+        let reject = |message: &str| Err(invalid_config(format!("{message} while ELR is enabled.")));
         match (name, is_set) {
             ("", true) => Ok(()),
-            ("", false) => refuse("Cluster-level min.insync.replicas cannot be removed"),
-            _ => refuse("Broker-level min.insync.replicas cannot be altered"),
+            ("", false) => reject("Cluster-level min.insync.replicas cannot be removed"),
+            _ => reject("Broker-level min.insync.replicas cannot be altered"),
         }
     }
 
@@ -244,8 +243,8 @@ impl Controller {
     /// Checks that a group's configs are within the broker's limits.
     fn check_group_bounds(&self, configs: &ConfigMap) -> Result<(), String> {
         let number = |name: &str| {
-            let set = self.settings.static_configs.get(name).map(|value| value.to_string());
-            let value = set.or_else(|| config_defs::broker_config(name)?.default.map(str::to_string));
+            let configured = self.settings.static_configs.get(name).map(|value| value.to_string());
+            let value = configured.or_else(|| config_defs::broker_config(name)?.default.map(str::to_string));
             value.and_then(|value| value.parse::<i64>().ok())
         };
         for (name, value) in configs {
@@ -254,17 +253,17 @@ impl Controller {
                 return Err(format!("{name}: DLQ topic name must not start with '__'"));
             }
             let Ok(value) = value.trim().parse::<i64>() else { continue };
-            let bound = |end: &str| number(&format!("group.share.{end}.{rest}")).filter(|_| kind == "share");
+            let bound = |side: &str| number(&format!("group.share.{side}.{rest}")).filter(|_| kind == "share");
             if let Some((min, max)) =
                 bound("min").zip(bound("max")).filter(|(min, max)| !(*min..=*max).contains(&value))
             {
                 return Err(format!("{name} must be in the range {min} to {max} inclusive."));
             }
-            for (end, beyond) in [("min", "greater than or equal to"), ("max", "less than or equal to")] {
-                let bound_name = format!("group.{kind}.{end}.{rest}");
-                let out = |bound| if end == "min" { value < bound } else { value > bound };
-                if number(&bound_name).is_some_and(out) {
-                    return Err(format!("{name} must be {beyond} {bound_name}"));
+            for (side, comparison) in [("min", "greater than or equal to"), ("max", "less than or equal to")] {
+                let bound_name = format!("group.{kind}.{side}.{rest}");
+                let is_out_of_bounds = |bound| if side == "min" { value < bound } else { value > bound };
+                if number(&bound_name).is_some_and(is_out_of_bounds) {
+                    return Err(format!("{name} must be {comparison} {bound_name}"));
                 }
             }
         }
@@ -277,9 +276,9 @@ impl Controller {
                 Err(ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, format!("The topic '{name}' does not exist.")))
             }
             ResourceType::Broker if !name.is_empty() => {
-                let registered = name.parse().is_ok_and(|id| self.brokers.has_node(id));
+                let is_registered = name.parse().is_ok_and(|id| self.brokers.has_node(id));
                 let message = || format!("No node with id {name} found.");
-                if registered { Ok(()) } else { Err(ApiError::new(ErrorCode::BROKER_ID_NOT_REGISTERED, message())) }
+                if is_registered { Ok(()) } else { Err(ApiError::new(ErrorCode::BROKER_ID_NOT_REGISTERED, message())) }
             }
             _ => Ok(()),
         }
@@ -308,28 +307,28 @@ fn invalid_config(message: String) -> ApiError {
 }
 
 /// Returns a config's value after applying `op`.
-fn apply(
+fn apply_op(
     kind: ResourceType,
     key: &str,
     current: Option<&Arc<str>>,
     op: &ConfigOp<'_>,
 ) -> Result<Option<Arc<str>>, ApiError> {
-    let (given, is_append) = match op {
+    let (operand, is_append) = match op {
         ConfigOp::Set(value) => return Ok(Some((*value).into())),
         ConfigOp::Delete => return Ok(None),
-        ConfigOp::Append(given) => (given, true),
-        ConfigOp::Subtract(given) => (given, false),
+        ConfigOp::Append(operand) => (operand, true),
+        ConfigOp::Subtract(operand) => (operand, false),
     };
-    if !Controller::is_list(kind, key) {
+    if !Controller::is_list_config(kind, key) {
         let name = if is_append { "APPEND" } else { "SUBTRACT" };
         return Err(invalid_config(format!("Can't {name} to key {key} because its type is not LIST.")));
     }
     let current = current.map(|value| &**value).or_else(|| default_value(kind, key)).unwrap_or_default();
     let mut parts: Vec<&str> = config_defs::list_parts(current).collect();
-    for part in given.split(',') {
+    for part in operand.split(',') {
         match parts.iter().position(|other| *other == part) {
             None if is_append => parts.push(part),
-            Some(at) if !is_append => drop(parts.remove(at)),
+            Some(index) if !is_append => drop(parts.remove(index)),
             _ => {}
         }
     }
@@ -337,9 +336,9 @@ fn apply(
 }
 
 /// Rejects unknown config names.
-fn check_names(configs: &ConfigMap, table: &'static [config_defs::ConfigKey], what: &str) -> Result<(), String> {
+fn check_names(configs: &ConfigMap, table: &'static [config_defs::ConfigKey], resource_kind: &str) -> Result<(), String> {
     let unknown = |name: &&Arc<str>| config_defs::find(table, name, |key| key.name).is_none();
-    configs.keys().find(unknown).map_or(Ok(()), |name| Err(format!("Unknown {what} config name: {name}")))
+    configs.keys().find(unknown).map_or(Ok(()), |name| Err(format!("Unknown {resource_kind} config name: {name}")))
 }
 
 /// Validates the values in definition order.
@@ -359,10 +358,10 @@ fn check_topic_configs(configs: &ConfigMap) -> Result<(), String> {
         let value = value.or_else(|| config_defs::topic_config(name)?.default);
         value.and_then(|value| value.trim().parse::<i64>().ok()).expect("the value was already validated")
     };
-    let (least, most) = (number("min.compaction.lag.ms"), number("max.compaction.lag.ms"));
-    if least > most {
+    let (min_lag, max_lag) = (number("min.compaction.lag.ms"), number("max.compaction.lag.ms"));
+    if min_lag > max_lag {
         return Err(format!(
-            "conflict topic config setting min.compaction.lag.ms ({least}) > max.compaction.lag.ms ({most})"
+            "conflict topic config setting min.compaction.lag.ms ({min_lag}) > max.compaction.lag.ms ({max_lag})"
         ));
     }
     if configs.get("remote.storage.enable").is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
@@ -377,9 +376,9 @@ fn check_topic_configs(configs: &ConfigMap) -> Result<(), String> {
 
 fn check_client_metrics_configs(configs: &ConfigMap) -> Result<(), ApiError> {
     let invalid = |message: String| ApiError::new(ErrorCode::INVALID_REQUEST, message);
-    let known = |name: &str| config_defs::find(config_defs::client_metrics_configs(), name, |key| key.name);
+    let find_key = |name: &str| config_defs::find(config_defs::client_metrics_configs(), name, |key| key.name);
     for (name, value) in configs {
-        let key = known(name).ok_or_else(|| invalid(format!("Unknown client metrics configuration: {name}")))?;
+        let key = find_key(name).ok_or_else(|| invalid(format!("Unknown client metrics configuration: {name}")))?;
         key.check(value).map_err(invalid_config)?;
         let interval = value.trim().parse::<i64>().unwrap_or_default();
         if key.name == "interval.ms" && !(100..=3_600_000).contains(&interval) {
@@ -409,8 +408,8 @@ pub fn check_dynamic_broker_configs<'a>(
         return Err(invalid(format!("Cannot update these configs dynamically: {names}")));
     }
     if let Some(names) = in_scope(Scope::PerBroker).filter(|_| !per_broker) {
-        let what = "Cannot update these configs at default cluster level, broker id must be specified";
-        return Err(invalid(format!("{what}: {names}")));
+        let message = "Cannot update these configs at default cluster level, broker id must be specified";
+        return Err(invalid(format!("{message}: {names}")));
     }
     configs.into_iter().try_for_each(|(name, value)| match config_defs::broker_config(name) {
         Some(key) => key.check(value).map_err(invalid),

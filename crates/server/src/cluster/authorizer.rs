@@ -12,7 +12,7 @@ use crate::wire::acl::{Acl, AclOperation, AclPermission, AclResource, CLUSTER_NA
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
 /// The wildcard principal, which matches every user.
-const EVERYBODY: &str = "User:*";
+const WILDCARD_PRINCIPAL: &str = "User:*";
 
 /// A resource that ACLs can protect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,30 +55,30 @@ impl<'a> Resource<'a> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Authorizer {
     super_users: Vec<String>,
-    allows_without_acl: bool,
+    allow_everyone_if_no_acl: bool,
 }
 
 impl Authorizer {
     /// Creates the authorizer from a node's static configs, or returns `None` if they don't enable one.
-    pub(super) fn new(file: &ConfigMap) -> Option<Self> {
-        let text = |name: &str| file.get(name).map_or("", |value| value.trim());
+    pub(super) fn new(static_configs: &ConfigMap) -> Option<Self> {
+        let text = |name: &str| static_configs.get(name).map_or("", |value| value.trim());
         (!text("authorizer.class.name").is_empty()).then(|| Self {
             super_users: text("super.users").split(';').map(|user| user.trim().to_owned()).collect(),
-            allows_without_acl: text("allow.everyone.if.no.acl.found").eq_ignore_ascii_case("true"),
+            allow_everyone_if_no_acl: text("allow.everyone.if.no.acl.found").eq_ignore_ascii_case("true"),
         })
     }
 
-    fn is_super(&self, caller: &Caller) -> bool {
+    fn is_super_user(&self, caller: &Caller) -> bool {
         self.super_users.iter().any(|user| *user == *caller.principal)
     }
 }
 
 /// Returns `true` if the ACL applies to this caller and operation.
-fn concerns(acl: &Acl, caller: &Caller, operation: AclOperation) -> bool {
-    let who = acl.principal == caller.principal || &*acl.principal == EVERYBODY;
-    let from = acl.host == caller.host || &*acl.host == WILDCARD;
+fn acl_applies(acl: &Acl, caller: &Caller, operation: AclOperation) -> bool {
+    let principal_matches = acl.principal == caller.principal || &*acl.principal == WILDCARD_PRINCIPAL;
+    let host_matches = acl.host == caller.host || &*acl.host == WILDCARD;
     // Allowing Read, Write, Delete, or Alter implies Describe. Denying them doesn't deny Describe.
-    let implied = acl.permission == AclPermission::Allow
+    let is_implied = acl.permission == AclPermission::Allow
         && match operation {
             AclOperation::Describe => {
                 use AclOperation::{Alter, Delete, Read, Write};
@@ -87,7 +87,7 @@ fn concerns(acl: &Acl, caller: &Caller, operation: AclOperation) -> bool {
             AclOperation::DescribeConfigs => acl.operation == AclOperation::AlterConfigs,
             _ => false,
         };
-    who && from && (acl.operation == operation || acl.operation == AclOperation::All || implied)
+    principal_matches && host_matches && (acl.operation == operation || acl.operation == AclOperation::All || is_implied)
 }
 
 impl Controller {
@@ -98,21 +98,21 @@ impl Controller {
     /// Returns `true` if the caller may perform the operation on the resource.
     pub fn allows(&self, caller: &Caller, operation: AclOperation, resource: Resource<'_>) -> bool {
         let Some(authorizer) = &self.authorizer else { return true };
-        if authorizer.is_super(caller) {
+        if authorizer.is_super_user(caller) {
             return true;
         }
         let (mut is_allowed, mut has_acl) = (false, false);
         let (kind, name) = (resource.kind(), resource.name());
         for acl in self.acls().iter().filter(|acl| acl.resource == kind && acl.covers(name)) {
             has_acl = true;
-            if concerns(acl, caller, operation) {
+            if acl_applies(acl, caller, operation) {
                 match acl.permission {
                     AclPermission::Deny => return false,
                     _ => is_allowed = true,
                 }
             }
         }
-        is_allowed || (!has_acl && authorizer.allows_without_acl)
+        is_allowed || (!has_acl && authorizer.allow_everyone_if_no_acl)
     }
 
     /// Like [`Self::allows`], but returns a `Result`.
@@ -140,12 +140,12 @@ impl Controller {
         if self.allows(caller, AclOperation::Write, Resource::Topic("hardcode")) {
             return true;
         }
-        let own = |acl: &&Acl| {
+        let applies = |acl: &&Acl| {
             let is_write = matches!(acl.operation, AclOperation::Write | AclOperation::All);
-            acl.resource == AclResource::Topic && is_write && concerns(acl, caller, AclOperation::Write)
+            acl.resource == AclResource::Topic && is_write && acl_applies(acl, caller, AclOperation::Write)
         };
         let (denied, allowed): (Vec<&Acl>, Vec<&Acl>) =
-            self.acls().iter().filter(own).partition(|acl| acl.permission == AclPermission::Deny);
+            self.acls().iter().filter(applies).partition(|acl| acl.permission == AclPermission::Deny);
         let is_denied = |acl: &Acl| {
             denied.iter().any(|deny| match deny.pattern {
                 PatternType::Prefixed => acl.name.starts_with(&*deny.name),
@@ -196,7 +196,7 @@ mod tests {
     }
 
     /// Adds a topic ACL. A name that ends in `..` is a prefix.
-    fn add(cluster: &mut Controller, name: &str, principal: &'static str, operation: AclOperation, allow: bool) {
+    fn add_acl(cluster: &mut Controller, name: &str, principal: &'static str, operation: AclOperation, allow: bool) {
         let (name, pattern) = match name.strip_suffix("..") {
             Some(prefix) => (prefix, PatternType::Prefixed),
             None => (name, PatternType::Literal),
@@ -220,7 +220,7 @@ mod tests {
         let (alice, bob) = (caller("User:alice"), caller("User:bob"));
         let topic = Resource::Topic("orders");
         assert!(cluster.allows(&bob, AclOperation::Read, topic));
-        add(&mut cluster, "orders", "User:alice", AclOperation::Read, true);
+        add_acl(&mut cluster, "orders", "User:alice", AclOperation::Read, true);
         assert!(cluster.allows(&alice, AclOperation::Read, topic));
         assert!(cluster.allows(&alice, AclOperation::Describe, topic), "who reads may look");
         assert!(!cluster.allows(&alice, AclOperation::Write, topic));
@@ -234,9 +234,9 @@ mod tests {
         let mut cluster = cluster(&[("super.users", "User:root;User:admin")]);
         let (alice, topic) = (caller("User:alice"), Resource::Topic("pay-1"));
         assert!(!cluster.allows(&alice, AclOperation::Read, topic), "no ACL, and not open to everyone");
-        add(&mut cluster, "*", "User:*", AclOperation::All, true);
+        add_acl(&mut cluster, "*", "User:*", AclOperation::All, true);
         assert!(cluster.allows(&alice, AclOperation::Read, topic));
-        add(&mut cluster, "pay..", "User:alice", AclOperation::Read, false);
+        add_acl(&mut cluster, "pay..", "User:alice", AclOperation::Read, false);
         assert!(!cluster.allows(&alice, AclOperation::Read, topic));
         assert!(cluster.allows(&alice, AclOperation::Describe, topic), "only reading is denied");
         assert!(cluster.allows(&caller("User:bob"), AclOperation::Read, topic));
@@ -248,11 +248,11 @@ mod tests {
         let mut cluster = cluster(&[]);
         let alice = caller("User:alice");
         assert!(!cluster.may_write_somewhere(&alice));
-        add(&mut cluster, "orders", "User:alice", AclOperation::Write, true);
+        add_acl(&mut cluster, "orders", "User:alice", AclOperation::Write, true);
         assert!(cluster.may_write_somewhere(&alice));
-        add(&mut cluster, "ord..", "User:alice", AclOperation::Write, false);
+        add_acl(&mut cluster, "ord..", "User:alice", AclOperation::Write, false);
         assert!(!cluster.may_write_somewhere(&alice), "the prefix denies the only one");
-        add(&mut cluster, "other", "User:*", AclOperation::All, true);
+        add_acl(&mut cluster, "other", "User:*", AclOperation::All, true);
         assert!(cluster.may_write_somewhere(&alice));
     }
 

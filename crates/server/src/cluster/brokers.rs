@@ -206,13 +206,13 @@ impl Controller {
         let id = request.broker_id.0;
         let existing = self.brokers.registration(id);
         self.check_registration(request)?;
-        let same_run = existing.is_some_and(|broker| broker.incarnation_id == request.incarnation_id);
-        if existing.is_some_and(|broker| !same_run && heartbeats.has_valid_session(id, broker.epoch, now)) {
-            return Err(duplicate());
+        let is_same_incarnation = existing.is_some_and(|broker| broker.incarnation_id == request.incarnation_id);
+        if existing.is_some_and(|broker| !is_same_incarnation && heartbeats.has_valid_session(id, broker.epoch, now)) {
+            return Err(duplicate_registration_error());
         }
         let mut record = register_record(request, self.features.metadata_version());
         let mut records = Vec::new();
-        match existing.filter(|_| same_run) {
+        match existing.filter(|_| is_same_incarnation) {
             // The same incarnation is registering again, so amend its existing registration.
             Some(existing) => {
                 record.fenced = existing.fenced;
@@ -220,8 +220,8 @@ impl Controller {
                 record.broker_epoch = existing.epoch;
             }
             None => {
-                let clean = existing.is_some_and(|broker| broker.epoch == request.previous_broker_epoch);
-                self.handle_broker_shutdown(id, clean, &mut records);
+                let is_clean_shutdown = existing.is_some_and(|broker| broker.epoch == request.previous_broker_epoch);
+                self.handle_broker_shutdown(id, is_clean_shutdown, &mut records);
                 record.broker_epoch = next_offset;
             }
         }
@@ -232,9 +232,9 @@ impl Controller {
     }
 
     fn check_registration(&self, request: &BrokerRegistrationRequest) -> Result<(), ApiError> {
-        let ours = &*self.settings.cluster_id;
-        if &*request.cluster_id != ours {
-            let message = format!("Expected cluster ID {ours}, but got cluster ID {}", request.cluster_id);
+        let cluster_id = &*self.settings.cluster_id;
+        if &*request.cluster_id != cluster_id {
+            let message = format!("Expected cluster ID {cluster_id}, but got cluster ID {}", request.cluster_id);
             return Err(ApiError::new(ErrorCode::INCONSISTENT_CLUSTER_ID, message));
         }
         if self.features.metadata_version().has_directories() {
@@ -290,7 +290,7 @@ impl Controller {
     }
 }
 
-fn duplicate() -> ApiError {
+fn duplicate_registration_error() -> ApiError {
     let message = "Another broker is registered with that broker id. If the broker was recently restarted this should \
                    self-resolve once the heartbeat manager expires the broker's session.";
     ApiError::new(ErrorCode::DUPLICATE_BROKER_REGISTRATION, message)

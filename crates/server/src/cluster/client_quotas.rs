@@ -2,7 +2,7 @@
 //!
 //! Also handles AlterClientQuotas and DescribeClientQuotas.
 
-use super::result::{ApiError, text, v0};
+use super::result::{ApiError, str_bytes, v0};
 use super::{Controller, Outcome};
 use crate::base::{OrdMap, SimDuration, SortedMap, SortedSet};
 use crate::machine::Fact;
@@ -23,7 +23,7 @@ use crate::wire::{ErrorCode, StrBytes, VersionedRecord};
 /// The configured quotas, keyed by entity.
 #[derive(Clone, Debug, Default)]
 pub struct ClientQuotas {
-    set: OrdMap<QuotaEntity, SortedMap<StrBytes, f64>>,
+    by_entity: OrdMap<QuotaEntity, SortedMap<StrBytes, f64>>,
 }
 
 /// The quota that applies to a client.
@@ -43,25 +43,25 @@ pub struct Quota {
 
 impl Quota {
     /// Returns the fact that reports that the client was throttled.
-    pub fn exceeded(&self, wait: SimDuration, again: bool) -> Fact {
+    pub fn exceeded(&self, wait: SimDuration, is_repeat: bool) -> Fact {
         let (client_id, set_for) = (self.client_id.as_str().into(), self.set_for.to_string().into());
-        Fact::Throttled { client_id, quota: format!("{}={}", self.key, self.limit).into(), set_for, wait, again }
+        Fact::Throttled { client_id, quota: format!("{}={}", self.key, self.limit).into(), set_for, wait, again: is_repeat }
     }
 }
 
 impl ClientQuotas {
     pub fn is_empty(&self) -> bool {
-        self.set.is_empty()
+        self.by_entity.is_empty()
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&QuotaEntity, &SortedMap<StrBytes, f64>)> {
-        self.set.iter()
+        self.by_entity.iter()
     }
 
     /// Resolves a client's quota. The user takes precedence over the client ID. For each, an exact name wins over the
     /// default, and the default wins over an entity that omits that type.
     pub fn of(&self, key: &'static str, caller: &Caller, client_id: &StrBytes) -> Option<Quota> {
-        let user = text(caller.name());
+        let user = str_bytes(caller.name());
         let choices = |kind: &'static str, name: &StrBytes| {
             let kind = StrBytes::from_static_str(kind);
             [Some((kind.clone(), Some(name.clone()))), Some((kind, None)), None]
@@ -74,47 +74,47 @@ impl ClientQuotas {
             .flat_map(|user| clients.iter().map(|client| QuotaEntity::new(user.iter().chain(client).cloned())));
         let (limit, set_for) =
             entities.find_map(|entity| Some((self.value(&entity, &StrBytes::from_static_str(key))?, entity)))?;
-        let own = |kind: &StrBytes| if **kind == *USER { user.clone() } else { client_id.clone() };
-        let shared_by = QuotaEntity::new(set_for.parts().iter().map(|(kind, _)| (kind.clone(), Some(own(kind)))));
+        let actual_name = |kind: &StrBytes| if **kind == *USER { user.clone() } else { client_id.clone() };
+        let shared_by = QuotaEntity::new(set_for.parts().iter().map(|(kind, _)| (kind.clone(), Some(actual_name(kind)))));
         Some(Quota { key, limit, set_for, shared_by, client_id: client_id.clone() })
     }
 
     fn value(&self, entity: &QuotaEntity, key: &StrBytes) -> Option<f64> {
-        self.set.get(entity)?.get(key).copied()
+        self.by_entity.get(entity)?.get(key).copied()
     }
 
     pub(super) fn replay(&mut self, record: &ClientQuotaRecord) {
         let entity = QuotaEntity::new(record.entity.iter().map(|e| (e.entity_type.clone(), e.entity_name.clone())));
-        let mut values = self.set.remove(&entity).unwrap_or_default();
+        let mut values = self.by_entity.remove(&entity).unwrap_or_default();
         match record.remove {
             true => values.remove(&record.key),
             false => values.insert(record.key.clone(), record.value),
         };
         if !values.is_empty() {
-            self.set.insert(entity, values);
+            self.by_entity.insert(entity, values);
         }
     }
 
     /// Returns the quota records for a snapshot.
     pub(super) fn to_records(&self) -> impl Iterator<Item = VersionedRecord> {
-        self.iter().flat_map(|(entity, values)| values.iter().map(|(key, value)| record(entity, key, Some(*value))))
+        self.iter().flat_map(|(entity, values)| values.iter().map(|(key, value)| quota_record(entity, key, Some(*value))))
     }
 
     /// Returns the records that apply `ops` to one entity's quotas.
     fn alter(&self, entity: &QuotaEntity, ops: &[OpData]) -> Result<Vec<VersionedRecord>, ApiError> {
-        let keys = keys_of(entity)?;
+        let keys = supported_keys(entity)?;
         let mut records = Vec::new();
         for op in ops {
-            let value = if op.remove { None } else { Some(checked(keys, &op.key, op.value)?) };
+            let value = if op.remove { None } else { Some(validate_value(keys, &op.key, op.value)?) };
             if value != self.value(entity, &op.key) {
-                records.push(record(entity, &op.key, value));
+                records.push(quota_record(entity, &op.key, value));
             }
         }
         Ok(records)
     }
 }
 
-fn record(entity: &QuotaEntity, key: &StrBytes, value: Option<f64>) -> VersionedRecord {
+fn quota_record(entity: &QuotaEntity, key: &StrBytes, value: Option<f64>) -> VersionedRecord {
     let parts = entity.parts().iter().cloned();
     let entity = parts.map(|(entity_type, entity_name)| EntityData { entity_type, entity_name }).collect();
     v0(ClientQuotaRecord { entity, key: key.clone(), value: value.unwrap_or_default(), remove: value.is_none() })
@@ -129,8 +129,8 @@ impl Controller {
             let entity = QuotaEntity::new(entity.iter().map(|e| (e.entity_type.clone(), e.entity_name.clone())));
             let keys: SortedSet<&StrBytes> = ops.iter().map(|op| &op.key).collect();
             let result = match keys.len() < ops.len() || results.contains_key(&entity) {
-                true => Err(duplicate(&entity)),
-                false => self.quotas.alter(&entity, ops).map(|of_entity| records.extend(of_entity)),
+                true => Err(duplicate_entity_error(&entity)),
+                false => self.quotas.alter(&entity, ops).map(|entity_records| records.extend(entity_records)),
             };
             results.insert(entity, result.err().unwrap_or(ErrorCode::NONE.into()));
         }
@@ -138,7 +138,7 @@ impl Controller {
             let part = |(kind, name)| altered::EntityData::default().with_entity_type(kind).with_entity_name(name);
             altered::EntryData::default()
                 .with_error_code(result.error.0)
-                .with_error_message(result.text())
+                .with_error_message(result.wire_message())
                 .with_entity(entity.parts().iter().cloned().map(part).collect())
         };
         let response = AlterClientQuotasResponse::default().with_entries(results.into_iter().map(entry).collect());
@@ -148,15 +148,15 @@ impl Controller {
     /// Handles DescribeClientQuotas.
     pub fn describe_client_quotas(&self, request: &DescribeClientQuotasRequest) -> DescribeClientQuotasResponse {
         let (filter, response) = (&request.components, DescribeClientQuotasResponse::default());
-        if let Err(refused) = check_filter(filter) {
-            return response.with_error_code(refused.error.0).with_error_message(refused.text()).with_entries(None);
+        if let Err(rejection) = check_filter(filter) {
+            return response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()).with_entries(None);
         }
         let matches = |entity: &QuotaEntity| {
-            let has = |wanted: &ComponentData| {
+            let has_component = |wanted: &ComponentData| {
                 let name = entity.get(&wanted.entity_type);
                 name.is_some_and(|name| wanted.match_type == MATCH_ANY || *name == wanted._match)
             };
-            filter.iter().all(has) && (!request.strict || entity.parts().len() == filter.len())
+            filter.iter().all(has_component) && (!request.strict || entity.parts().len() == filter.len())
         };
         let entry = |(entity, values): (&QuotaEntity, &SortedMap<StrBytes, f64>)| {
             let part = |(kind, name)| described::EntityData::default().with_entity_type(kind).with_entity_name(name);
@@ -173,7 +173,7 @@ fn invalid<T>(message: impl Into<String>) -> Result<T, ApiError> {
     Err(ApiError::new(ErrorCode::INVALID_REQUEST, message))
 }
 
-fn duplicate(entity: &QuotaEntity) -> ApiError {
+fn duplicate_entity_error(entity: &QuotaEntity) -> ApiError {
     let parts = entity.parts().iter().map(|(kind, name)| format!("{kind}={}", name.as_deref().unwrap_or("null")));
     let parts = parts.collect::<Vec<_>>().join(", ");
     let message = format!("Ignoring duplicate entity ClientQuotaEntity(entries={{{parts}}})");
@@ -181,7 +181,7 @@ fn duplicate(entity: &QuotaEntity) -> ApiError {
 }
 
 /// Validates an entity and returns the quota keys that it supports.
-fn keys_of(entity: &QuotaEntity) -> Result<&'static [&'static str], ApiError> {
+fn supported_keys(entity: &QuotaEntity) -> Result<&'static [&'static str], ApiError> {
     for (kind, name) in entity.parts() {
         if !matches!(&**kind, USER | CLIENT_ID | IP) {
             return invalid(format!("Unhandled client quota entity type: {kind}"));
@@ -200,15 +200,15 @@ fn keys_of(entity: &QuotaEntity) -> Result<&'static [&'static str], ApiError> {
     }
 }
 
-fn checked(keys: &[&str], key: &str, value: f64) -> Result<f64, ApiError> {
-    let (most, kind) = match key {
+fn validate_value(keys: &[&str], key: &str, value: f64) -> Result<f64, ApiError> {
+    let (max, kind) = match key {
         _ if !keys.contains(&key) => return invalid(format!("Invalid configuration key {key}")),
         _ if value <= 0.0 => return invalid(format!("Quota {key} must be greater than 0")),
         PRODUCER_BYTE_RATE | CONSUMER_BYTE_RATE => (i64::MAX as f64, "a LONG"),
         CONNECTION_CREATION_RATE => (f64::from(i32::MAX), "an INT"),
         _ => return Ok(value),
     };
-    if value > most {
+    if value > max {
         invalid(format!("Proposed value for {key} is too large for {kind}."))
     } else if value.fract() > 1e-6 {
         invalid(format!("{key} cannot be a fractional value."))
@@ -218,10 +218,10 @@ fn checked(keys: &[&str], key: &str, value: f64) -> Result<f64, ApiError> {
 }
 
 fn check_filter(filter: &[ComponentData]) -> Result<(), ApiError> {
-    for (at, component) in filter.iter().enumerate() {
+    for (index, component) in filter.iter().enumerate() {
         match &*component.entity_type {
             "" => return invalid("Invalid empty entity type."),
-            kind if filter[..at].iter().any(|before| *before.entity_type == *kind) => {
+            kind if filter[..index].iter().any(|earlier| *earlier.entity_type == *kind) => {
                 return invalid(format!("Entity type {kind} cannot appear more than once in the filter."));
             }
             USER | CLIENT_ID | IP => {}
@@ -229,14 +229,14 @@ fn check_filter(filter: &[ComponentData]) -> Result<(), ApiError> {
                 return Err(ApiError::new(ErrorCode::UNSUPPORTED_VERSION, format!("Unsupported entity type {kind}")));
             }
         }
-        let wrong = match (component.match_type, &component._match) {
+        let problem = match (component.match_type, &component._match) {
             (MATCH_EXACT, Some(_)) | (MATCH_DEFAULT | MATCH_ANY, None) => continue,
             (MATCH_EXACT, None) => "MATCH_TYPE_EXACT, but set match string to null",
             (MATCH_DEFAULT, _) => "MATCH_TYPE_DEFAULT, but also specified a match string",
             (MATCH_ANY, _) => "MATCH_TYPE_SPECIFIED, but also specified a match string",
             (other, _) => return invalid(format!("Unknown match type {other}")),
         };
-        return invalid(format!("Request specified {wrong}."));
+        return invalid(format!("Request specified {problem}."));
     }
     if filter.len() > 1 && filter.iter().any(|component| *component.entity_type == *IP) {
         return invalid(

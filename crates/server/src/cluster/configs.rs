@@ -59,76 +59,76 @@ pub type ConfigMap = SortedMap<Arc<str>, Arc<str>>;
 /// The dynamic configs of all resources.
 #[derive(Clone, Debug, Default)]
 pub struct ConfigControl {
-    set: OrdMap<(ResourceType, Arc<str>), Arc<ConfigMap>>,
+    by_resource: OrdMap<(ResourceType, Arc<str>), Arc<ConfigMap>>,
 }
 
 impl ConfigControl {
     /// Returns the configs that are set on a resource.
     pub fn of(&self, kind: ResourceType, name: &str) -> Option<&ConfigMap> {
-        self.set.get(&(kind, Arc::from(name))).map(|configs| &**configs)
+        self.by_resource.get(&(kind, Arc::from(name))).map(|configs| &**configs)
     }
 
     /// Iterates over the resources that have at least one config set.
     pub fn iter(&self) -> impl Iterator<Item = (&(ResourceType, Arc<str>), &ConfigMap)> {
-        self.set.iter().map(|(resource, configs)| (resource, &**configs))
+        self.by_resource.iter().map(|(resource, configs)| (resource, &**configs))
     }
 
     /// Replays a config record, and drops the resource if it has no configs left.
     pub fn replay(&mut self, record: &ConfigRecord) {
         let Some(kind) = ResourceType::from_value(record.resource_type) else { return };
         let resource = (kind, Arc::from(record.resource_name.as_str()));
-        let mut configs = self.set.get(&resource).map(|configs| ConfigMap::clone(configs)).unwrap_or_default();
+        let mut configs = self.by_resource.get(&resource).map(|configs| ConfigMap::clone(configs)).unwrap_or_default();
         match &record.value {
             Some(value) => drop(configs.insert(record.name.as_str().into(), value.as_str().into())),
             None => drop(configs.remove(&*record.name)),
         }
         if configs.is_empty() {
-            self.set.remove(&resource);
+            self.by_resource.remove(&resource);
         } else {
-            self.set.insert(resource, Arc::new(configs));
+            self.by_resource.insert(resource, Arc::new(configs));
         }
     }
 
     /// Removes all of a resource's configs.
     pub fn remove(&mut self, kind: ResourceType, name: &str) {
-        self.set.remove(&(kind, Arc::from(name)));
+        self.by_resource.remove(&(kind, Arc::from(name)));
     }
 }
 
 impl Controller {
-    /// Returns this node's effective configs for a topic with the overrides in `set`, sorted by name.
-    pub fn effective_topic_configs(&self, set: &ConfigMap) -> Vec<EffectiveConfig> {
-        let shown = config_defs::topic_configs().iter().filter(|key| key.is_listed(set));
-        shown.map(|key| self.effective_topic_config(key, set)).collect()
+    /// Returns this node's effective configs for a topic with the overrides in `overrides`, sorted by name.
+    pub fn effective_topic_configs(&self, overrides: &ConfigMap) -> Vec<EffectiveConfig> {
+        let listed = config_defs::topic_configs().iter().filter(|key| key.is_listed(overrides));
+        listed.map(|key| self.effective_topic_config(key, overrides)).collect()
     }
 
-    /// Returns this node's effective value for one topic config. The topic's override in `set` wins, then the
+    /// Returns this node's effective value for one topic config. The topic's override in `overrides` wins, then the
     /// broker-level synonyms from most to least specific, then Kafka's default.
-    pub fn effective_topic_config(&self, key: &ConfigKey, set: &ConfigMap) -> EffectiveConfig {
-        let found = |value: Option<Arc<str>>, source| EffectiveConfig { name: key.name, value, source };
-        if let Some(value) = set.get(key.name) {
-            return found(Some(value.clone()), ConfigSource::Topic);
+    pub fn effective_topic_config(&self, key: &ConfigKey, overrides: &ConfigMap) -> EffectiveConfig {
+        let effective = |value: Option<Arc<str>>, source| EffectiveConfig { name: key.name, value, source };
+        if let Some(value) = overrides.get(key.name) {
+            return effective(Some(value.clone()), ConfigSource::Topic);
         }
         let node = self.settings.node_id.to_string();
-        let brokers = [
+        let broker_layers = [
             (self.configs.of(ResourceType::Broker, &node), ConfigSource::DynamicBroker),
             (self.configs.of(ResourceType::Broker, ""), ConfigSource::DynamicDefaultBroker),
             (Some(&self.settings.static_configs), ConfigSource::StaticBroker),
         ];
-        for (configs, source) in brokers {
+        for (configs, source) in broker_layers {
             for (synonym, unit_ms) in key.synonyms {
                 if let Some(value) = configs.and_then(|configs| configs.get(*synonym)) {
-                    return found(Some(in_milliseconds(value, *unit_ms)), source);
+                    return effective(Some(to_milliseconds(value, *unit_ms)), source);
                 }
             }
         }
-        found(key.default.map(Arc::from), ConfigSource::Default)
+        effective(key.default.map(Arc::from), ConfigSource::Default)
     }
 
     fn topic_value(&self, topic: &str, name: &str) -> Option<Arc<str>> {
-        let nothing = ConfigMap::new();
-        let set = self.configs.of(ResourceType::Topic, topic).unwrap_or(&nothing);
-        self.effective_topic_config(config_defs::topic_config(name).expect("the name is a known topic config"), set)
+        let empty = ConfigMap::new();
+        let overrides = self.configs.of(ResourceType::Topic, topic).unwrap_or(&empty);
+        self.effective_topic_config(config_defs::topic_config(name).expect("the name is a known topic config"), overrides)
             .value
     }
 
@@ -145,7 +145,7 @@ impl Controller {
     }
 
     /// Returns `true` if the config is a list, and so supports APPEND and SUBTRACT.
-    pub(super) fn is_list(kind: ResourceType, name: &str) -> bool {
+    pub(super) fn is_list_config(kind: ResourceType, name: &str) -> bool {
         config_type(kind, name) == Some(ConfigType::List)
     }
 
@@ -177,7 +177,7 @@ pub(super) fn default_value(kind: ResourceType, name: &str) -> Option<&'static s
     definition(kind, name).and_then(|(_, default)| default)
 }
 
-fn in_milliseconds(value: &Arc<str>, unit_ms: i64) -> Arc<str> {
+fn to_milliseconds(value: &Arc<str>, unit_ms: i64) -> Arc<str> {
     match value.trim().parse::<i64>() {
         Ok(number) if unit_ms != 1 && number >= 0 => number.saturating_mul(unit_ms).to_string().into(),
         _ => value.clone(),

@@ -5,7 +5,7 @@
 //! independent, so rejecting one doesn't affect the others.
 
 use super::names::{check_new_topic_name, duplicates};
-use super::result::{ApiError, text, v0};
+use super::result::{ApiError, str_bytes, v0};
 use super::{Controller, ControllerRandom, MutationQuota, Outcome, PartitionRegistration, place_replicas};
 use crate::base::{Sort, SortedMap};
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
@@ -31,42 +31,42 @@ impl Controller {
     ) -> Outcome<CreateTopicsResponse> {
         let mut records = Vec::new();
         let mut results = Vec::new();
-        let twice = duplicates(request.topics.iter().map(|topic| &**topic.name).collect());
-        let is_twice = |topic: &CreatableTopic| twice.contains::<str>(&topic.name);
+        let duplicate_names = duplicates(request.topics.iter().map(|topic| &**topic.name).collect());
+        let is_duplicate = |topic: &CreatableTopic| duplicate_names.contains::<str>(&topic.name);
         let is_internal = |topic: &CreatableTopic| &**topic.name == CLUSTER_METADATA_TOPIC;
-        let accepted = || request.topics.iter().filter(|topic| !is_twice(topic) && !is_internal(topic));
-        let excessive = accepted().map(|topic| self.asked_partitions(topic)).sum::<i64>() > MAX_PARTITIONS_PER_BATCH;
+        let accepted = || request.topics.iter().filter(|topic| !is_duplicate(topic) && !is_internal(topic));
+        let has_too_many_partitions = accepted().map(|topic| self.requested_partition_count(topic)).sum::<i64>() > MAX_PARTITIONS_PER_BATCH;
         for topic in accepted() {
             let created = if let Err(expired) = self.check_deadline(request.timeout_ms) {
                 Err(expired)
-            } else if excessive {
+            } else if has_too_many_partitions {
                 let message = "Excessively large number of partitions per request.";
                 Err(ApiError::new(ErrorCode::POLICY_VIOLATION, message))
             } else {
                 self.create_topic(topic, quota, random)
             };
             results.push(match created {
-                Ok((mut of_topic, result)) => {
-                    records.append(&mut of_topic);
+                Ok((mut topic_records, result)) => {
+                    records.append(&mut topic_records);
                     result
                 }
-                Err(refusal) => refused(topic, refusal),
+                Err(rejection) => error_result(topic, rejection),
             });
         }
         // Each duplicate name gets a single result.
-        let mut unanswered = twice.clone();
-        for topic in request.topics.iter().filter(|topic| unanswered.remove::<str>(&topic.name)) {
-            results.push(refused(topic, ApiError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name.")));
+        let mut unreported = duplicate_names.clone();
+        for topic in request.topics.iter().filter(|topic| unreported.remove::<str>(&topic.name)) {
+            results.push(error_result(topic, ApiError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name.")));
         }
-        for topic in request.topics.iter().filter(|topic| is_internal(topic) && !is_twice(topic)) {
+        for topic in request.topics.iter().filter(|topic| is_internal(topic) && !is_duplicate(topic)) {
             let message = format!("Creation of internal topic {CLUSTER_METADATA_TOPIC} is prohibited.");
-            results.push(refused(topic, ApiError::new(ErrorCode::INVALID_REQUEST, message)));
+            results.push(error_result(topic, ApiError::new(ErrorCode::INVALID_REQUEST, message)));
         }
         let response = CreateTopicsResponse::default().with_topics(results);
         if request.validate_only { Outcome::unchanged(response) } else { Outcome { records, response } }
     }
 
-    fn asked_partitions(&self, topic: &CreatableTopic) -> i64 {
+    fn requested_partition_count(&self, topic: &CreatableTopic) -> i64 {
         match topic.assignments.len() {
             0 if topic.num_partitions == -1 => i64::from(self.settings.num_partitions),
             0 => i64::from(topic.num_partitions),
@@ -86,7 +86,7 @@ impl Controller {
         let config_records = self.new_topic_config_records(&topic.name, &configs)?;
         let partitions =
             if topic.assignments.is_empty() { self.place_topic(topic, random)? } else { self.assign_topic(topic)? };
-        quota.take(partitions.len())?;
+        quota.charge(partitions.len())?;
         let id = random.topic_id();
         let mut records = vec![v0(TopicRecord { name: topic.name.0.clone(), topic_id: id })];
         records.extend(config_records);
@@ -106,12 +106,12 @@ impl Controller {
 
     /// Returns all of the new topic's effective configs.
     fn configs_of_new_topic(&self, configs: &SortedMap<&str, Option<&str>>) -> Vec<CreatableTopicConfigs> {
-        let set = configs.iter().filter_map(|(name, value)| Some((Arc::from(*name), Arc::from((*value)?)))).collect();
-        let effective = self.effective_topic_configs(&set).into_iter();
+        let overrides = configs.iter().filter_map(|(name, value)| Some((Arc::from(*name), Arc::from((*value)?)))).collect();
+        let effective = self.effective_topic_configs(&overrides).into_iter();
         let entry = |config: super::EffectiveConfig| {
             CreatableTopicConfigs::default()
-                .with_name(text(config.name))
-                .with_value(config.value.as_deref().map(text))
+                .with_name(str_bytes(config.name))
+                .with_value(config.value.as_deref().map(str_bytes))
                 .with_config_source(config.source as i8)
         };
         effective.map(entry).collect()
@@ -131,38 +131,38 @@ impl Controller {
             let message = "Number of partitions was set to an invalid non-positive value.";
             return Err(ApiError::new(ErrorCode::INVALID_PARTITIONS, message));
         }
-        let or_default = |asked: i32, default: i32| if asked == -1 { default } else { asked };
+        let or_default = |requested: i32, default: i32| if requested == -1 { default } else { requested };
         let partitions = or_default(topic.num_partitions, self.settings.num_partitions) as usize;
-        let factor =
+        let replication_factor =
             or_default(i32::from(topic.replication_factor), i32::from(self.settings.default_replication_factor)) as i16;
-        let placed = place_replicas(self.brokers.usable(), partitions, factor, random);
-        let placed = placed.map_err(|why| cannot_replicate(factor, &why))?;
-        placed.into_iter().map(|replicas| self.new_partition(replicas).ok_or_else(|| nobody_active(factor))).collect()
+        let placed = place_replicas(self.brokers.usable(), partitions, replication_factor, random);
+        let placed = placed.map_err(|reason| cannot_replicate_error(replication_factor, &reason))?;
+        placed.into_iter().map(|replicas| self.new_partition(replicas).ok_or_else(|| no_active_brokers_error(replication_factor))).collect()
     }
 
     /// Builds the partitions of a topic that has a manual replica assignment.
     fn assign_topic(&self, topic: &CreatableTopic) -> Result<Vec<PartitionRegistration>, ApiError> {
-        let contradiction = |what: &str| {
-            let message = format!("A manual partition assignment was specified, but {what} was not set to -1.");
+        let conflict = |field: &str| {
+            let message = format!("A manual partition assignment was specified, but {field} was not set to -1.");
             Err(ApiError::new(ErrorCode::INVALID_REQUEST, message))
         };
         if topic.replication_factor != -1 {
-            return contradiction("replication factor");
+            return conflict("replication factor");
         }
         if topic.num_partitions != -1 {
-            return contradiction("numPartitions");
+            return conflict("numPartitions");
         }
         let mut partitions = SortedMap::new();
-        let mut factor = None;
+        let mut replication_factor = None;
         for CreatableReplicaAssignment { partition_index, broker_ids, .. } in &topic.assignments {
             let replicas: Vec<i32> = broker_ids.iter().map(|id| id.0).collect();
             if partitions.contains_key(partition_index) {
                 let message = format!("Found multiple manual partition assignments for partition {partition_index}");
                 return Err(invalid_assignment(message));
             }
-            self.check_assignment(&replicas, factor)?;
-            factor = Some(replicas.len());
-            let partition = self.new_partition(replicas).ok_or_else(|| all_fenced(*partition_index))?;
+            self.check_assignment(&replicas, replication_factor)?;
+            replication_factor = Some(replicas.len());
+            let partition = self.new_partition(replicas).ok_or_else(|| all_fenced_error(*partition_index))?;
             partitions.insert(*partition_index, partition);
         }
         if !partitions.keys().copied().eq(0..partitions.len() as i32) {
@@ -179,25 +179,25 @@ impl Controller {
     }
 
     /// Validates a manual replica assignment.
-    pub(super) fn check_assignment(&self, replicas: &[i32], factor: Option<usize>) -> Result<(), ApiError> {
-        let refuse = |what: String| Err(invalid_assignment(format!("The manual partition assignment includes {what}")));
+    pub(super) fn check_assignment(&self, replicas: &[i32], replication_factor: Option<usize>) -> Result<(), ApiError> {
+        let reject = |problem: String| Err(invalid_assignment(format!("The manual partition assignment includes {problem}")));
         if replicas.is_empty() {
-            return refuse("an empty replica list.".into());
+            return reject("an empty replica list.".into());
         }
         let mut sorted = replicas.to_vec();
         sorted.order();
-        for (at, id) in sorted.iter().enumerate() {
+        for (index, id) in sorted.iter().enumerate() {
             if self.brokers.registration(*id).is_none() {
-                return refuse(format!("broker {id}, but no such broker is registered."));
+                return reject(format!("broker {id}, but no such broker is registered."));
             }
-            if at > 0 && sorted[at - 1] == *id {
-                return refuse(format!("the broker {id} more than once."));
+            if index > 0 && sorted[index - 1] == *id {
+                return reject(format!("the broker {id} more than once."));
             }
         }
-        match factor {
-            Some(factor) if factor != replicas.len() => refuse(format!(
+        match replication_factor {
+            Some(replication_factor) if replication_factor != replicas.len() => reject(format!(
                 "a partition with {} replica(s), but this is not consistent with previous partitions, which have \
-                 {factor} replica(s).",
+                 {replication_factor} replica(s).",
                 replicas.len()
             )),
             _ => Ok(()),
@@ -205,11 +205,11 @@ impl Controller {
     }
 }
 
-fn refused(topic: &CreatableTopic, refusal: ApiError) -> CreatableTopicResult {
+fn error_result(topic: &CreatableTopic, rejection: ApiError) -> CreatableTopicResult {
     CreatableTopicResult::default()
         .with_name(topic.name.clone())
-        .with_error_code(refusal.error.0)
-        .with_error_message(refusal.text())
+        .with_error_code(rejection.error.0)
+        .with_error_message(rejection.wire_message())
         .with_configs(Some(Vec::new()))
 }
 
@@ -217,19 +217,19 @@ pub(super) fn invalid_assignment(message: String) -> ApiError {
     ApiError::new(ErrorCode::INVALID_REPLICA_ASSIGNMENT, message)
 }
 
-pub(super) fn all_fenced(partition: i32) -> ApiError {
+pub(super) fn all_fenced_error(partition: i32) -> ApiError {
     invalid_assignment(format!(
         "All brokers specified in the manual partition assignment for partition {partition} are fenced or in \
          controlled shutdown."
     ))
 }
 
-pub(super) fn nobody_active(factor: i16) -> ApiError {
-    cannot_replicate(factor, "All brokers are currently fenced or in controlled shutdown.")
+pub(super) fn no_active_brokers_error(replication_factor: i16) -> ApiError {
+    cannot_replicate_error(replication_factor, "All brokers are currently fenced or in controlled shutdown.")
 }
 
-fn cannot_replicate(factor: i16, why: &str) -> ApiError {
-    let message = format!("Unable to replicate the partition {factor} time(s): {why}");
+fn cannot_replicate_error(replication_factor: i16, reason: &str) -> ApiError {
+    let message = format!("Unable to replicate the partition {replication_factor} time(s): {reason}");
     ApiError::new(ErrorCode::INVALID_REPLICATION_FACTOR, message)
 }
 

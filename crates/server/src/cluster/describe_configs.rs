@@ -3,10 +3,10 @@
 //! Reports a resource's effective configs on this node, with each value's source and the values that it overrides (its
 //! synonyms, KIP-226).
 
-use super::config_defs::{self, ConfigType, Scope, is_built_for_brokers, is_built_for_topics, list_parts, why_unbuilt};
+use super::config_defs::{self, ConfigType, Scope, is_simulated_broker_config, is_simulated_topic_config, list_parts, unsimulated_reason};
 use super::configs::ConfigSource;
 use super::names::check_topic_name;
-use super::result::{ApiError, text};
+use super::result::{ApiError, str_bytes};
 use super::{ConfigMap, Controller, ResourceType};
 use crate::base::SortedSet;
 use crate::wire::ErrorCode;
@@ -26,7 +26,7 @@ const BROKER_SYNONYMS: [&[&str]; 3] = [
 
 /// Broker configs that are only listed when they're set (`ConfigDef.defineInternal`), starting with those that are
 /// newer than Kafka 4.1.
-const INTERNAL: [&str; 29] = [
+const INTERNAL_CONFIGS: [&str; 29] = [
     "errors.deadletterqueue.auto.create.topics.enable",
     "errors.deadletterqueue.topic.name.prefix",
     "group.share.assignment.interval.ms",
@@ -58,7 +58,7 @@ const INTERNAL: [&str; 29] = [
     "unstable.feature.versions.enable",
 ];
 
-/// The documentation for a config that has no effect, unless `why_unbuilt` has a more specific reason. Kafka's
+/// The documentation for a config that has no effect, unless `unsimulated_reason` has a more specific reason. Kafka's
 /// documentation strings aren't included.
 const NOT_SIMULATED: &str = "This config isn't simulated. Its value is stored but has no effect.";
 
@@ -76,8 +76,7 @@ struct DescribedConfig {
     value: Option<Arc<str>>,
     synonyms: Vec<Synonym>,
     read_only: bool,
-    /// Whether the config has an effect in the simulator.
-    is_built: bool,
+    is_simulated: bool,
 }
 
 impl Controller {
@@ -86,21 +85,21 @@ impl Controller {
         let results = request.resources.iter().map(|resource| {
             // Kafka sends an empty message here instead of null.
             let result = DescribeConfigsResult::default()
-                .with_error_message(Some(text("")))
+                .with_error_message(Some(str_bytes("")))
                 .with_resource_type(resource.resource_type)
                 .with_resource_name(resource.resource_name.clone());
             match self.describe_resource(resource) {
                 Ok(configs) => {
-                    let asked = |described: &DescribedConfig| match &resource.configuration_keys {
+                    let is_requested = |described: &DescribedConfig| match &resource.configuration_keys {
                         Some(keys) if !keys.is_empty() => keys.iter().any(|key| **key == *described.name),
                         _ => true,
                     };
-                    let shown = configs.into_iter().filter(asked).map(|config| config.entry(request));
-                    result.with_configs(shown.collect())
+                    let entries = configs.into_iter().filter(is_requested).map(|config| config.into_result(request));
+                    result.with_configs(entries.collect())
                 }
-                Err(refused) => {
-                    let message = refused.text().unwrap_or_default();
-                    result.with_error_code(refused.error.0).with_error_message(Some(message))
+                Err(rejection) => {
+                    let message = rejection.wire_message().unwrap_or_default();
+                    result.with_error_code(rejection.error.0).with_error_message(Some(message))
                 }
             }
         });
@@ -110,13 +109,13 @@ impl Controller {
     fn describe_resource(&self, resource: &DescribeConfigsResource) -> Result<Vec<DescribedConfig>, ApiError> {
         let invalid = |message: String| ApiError::new(ErrorCode::INVALID_REQUEST, message);
         let name = &*resource.resource_name;
-        let nothing = ConfigMap::new();
-        let set = |kind| self.configs.of(kind, name).unwrap_or(&nothing);
+        let empty = ConfigMap::new();
+        let overrides = |kind| self.configs.of(kind, name).unwrap_or(&empty);
         match ResourceType::from_value(resource.resource_type) {
             Some(ResourceType::Topic) => {
                 check_topic_name(name)?;
                 self.topics.by_name(name).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?;
-                Ok(self.describe_topic(set(ResourceType::Topic)))
+                Ok(self.describe_topic(overrides(ResourceType::Topic)))
             }
             Some(ResourceType::Broker) if name.is_empty() => Ok(self.describe_broker_defaults()),
             Some(ResourceType::Broker) => {
@@ -128,66 +127,66 @@ impl Controller {
             Some(ResourceType::ClientMetrics) if name.is_empty() => {
                 Err(invalid("Client metrics subscription name must not be empty".into()))
             }
-            Some(ResourceType::ClientMetrics) => Ok(describe_client_metrics(set(ResourceType::ClientMetrics))),
+            Some(ResourceType::ClientMetrics) => Ok(describe_client_metrics(overrides(ResourceType::ClientMetrics))),
             Some(ResourceType::Group) if name.is_empty() => Err(invalid("Group name must not be empty".into())),
-            Some(ResourceType::Group) => Ok(self.describe_group(set(ResourceType::Group))),
+            Some(ResourceType::Group) => Ok(self.describe_group(overrides(ResourceType::Group))),
             None => Err(invalid(format!("Unexpected resource type UNKNOWN for resource {name}"))),
         }
     }
 
-    fn check_own_id(&self, name: &str, or: &str) -> Result<(), ApiError> {
+    fn check_own_id(&self, name: &str, alternative: &str) -> Result<(), ApiError> {
         let invalid = |message: String| ApiError::new(ErrorCode::INVALID_REQUEST, message);
-        let own = self.settings.node_id;
+        let node_id = self.settings.node_id;
         match name.parse::<i32>() {
-            Ok(id) if id == own => Ok(()),
-            Ok(_) => Err(invalid(format!("Unexpected broker id, expected {own}{or}, but received {name}"))),
+            Ok(id) if id == node_id => Ok(()),
+            Ok(_) => Err(invalid(format!("Unexpected broker id, expected {node_id}{alternative}, but received {name}"))),
             Err(_) => Err(invalid(format!("Broker id must be an integer, but it is: {name}"))),
         }
     }
 
-    fn describe_topic(&self, set: &ConfigMap) -> Vec<DescribedConfig> {
+    fn describe_topic(&self, overrides: &ConfigMap) -> Vec<DescribedConfig> {
         let describe = |key: &config_defs::ConfigKey, value: Option<Arc<str>>| {
-            let value = value.map(|value| printed(key.kind, &value));
-            let own = set.get(key.name).map(|_| (ConfigSource::Topic, value.clone()));
-            let mut synonyms: Vec<Synonym> = own.into_iter().map(|own| Synonym::own(key.name, own)).collect();
+            let value = value.map(|value| format_value(key.kind, &value));
+            let topic_override = overrides.get(key.name).map(|_| (ConfigSource::Topic, value.clone()));
+            let mut synonyms: Vec<Synonym> = topic_override.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
             if let Some((broker_config, _)) = key.synonyms.first() {
                 synonyms.extend(self.broker_config_synonyms(broker_config));
             }
-            let is_built = is_built_for_topics(key.name);
-            DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only: false, is_built }
+            let is_simulated = is_simulated_topic_config(key.name);
+            DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only: false, is_simulated }
         };
-        let shown = config_defs::topic_configs().iter().filter(|key| key.is_listed(set));
-        shown.map(|key| describe(key, self.effective_topic_config(key, set).value)).collect()
+        let listed = config_defs::topic_configs().iter().filter(|key| key.is_listed(overrides));
+        listed.map(|key| describe(key, self.effective_topic_config(key, overrides).value)).collect()
     }
 
-    fn describe_group(&self, set: &ConfigMap) -> Vec<DescribedConfig> {
+    fn describe_group(&self, overrides: &ConfigMap) -> Vec<DescribedConfig> {
         let describe = |key: &config_defs::ConfigKey| {
-            let behind = config_defs::broker_config(&format!("group.{}", key.name));
-            let default = behind.and_then(|behind| self.effective_broker_config(behind.name));
-            let value = set.get(key.name).cloned().or(default).or_else(|| key.default.map(Arc::from));
-            let value = value.map(|value| printed(key.kind, &value));
-            let source = if set.contains_key(key.name) { ConfigSource::Group } else { ConfigSource::Default };
-            let mut synonyms = vec![Synonym::own(key.name, (source, value.clone()))];
+            let broker_key = config_defs::broker_config(&format!("group.{}", key.name));
+            let default = broker_key.and_then(|broker_key| self.effective_broker_config(broker_key.name));
+            let value = overrides.get(key.name).cloned().or(default).or_else(|| key.default.map(Arc::from));
+            let value = value.map(|value| format_value(key.kind, &value));
+            let source = if overrides.contains_key(key.name) { ConfigSource::Group } else { ConfigSource::Default };
+            let mut synonyms = vec![Synonym::new(key.name, (source, value.clone()))];
             // The configs of share groups follow Kafka 4.4, which also lists where their defaults come from.
             if key.name.starts_with("share.") || key.name.starts_with("errors.") {
-                synonyms.truncate(usize::from(set.contains_key(key.name)));
-                match behind {
-                    Some(behind) => synonyms.extend(self.broker_config_synonyms(behind.name)),
-                    None => synonyms.push(Synonym::own(key.name, (ConfigSource::Default, key.default.map(Arc::from)))),
+                synonyms.truncate(usize::from(overrides.contains_key(key.name)));
+                match broker_key {
+                    Some(broker_key) => synonyms.extend(self.broker_config_synonyms(broker_key.name)),
+                    None => synonyms.push(Synonym::new(key.name, (ConfigSource::Default, key.default.map(Arc::from)))),
                 }
             }
-            let (read_only, is_built) = (false, config_defs::is_built_for(ResourceType::Group, key.name));
-            DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_built }
+            let (read_only, is_simulated) = (false, config_defs::is_simulated_config(ResourceType::Group, key.name));
+            DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_simulated }
         };
         config_defs::group_configs().iter().map(describe).collect()
     }
 
     /// Describes all of this broker's configs, including any static or dynamic ones that Kafka doesn't define.
     fn describe_broker(&self) -> Vec<DescribedConfig> {
-        let shown = config_defs::broker_configs().iter().filter(|key| !INTERNAL.contains(&key.name));
-        let known = shown.map(|key| Arc::from(key.name));
-        let set = self.broker_layers().into_iter().flat_map(|(configs, _)| configs).flat_map(|configs| configs.keys());
-        let names: SortedSet<Arc<str>> = known.chain(set.cloned()).collect();
+        let listed = config_defs::broker_configs().iter().filter(|key| !INTERNAL_CONFIGS.contains(&key.name));
+        let known = listed.map(|key| Arc::from(key.name));
+        let configured = self.broker_layers().into_iter().flat_map(|(configs, _)| configs).flat_map(|configs| configs.keys());
+        let names: SortedSet<Arc<str>> = known.chain(configured.cloned()).collect();
         let describe = |name: Arc<str>| {
             let key = config_defs::broker_config(&name);
             let value = self.effective_broker_config(&name);
@@ -199,20 +198,20 @@ impl Controller {
 
     /// Describes the cluster-wide dynamic broker configs.
     fn describe_broker_defaults(&self) -> Vec<DescribedConfig> {
-        let set = self.configs.of(ResourceType::Broker, "").into_iter().flatten();
+        let defaults = self.configs.of(ResourceType::Broker, "").into_iter().flatten();
         let describe = |(name, value): (&Arc<str>, &Arc<str>)| {
             let mut synonyms = self.broker_config_synonyms(name);
             synonyms.retain(|synonym| synonym.source == ConfigSource::DynamicDefaultBroker);
             described_broker_config(name.clone(), config_defs::broker_config(name), Some(value.clone()), synonyms)
         };
-        set.map(describe).collect()
+        defaults.map(describe).collect()
     }
 
     /// Returns the sources of broker configs, highest precedence first. Kafka's defaults apply after all of them.
     fn broker_layers(&self) -> [(Option<&ConfigMap>, ConfigSource); 3] {
-        let own = self.configs.of(ResourceType::Broker, &self.settings.node_id.to_string());
+        let per_broker = self.configs.of(ResourceType::Broker, &self.settings.node_id.to_string());
         [
-            (own, ConfigSource::DynamicBroker),
+            (per_broker, ConfigSource::DynamicBroker),
             (self.configs.of(ResourceType::Broker, ""), ConfigSource::DynamicDefaultBroker),
             (Some(&self.settings.static_configs), ConfigSource::StaticBroker),
         ]
@@ -225,7 +224,7 @@ impl Controller {
             if let Some(value) = configs.get(name) {
                 return Some(value.clone());
             }
-            if same_in_other_units(name).iter().any(|other| configs.contains_key(*other)) {
+            if synonym_group(name).iter().any(|other| configs.contains_key(*other)) {
                 break;
             }
         }
@@ -235,18 +234,18 @@ impl Controller {
     /// Returns the values of a broker config and its synonyms in precedence order, starting at the config's own first
     /// value.
     fn broker_config_synonyms(&self, name: &str) -> Vec<Synonym> {
-        let names = same_in_other_units(name);
+        let names = synonym_group(name);
         let names: Vec<&str> = if names.is_empty() { vec![name] } else { names.to_vec() };
         let mut synonyms = Vec::new();
         for (configs, source) in self.broker_layers() {
             for name in &names {
                 let value = configs.and_then(|configs| configs.get(*name));
-                synonyms.extend(value.map(|value| Synonym::own(name, (source, Some(value.clone())))));
+                synonyms.extend(value.map(|value| Synonym::new(name, (source, Some(value.clone())))));
             }
         }
         for name in &names {
             let default = config_defs::broker_config(name).and_then(|key| key.default);
-            synonyms.extend(default.map(|value| Synonym::own(name, (ConfigSource::Default, Some(value.into())))));
+            synonyms.extend(default.map(|value| Synonym::new(name, (ConfigSource::Default, Some(value.into())))));
         }
         let first = synonyms.iter().position(|synonym| &*synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(first)
@@ -259,26 +258,26 @@ fn described_broker_config(
     value: Option<Arc<str>>,
     synonyms: Vec<Synonym>,
 ) -> DescribedConfig {
-    let value = value.map(|value| key.map_or(value.clone(), |key| printed(key.kind, &value)));
+    let value = value.map(|value| key.map_or(value.clone(), |key| format_value(key.kind, &value)));
     let read_only = key.is_none_or(|key| key.scope == Scope::ReadOnly);
-    let is_built = is_built_for_brokers(&name);
-    DescribedConfig { name, kind: key.map(|key| key.kind), value, synonyms, read_only, is_built }
+    let is_simulated = is_simulated_broker_config(&name);
+    DescribedConfig { name, kind: key.map(|key| key.kind), value, synonyms, read_only, is_simulated }
 }
 
-fn describe_client_metrics(set: &ConfigMap) -> Vec<DescribedConfig> {
+fn describe_client_metrics(overrides: &ConfigMap) -> Vec<DescribedConfig> {
     let describe = |key: &config_defs::ConfigKey| {
-        let value = set.get(key.name).cloned().or_else(|| key.default.map(Arc::from));
-        let value = value.map(|value| printed(key.kind, &value));
-        let own = set.get(key.name).map(|_| (ConfigSource::ClientMetrics, value.clone()));
-        let synonyms = own.into_iter().map(|own| Synonym::own(key.name, own)).collect();
+        let value = overrides.get(key.name).cloned().or_else(|| key.default.map(Arc::from));
+        let value = value.map(|value| format_value(key.kind, &value));
+        let configured = overrides.get(key.name).map(|_| (ConfigSource::ClientMetrics, value.clone()));
+        let synonyms = configured.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
         let read_only = false;
-        DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_built: false }
+        DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_simulated: false }
     };
     config_defs::client_metrics_configs().iter().map(describe).collect()
 }
 
 /// Returns the config's synonym group, including the config itself, or an empty slice if it has no synonyms.
-fn same_in_other_units(name: &str) -> &'static [&'static str] {
+fn synonym_group(name: &str) -> &'static [&'static str] {
     if name == "log.flush.interval.ms" {
         return &["log.flush.interval.ms", "log.flush.scheduler.interval.ms"];
     }
@@ -286,39 +285,39 @@ fn same_in_other_units(name: &str) -> &'static [&'static str] {
 }
 
 impl Synonym {
-    fn own(name: &str, (source, value): (ConfigSource, Option<Arc<str>>)) -> Self {
+    fn new(name: &str, (source, value): (ConfigSource, Option<Arc<str>>)) -> Self {
         Self { name: name.into(), value, source }
     }
 }
 
 impl DescribedConfig {
-    fn entry(self, request: &DescribeConfigsRequest) -> DescribeConfigsResourceResult {
+    fn into_result(self, request: &DescribeConfigsRequest) -> DescribeConfigsResourceResult {
         // Treat unknown configs as sensitive, because one could be a plugin's password.
         let is_sensitive = self.kind.is_none_or(|kind| kind == ConfigType::Password);
-        let shown = |value: Option<&Arc<str>>| value.filter(|_| !is_sensitive).map(|value| text(value));
+        let visible_value = |value: Option<&Arc<str>>| value.filter(|_| !is_sensitive).map(|value| str_bytes(value));
         let source = self.synonyms.first().map_or(ConfigSource::Default, |synonym| synonym.source);
         let synonym = |synonym: &Synonym| {
             DescribeConfigsSynonym::default()
-                .with_name(text(&synonym.name))
-                .with_value(shown(synonym.value.as_ref()))
+                .with_name(str_bytes(&synonym.name))
+                .with_value(visible_value(synonym.value.as_ref()))
                 .with_source(synonym.source as i8)
         };
         let synonyms = self.synonyms.iter().filter(|_| request.include_synonyms).map(synonym).collect();
-        let why = why_unbuilt(&self.name).unwrap_or(NOT_SIMULATED);
+        let reason = unsimulated_reason(&self.name).unwrap_or(NOT_SIMULATED);
         DescribeConfigsResourceResult::default()
-            .with_name(text(&self.name))
-            .with_value(shown(self.value.as_ref()))
+            .with_name(str_bytes(&self.name))
+            .with_value(visible_value(self.value.as_ref()))
             .with_read_only(self.read_only)
             .with_config_source(source as i8)
             .with_is_sensitive(is_sensitive)
             .with_synonyms(synonyms)
-            .with_config_type(self.kind.map_or(0, type_number))
-            .with_documentation((request.include_documentation && !self.is_built).then(|| text(why)))
+            .with_config_type(self.kind.map_or(0, config_type_code))
+            .with_documentation((request.include_documentation && !self.is_simulated).then(|| str_bytes(reason)))
     }
 }
 
 /// Formats a value the way Kafka does after parsing it (`parseType`, then `ConfigDef.convertToString`).
-fn printed(kind: ConfigType, value: &Arc<str>) -> Arc<str> {
+fn format_value(kind: ConfigType, value: &Arc<str>) -> Arc<str> {
     let trimmed = value.trim();
     match kind {
         ConfigType::Boolean => trimmed.to_ascii_lowercase().into(),
@@ -345,7 +344,7 @@ pub fn double_text(number: f64) -> String {
 }
 
 /// Returns the `DescribeConfigsResponse.ConfigType` code. Code 0 means unknown.
-fn type_number(kind: ConfigType) -> i8 {
+fn config_type_code(kind: ConfigType) -> i8 {
     match kind {
         ConfigType::Boolean => 1,
         ConfigType::String => 2,
@@ -373,12 +372,12 @@ mod tests {
             (ConfigType::Long, "007", "7"),
             (ConfigType::List, "compact, delete", "compact,delete"),
         ] {
-            assert_eq!(&*printed(kind, &value.into()), text);
+            assert_eq!(&*format_value(kind, &value.into()), text);
         }
     }
 
     #[test]
     fn every_internal_config_is_defined() {
-        assert!(INTERNAL.iter().all(|name| config_defs::broker_config(name).is_some()));
+        assert!(INTERNAL_CONFIGS.iter().all(|name| config_defs::broker_config(name).is_some()));
     }
 }

@@ -3,7 +3,7 @@
 //! A broker reports which directory holds each replica and which directories have failed. A replica in a failed
 //! directory is treated like one on a dead broker.
 
-use super::fencing::{BrokerTransition, NOBODY};
+use super::fencing::{BrokerTransition, NO_TRANSITION};
 use super::result::ApiError;
 use super::{BrokerRegistration, Controller, Outcome, PartitionRegistration, TopicInfo, uuid_text};
 use crate::wire::messages::assign_replicas_to_dirs_request::TopicData;
@@ -44,7 +44,7 @@ impl Controller {
                 let partitions = topic.partitions.iter().map(|partition| {
                     let index = partition.partition_index;
                     let response = PartitionResponse::default().with_partition_index(index);
-                    match self.assign(topic.topic_id, index, (id, directory.id), &mut records) {
+                    match self.assign_directory(topic.topic_id, index, (id, directory.id), &mut records) {
                         Ok(found) if is_lost => lost.push(found),
                         Ok(_) => {}
                         Err(error) => return response.with_error_code(error.0),
@@ -58,9 +58,9 @@ impl Controller {
                 .with_topics(directory.topics.iter().map(&mut assign).collect())
         });
         let response = AssignReplicasToDirsResponse::default().with_directories(directories.collect());
-        for (at, &(topic, index, partition)) in lost.iter().enumerate() {
-            if !lost[..at].iter().any(|(other, i, _)| (other.id, *i) == (topic.id, index)) {
-                records.extend(self.move_partition(BrokerTransition { remove: id, ..NOBODY }, topic, index, partition));
+        for (position, &(topic, index, partition)) in lost.iter().enumerate() {
+            if !lost[..position].iter().any(|(other, i, _)| (other.id, *i) == (topic.id, index)) {
+                records.extend(self.leader_and_isr_update(BrokerTransition { remove: id, ..NO_TRANSITION }, topic, index, partition));
             }
         }
         Ok(Outcome { records, response })
@@ -68,7 +68,7 @@ impl Controller {
 
     /// Assigns a replica to a directory and returns the partition's state before the change. As in Kafka 4.1, the
     /// change clears the eligible leader replicas.
-    fn assign(
+    fn assign_directory(
         &self,
         topic: Uuid,
         index: i32,
@@ -80,7 +80,7 @@ impl Controller {
         if !partition.replicas.contains(&assigned.0) {
             return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
         }
-        let mut builder = self.partition_change(topic, partition, |replica| self.brokers.is_active(replica));
+        let mut builder = self.partition_change_builder(topic, partition, |replica| self.brokers.is_active(replica));
         builder.elr_enabled = false;
         builder.assigned_directory = Some(assigned);
         records.extend(builder.build(topic.id, index, |id| self.brokers.default_directory(id)));
@@ -89,21 +89,21 @@ impl Controller {
 
     /// Validates the directories in a broker's registration. Each must belong to only one broker.
     pub(super) fn check_directories(&self, id: i32, directories: &[Uuid]) -> Result<(), ApiError> {
-        let refuse = |message: String| Err(ApiError::new(ErrorCode::INVALID_REGISTRATION, message));
+        let reject = |message: String| Err(ApiError::new(ErrorCode::INVALID_REGISTRATION, message));
         if directories.is_empty() {
-            return refuse("No directories specified in request".into());
+            return reject("No directories specified in request".into());
         }
         if directories.iter().any(is_reserved) {
-            return refuse("Reserved directory ID in request".into());
+            return reject("Reserved directory ID in request".into());
         }
-        if (1..directories.len()).any(|at| directories[..at].contains(&directories[at])) {
-            return refuse("Duplicate directory ID in request".into());
+        if (1..directories.len()).any(|index| directories[..index].contains(&directories[index])) {
+            return reject("Duplicate directory ID in request".into());
         }
         for directory in directories {
             let owner = self.brokers.iter().find(|broker| broker.id != id && broker.directories.contains(directory));
             if let Some(BrokerRegistration { id, .. }) = owner {
                 let directory = uuid_text(*directory);
-                return refuse(format!("Broker {id} is already registered with directory {directory}"));
+                return reject(format!("Broker {id} is already registered with directory {directory}"));
             }
         }
         Ok(())
@@ -114,8 +114,8 @@ impl Controller {
         let broker = self.brokers.registration(id).expect("the broker is registered");
         let is_offline = |directory: &Uuid| offline.contains(directory);
         for failed in broker.directories.iter().filter(|directory| is_offline(directory)) {
-            let lost = |partition: &PartitionRegistration| partition.directories.contains(failed);
-            self.move_partitions(BrokerTransition { remove: id, ..NOBODY }, lost, records);
+            let is_affected = |partition: &PartitionRegistration| partition.directories.contains(failed);
+            self.generate_leader_and_isr_updates(BrokerTransition { remove: id, ..NO_TRANSITION }, is_affected, records);
         }
         if !broker.directories.iter().any(is_offline) {
             return;

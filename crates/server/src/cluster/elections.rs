@@ -7,7 +7,7 @@
 //! - Every `unclean.leader.election.interval.ms`, each leaderless partition with `unclean.leader.election.enable` set
 //!   gets any live replica as its leader.
 
-use super::result::{ApiError, text};
+use super::result::{ApiError, str_bytes};
 use super::{Controller, Election, Outcome, TopicInfo};
 use crate::wire::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use crate::wire::messages::{ElectLeadersRequest, ElectLeadersResponse, TopicName};
@@ -33,21 +33,21 @@ impl Controller {
         };
         let mut records = Vec::new();
         let mut results = Vec::new();
-        let mut result_of = |topic: &str, partitions: Vec<PartitionResult>| {
-            let name = TopicName(text(topic));
+        let mut push_result = |topic: &str, partitions: Vec<PartitionResult>| {
+            let name = TopicName(str_bytes(topic));
             results.push(ReplicaElectionResult::default().with_topic(name).with_partition_result(partitions));
         };
         match &request.topic_partitions {
-            Some(topics) => topics.iter().for_each(|asked| {
-                let elect = |index: &i32| self.elect_leader(&asked.topic, *index, election, &mut records);
-                result_of(&asked.topic, asked.partitions.iter().map(elect).collect());
+            Some(topics) => topics.iter().for_each(|requested| {
+                let elect = |index: &i32| self.elect_leader(&requested.topic, *index, election, &mut records);
+                push_result(&requested.topic, requested.partitions.iter().map(elect).collect());
             }),
             // When the request covers all partitions, omit those that don't need an election.
             None => self.topics.iter_by_name().for_each(|topic| {
                 let elect = |index: &i32| self.elect_leader(&topic.name, *index, election, &mut records);
                 let elected = topic.partitions.keys().map(elect);
                 let needed = elected.filter(|result| result.error_code != ErrorCode::ELECTION_NOT_NEEDED.0);
-                result_of(&topic.name, needed.collect());
+                push_result(&topic.name, needed.collect());
             }),
         }
         let response = ElectLeadersResponse::default().with_replica_election_results(results);
@@ -67,7 +67,7 @@ impl Controller {
                 records.push(record);
                 result.with_error_message(None)
             }
-            Err(refused) => result.with_error_code(refused.error.0).with_error_message(refused.text()),
+            Err(rejection) => result.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
         }
     }
 
@@ -76,20 +76,20 @@ impl Controller {
         let topic = self.topics.by_name(name).ok_or_else(|| unknown(format!("No such topic as {name}")))?;
         let partition = topic.partitions.get(&index);
         let partition = partition.ok_or_else(|| unknown(format!("No such partition as {name}-{index}")))?;
-        let with_default = |error: ErrorCode| ApiError::new(error, error.message());
+        let with_default_message = |error: ErrorCode| ApiError::new(error, error.message());
         let (not_needed, unavailable) = match election {
             Election::Preferred => (partition.has_preferred_leader(), ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE),
             _ => (partition.has_leader(), ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE),
         };
         if not_needed {
-            return Err(with_default(ErrorCode::ELECTION_NOT_NEEDED));
+            return Err(with_default_message(ErrorCode::ELECTION_NOT_NEEDED));
         }
-        self.election_record(topic, index, election).ok_or_else(|| with_default(unavailable))
+        self.election_record(topic, index, election).ok_or_else(|| with_default_message(unavailable))
     }
 
     fn election_record(&self, topic: &TopicInfo, index: i32, election: Election) -> Option<VersionedRecord> {
         let partition = &topic.partitions[&index];
-        let mut builder = self.partition_change(topic, partition, |replica| self.brokers.is_active(replica));
+        let mut builder = self.partition_change_builder(topic, partition, |replica| self.brokers.is_active(replica));
         builder.election = election;
         builder.build(topic.id, index, |id| self.brokers.default_directory(id))
     }
@@ -115,11 +115,11 @@ impl Controller {
     fn elect_all(
         &self,
         election: Election,
-        wanted: impl Fn(&TopicInfo, &super::PartitionRegistration) -> bool,
+        needs_election: impl Fn(&TopicInfo, &super::PartitionRegistration) -> bool,
     ) -> Outcome<bool> {
         let mut records = Vec::new();
         for topic in self.topics.iter() {
-            for (&index, _) in topic.partitions.iter().filter(|(_, partition)| wanted(topic, partition)) {
+            for (&index, _) in topic.partitions.iter().filter(|(_, partition)| needs_election(topic, partition)) {
                 if records.len() == MAX_ELECTIONS_PER_ROUND {
                     return Outcome { records, response: true };
                 }

@@ -3,7 +3,7 @@
 //! A finalized level is one that every node has agreed to use. Only an admin can raise it; upgrades are never
 //! automatic.
 
-use super::result::{ApiError, text, v0};
+use super::result::{ApiError, str_bytes, v0};
 use super::{Controller, MetadataVersion, Outcome};
 use crate::base::OrdMap;
 use crate::wire::messages::api_versions_response::{FinalizedFeatureKey, SupportedFeatureKey};
@@ -30,7 +30,7 @@ pub const KRAFT_FEATURE: &str = "kraft.version";
 
 /// The features that a Kafka 4.1 controller supports, as (name, minimum level, maximum level, level in a new cluster).
 /// `share.version` follows Kafka 4.4.
-const SUPPORTED: [(&str, i16, i16, i16); 6] = [
+const SUPPORTED_FEATURES: [(&str, i16, i16, i16); 6] = [
     (ELR_FEATURE, 0, 1, 1),
     (GROUP_FEATURE, 0, 1, 1),
     (KRAFT_FEATURE, 0, 1, 0),
@@ -44,11 +44,11 @@ const UNSAFE_DOWNGRADE: i8 = 3;
 
 /// Validates a client's software name or version. It can contain letters, digits, `-`, and `.`, and must start and end
 /// with a letter or digit.
-fn is_software_name(text: &StrBytes) -> bool {
+fn is_valid_software_name(text: &StrBytes) -> bool {
     let bytes = text.as_bytes();
-    let edge = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
-    edge(bytes.first())
-        && edge(bytes.last())
+    let is_alphanumeric = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
+    is_alphanumeric(bytes.first())
+        && is_alphanumeric(bytes.last())
         && bytes.iter().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'.'))
 }
 
@@ -95,7 +95,7 @@ impl FeatureControl {
         offset: i64,
     ) -> ApiVersionsResponse {
         let software = [&request.client_software_name, &request.client_software_version];
-        if version >= 3 && !software.into_iter().all(is_software_name) {
+        if version >= 3 && !software.into_iter().all(is_valid_software_name) {
             return ApiVersionsResponse::default().with_error_code(ErrorCode::INVALID_REQUEST.0);
         }
         let response = ApiVersionsResponse::default().with_api_keys(api_versions(apis));
@@ -103,12 +103,12 @@ impl FeatureControl {
             return response;
         }
         // Clients that use v3 treat a minimum level of 0 as an error (KAFKA-17492).
-        let told = SUPPORTED.iter().filter(|(_, min, _, _)| version >= 4 || *min > 0);
-        let supported = told.map(|(name, min, max, _)| {
-            SupportedFeatureKey::default().with_name(text(name)).with_min_version(*min).with_max_version(*max)
+        let advertised = SUPPORTED_FEATURES.iter().filter(|(_, min, _, _)| version >= 4 || *min > 0);
+        let supported = advertised.map(|(name, min, max, _)| {
+            SupportedFeatureKey::default().with_name(str_bytes(name)).with_min_version(*min).with_max_version(*max)
         });
         let finalized = self.finalized().map(|(name, level)| {
-            let key = FinalizedFeatureKey::default().with_name(text(name));
+            let key = FinalizedFeatureKey::default().with_name(str_bytes(name));
             key.with_min_version_level(level).with_max_version_level(level)
         });
         response
@@ -124,7 +124,7 @@ impl FeatureControl {
 
     /// Returns the minimum and maximum levels of a feature that this controller supports.
     pub fn supported(name: &str) -> Option<(i16, i16)> {
-        SUPPORTED.iter().find(|feature| feature.0 == name).map(|feature| (feature.1, feature.2))
+        SUPPORTED_FEATURES.iter().find(|feature| feature.0 == name).map(|feature| (feature.1, feature.2))
     }
 
     pub fn replay(&mut self, record: &FeatureLevelRecord) {
@@ -141,24 +141,24 @@ impl FeatureControl {
     /// controller's ID.
     fn update(&self, update: &FeatureUpdateKey, node_id: i32) -> Result<Option<VersionedRecord>, ApiError> {
         let (name, level) = (&*update.feature, update.max_version_level);
-        let invalid = |why: String| {
-            let message = format!("Invalid update version {level} for feature {name}. {why}");
+        let invalid = |reason: String| {
+            let message = format!("Invalid update version {level} for feature {name}. {reason}");
             ApiError::new(ErrorCode::INVALID_UPDATE_VERSION, message)
         };
-        let us = format!("Local controller {node_id}");
+        let controller = format!("Local controller {node_id}");
         let supported = Self::supported(name);
-        let (min, max) = supported.ok_or_else(|| invalid(format!("{us} does not support this feature.")))?;
+        let (min, max) = supported.ok_or_else(|| invalid(format!("{controller} does not support this feature.")))?;
         if !(min..=max).contains(&level) {
-            return Err(invalid(format!("{us} only supports versions {min}-{max}")));
+            return Err(invalid(format!("{controller} only supports versions {min}-{max}")));
         }
         if name == KRAFT_FEATURE && level < self.level(name) {
             return Err(invalid("Can't downgrade the version of this feature.".into()));
         }
-        let may_go_down = update.allow_downgrade || update.upgrade_type > 1;
-        if level < self.level(name) && !may_go_down {
-            let why = "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
+        let may_downgrade = update.allow_downgrade || update.upgrade_type > 1;
+        if level < self.level(name) && !may_downgrade {
+            let reason = "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
                        unsafe downgrade.";
-            return Err(invalid(why.into()));
+            return Err(invalid(reason.into()));
         }
         if level > self.level(name) && update.upgrade_type > 1 {
             return Err(invalid("Can't downgrade to a newer version.".into()));
@@ -167,8 +167,8 @@ impl FeatureControl {
             self.check_metadata_version(MetadataVersion(level), update.upgrade_type == UNSAFE_DOWNGRADE)?;
         }
         // The quorum sets `kraft.version` itself, in a control record.
-        let is_ours = name != KRAFT_FEATURE;
-        Ok((is_ours && self.level(name) != level).then(|| feature_level(name, level)))
+        let needs_record = name != KRAFT_FEATURE;
+        Ok((needs_record && self.level(name) != level).then(|| feature_level_record(name, level)))
     }
 
     /// Rejects a downgrade if metadata written at the current level might not be readable at the lower one.
@@ -177,11 +177,11 @@ impl FeatureControl {
         if level >= current || !current.changes_metadata(level) {
             return Ok(());
         }
-        let why = match is_unsafe {
+        let reason = match is_unsafe {
             true => "Unsafe metadata downgrade is not supported in this version.",
             false => "Refusing to perform the requested downgrade because it might delete metadata information.",
         };
-        let message = format!("Invalid metadata.version {}. {why}", level.0);
+        let message = format!("Invalid metadata.version {}. {reason}", level.0);
         Err(ApiError::new(ErrorCode::INVALID_UPDATE_VERSION, message))
     }
 
@@ -189,15 +189,15 @@ impl FeatureControl {
     /// active controller produce in Kafka 4.1. They form one transaction that sets the feature levels and a
     /// cluster-wide `min.insync.replicas`, which eligible leader replicas require.
     pub fn bootstrap(min_insync_replicas: i32) -> Vec<VersionedRecord> {
-        let begin = BeginTransactionRecord { name: Some(text("Bootstrap records")) };
-        let mut records = vec![v0(begin), feature_level(MetadataVersion::FEATURE, MetadataVersion::LATEST.0)];
-        let others = SUPPORTED.iter().filter(|feature| feature.0 != MetadataVersion::FEATURE && feature.3 > 0);
-        records.extend(others.map(|feature| feature_level(feature.0, feature.3)));
+        let begin = BeginTransactionRecord { name: Some(str_bytes("Bootstrap records")) };
+        let mut records = vec![v0(begin), feature_level_record(MetadataVersion::FEATURE, MetadataVersion::LATEST.0)];
+        let others = SUPPORTED_FEATURES.iter().filter(|feature| feature.0 != MetadataVersion::FEATURE && feature.3 > 0);
+        records.extend(others.map(|feature| feature_level_record(feature.0, feature.3)));
         records.push(v0(ConfigRecord {
             resource_type: super::ResourceType::Broker as i8,
-            resource_name: text(""),
-            name: text("min.insync.replicas"),
-            value: Some(text(&min_insync_replicas.to_string())),
+            resource_name: str_bytes(""),
+            name: str_bytes("min.insync.replicas"),
+            value: Some(str_bytes(&min_insync_replicas.to_string())),
         }));
         records.push(v0(MetadataRecord::EndTransaction(EndTransactionRecord {})));
         records
@@ -215,19 +215,19 @@ impl Controller {
                 let records = if request.validate_only { Vec::new() } else { records.into_iter().flatten().collect() };
                 Outcome { records, response: UpdateFeaturesResponse::default().with_error_message(None) }
             }
-            Err(refused) => Outcome::unchanged(features_refused(refused.error, &refused.message.unwrap_or_default())),
+            Err(rejection) => Outcome::unchanged(update_features_error_response(rejection.error, &rejection.message.unwrap_or_default())),
         }
     }
 }
 
 /// Builds the UpdateFeatures response for a request in which one update failed.
-pub fn features_refused(error: ErrorCode, message: &str) -> UpdateFeaturesResponse {
+pub fn update_features_error_response(error: ErrorCode, message: &str) -> UpdateFeaturesResponse {
     let message = format!("The update failed for all features since the following feature had an error: {message}");
-    UpdateFeaturesResponse::default().with_error_code(error.0).with_error_message(Some(text(&message)))
+    UpdateFeaturesResponse::default().with_error_code(error.0).with_error_message(Some(str_bytes(&message)))
 }
 
-fn feature_level(name: &str, level: i16) -> VersionedRecord {
-    v0(FeatureLevelRecord { name: text(name), feature_level: level })
+fn feature_level_record(name: &str, level: i16) -> VersionedRecord {
+    v0(FeatureLevelRecord { name: str_bytes(name), feature_level: level })
 }
 
 #[cfg(test)]
@@ -252,19 +252,19 @@ mod tests {
     #[test]
     fn rejects_an_unsupported_level_with_kafkas_message() {
         let mut features = FeatureControl::default();
-        features.replay(&FeatureLevelRecord { name: text("group.version"), feature_level: 1 });
-        let refuse = |name: &str, level| {
-            let update = FeatureUpdateKey::default().with_feature(text(name)).with_max_version_level(level);
-            let refused = features.update(&update.with_upgrade_type(1), 101).unwrap_err();
-            refused.message.unwrap()
+        features.replay(&FeatureLevelRecord { name: str_bytes("group.version"), feature_level: 1 });
+        let rejection_message = |name: &str, level| {
+            let update = FeatureUpdateKey::default().with_feature(str_bytes(name)).with_max_version_level(level);
+            let rejection = features.update(&update.with_upgrade_type(1), 101).unwrap_err();
+            rejection.message.unwrap()
         };
         let prefix = |name: &str, level: i16| format!("Invalid update version {level} for feature {name}.");
         let range = "Local controller 101 only supports versions 7-27";
-        assert_eq!(refuse("metadata.version", 99), format!("{} {range}", prefix("metadata.version", 99)));
+        assert_eq!(rejection_message("metadata.version", 99), format!("{} {range}", prefix("metadata.version", 99)));
         let unknown = "Local controller 101 does not support this feature.";
-        assert_eq!(refuse("nosuch", 1), format!("{} {unknown}", prefix("nosuch", 1)));
-        let down = "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
+        assert_eq!(rejection_message("nosuch", 1), format!("{} {unknown}", prefix("nosuch", 1)));
+        let downgrade = "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
                     unsafe downgrade.";
-        assert_eq!(refuse("group.version", 0), format!("{} {down}", prefix("group.version", 0)));
+        assert_eq!(rejection_message("group.version", 0), format!("{} {downgrade}", prefix("group.version", 0)));
     }
 }

@@ -1,6 +1,6 @@
 //! Updates partitions when a broker is fenced, unfenced, shut down, or unregistered, and handles heartbeats.
 //!
-//! One function, `move_partition`, picks the new ISR and leader in all of these cases. A departing broker leaves the
+//! One function, `leader_and_isr_update`, picks the new ISR and leader in all of these cases. A departing broker leaves the
 //! ISR and loses its leaderships. An unfenced broker can take over leaderless partitions. A broker that returns from an
 //! unclean shutdown is also removed from the eligible leader replicas, because it may have lost unflushed data.
 //!
@@ -39,7 +39,7 @@ pub(super) struct BrokerTransition {
     pub(super) unclean_shutdown: i32,
 }
 
-pub(super) const NOBODY: BrokerTransition =
+pub(super) const NO_TRANSITION: BrokerTransition =
     BrokerTransition { remove: LEADER_NONE, add: LEADER_NONE, unclean_shutdown: LEADER_NONE };
 
 impl Controller {
@@ -55,12 +55,12 @@ impl Controller {
     ) -> Result<Outcome<HeartbeatReply>, ApiError> {
         let (id, epoch) = (request.broker_id.0, request.broker_epoch);
         let register_offset = self.brokers.check_epoch(id, epoch)?.register_offset;
-        let wish = HeartbeatIntent {
+        let intent = HeartbeatIntent {
             metadata_offset: request.current_metadata_offset,
             fence: request.want_fence,
             shut_down: request.want_shut_down,
         };
-        let (current, next) = heartbeats.next_state(id, wish, register_offset, || self.topics.leads_any(id));
+        let (current, next) = heartbeats.next_state(id, intent, register_offset, || self.topics.leads_any(id));
         let mut records = Vec::new();
         if current != next {
             match next {
@@ -69,12 +69,12 @@ impl Controller {
                 BrokerState::ControlledShutdown => self.handle_controlled_shutdown(id, epoch, &mut records),
             }
         }
-        heartbeats.touch(id, epoch, next.is_fenced(), wish.metadata_offset, now);
+        heartbeats.touch(id, epoch, next.is_fenced(), intent.metadata_offset, now);
         if self.features.metadata_version().has_directories() {
             self.handle_directories_offline(id, &request.offline_log_dirs, &mut records);
         }
         let response = HeartbeatReply {
-            is_caught_up: wish.metadata_offset >= register_offset,
+            is_caught_up: intent.metadata_offset >= register_offset,
             is_fenced: next.is_fenced(),
             in_controlled_shutdown: next == BrokerState::ControlledShutdown,
             should_shut_down: next == BrokerState::ShutdownNow,
@@ -98,28 +98,28 @@ impl Controller {
     /// Generates the records that fence a broker.
     pub(super) fn handle_broker_fenced(&self, id: i32, records: &mut Vec<VersionedRecord>) {
         let epoch = self.brokers.registration(id).expect("the broker is registered").epoch;
-        self.move_partitions(
-            BrokerTransition { remove: id, ..NOBODY },
+        self.generate_leader_and_isr_updates(
+            BrokerTransition { remove: id, ..NO_TRANSITION },
             |partition| partition.isr.contains(&id),
             records,
         );
         let record =
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: 1, ..Default::default() };
-        let supported = self.features.metadata_version().registration_change_record_version() > 0;
-        records.push(if supported { v0(record) } else { v0(FenceBrokerRecord { id, epoch }) });
+        let has_change_record = self.features.metadata_version().registration_change_record_version() > 0;
+        records.push(if has_change_record { v0(record) } else { v0(FenceBrokerRecord { id, epoch }) });
     }
 
     fn handle_broker_unfenced(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
         let record =
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: -1, ..Default::default() };
-        let supported = self.features.metadata_version().registration_change_record_version() > 0;
-        records.push(if supported { v0(record) } else { v0(UnfenceBrokerRecord { id, epoch }) });
-        self.move_partitions(BrokerTransition { add: id, ..NOBODY }, |partition| !partition.has_leader(), records);
+        let has_change_record = self.features.metadata_version().registration_change_record_version() > 0;
+        records.push(if has_change_record { v0(record) } else { v0(UnfenceBrokerRecord { id, epoch }) });
+        self.generate_leader_and_isr_updates(BrokerTransition { add: id, ..NO_TRANSITION }, |partition| !partition.has_leader(), records);
     }
 
     fn handle_controlled_shutdown(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
-        let known = self.brokers.registration(id).is_some_and(|broker| broker.in_controlled_shutdown);
-        if self.features.metadata_version().has_controlled_shutdown_state() && !known {
+        let is_already_recorded = self.brokers.registration(id).is_some_and(|broker| broker.in_controlled_shutdown);
+        if self.features.metadata_version().has_controlled_shutdown_state() && !is_already_recorded {
             let record = BrokerRegistrationChangeRecord {
                 broker_id: id,
                 broker_epoch: epoch,
@@ -128,73 +128,73 @@ impl Controller {
             };
             records.push(VersionedRecord::new(record, 1));
         }
-        self.move_partitions(
-            BrokerTransition { remove: id, ..NOBODY },
+        self.generate_leader_and_isr_updates(
+            BrokerTransition { remove: id, ..NO_TRANSITION },
             |partition| partition.isr.contains(&id),
             records,
         );
     }
 
     pub(super) fn handle_broker_unregistered(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
-        let gone = BrokerTransition { remove: id, ..NOBODY };
-        self.move_partitions(gone, |partition| partition.isr.contains(&id) || partition.elr.contains(&id), records);
+        let transition = BrokerTransition { remove: id, ..NO_TRANSITION };
+        self.generate_leader_and_isr_updates(transition, |partition| partition.isr.contains(&id) || partition.elr.contains(&id), records);
         records.push(v0(UnregisterBrokerRecord { broker_id: id, broker_epoch: epoch }));
     }
 
     /// Cleans up after a broker's previous incarnation when it registers again after a clean or unclean shutdown.
-    pub(super) fn handle_broker_shutdown(&self, id: i32, clean: bool, records: &mut Vec<VersionedRecord>) {
-        if clean || !self.features.elr_enabled() {
-            self.move_partitions(
-                BrokerTransition { remove: id, ..NOBODY },
+    pub(super) fn handle_broker_shutdown(&self, id: i32, is_clean: bool, records: &mut Vec<VersionedRecord>) {
+        if is_clean || !self.features.elr_enabled() {
+            self.generate_leader_and_isr_updates(
+                BrokerTransition { remove: id, ..NO_TRANSITION },
                 |partition| partition.isr.contains(&id),
                 records,
             );
         } else {
-            let crashed = BrokerTransition { unclean_shutdown: id, ..NOBODY };
-            self.move_partitions(crashed, |p| p.isr.contains(&id) || p.elr.contains(&id), records);
+            let transition = BrokerTransition { unclean_shutdown: id, ..NO_TRANSITION };
+            self.generate_leader_and_isr_updates(transition, |p| p.isr.contains(&id) || p.elr.contains(&id), records);
         }
     }
 
-    /// Generates the changes for every partition that matches `touched`.
-    pub(super) fn move_partitions(
+    /// Generates the changes for every partition that matches `is_affected`.
+    pub(super) fn generate_leader_and_isr_updates(
         &self,
-        who: BrokerTransition,
-        touched: impl Fn(&PartitionRegistration) -> bool,
+        transition: BrokerTransition,
+        is_affected: impl Fn(&PartitionRegistration) -> bool,
         records: &mut Vec<VersionedRecord>,
     ) {
         for topic in self.topics.iter() {
-            for (&index, partition) in topic.partitions.iter().filter(|(_, partition)| touched(partition)) {
-                records.extend(self.move_partition(who, topic, index, partition));
+            for (&index, partition) in topic.partitions.iter().filter(|(_, partition)| is_affected(partition)) {
+                records.extend(self.leader_and_isr_update(transition, topic, index, partition));
             }
         }
     }
 
     /// Returns the change for one partition, if it needs one.
-    pub(super) fn move_partition(
+    pub(super) fn leader_and_isr_update(
         &self,
-        who: BrokerTransition,
+        transition: BrokerTransition,
         topic: &TopicInfo,
         index: i32,
         partition: &PartitionRegistration,
     ) -> Option<VersionedRecord> {
         let may_lead = |replica| {
-            let stays = replica != who.remove && replica != who.unclean_shutdown;
-            stays && (replica == who.add || self.brokers.is_active(replica))
+            let is_remaining = replica != transition.remove && replica != transition.unclean_shutdown;
+            is_remaining && (replica == transition.add || self.brokers.is_active(replica))
         };
-        let mut builder = self.partition_change(topic, partition, may_lead);
+        let mut builder = self.partition_change_builder(topic, partition, may_lead);
         if self.unclean_election_enabled(&topic.name) {
             builder.election = Election::Unclean;
         }
-        builder.target_isr.retain(|replica| *replica != who.remove && *replica != who.unclean_shutdown);
-        if who.unclean_shutdown != LEADER_NONE {
-            builder.unclean_shutdown_replicas = vec![who.unclean_shutdown];
+        builder.target_isr.retain(|replica| *replica != transition.remove && *replica != transition.unclean_shutdown);
+        if transition.unclean_shutdown != LEADER_NONE {
+            builder.unclean_shutdown_replicas = vec![transition.unclean_shutdown];
         }
         builder.build(topic.id, index, |id| self.brokers.default_directory(id))
     }
 
     /// Returns a builder for a partition change. A broker is an acceptable leader if it passes `may_lead` and its log
     /// directory is online.
-    pub(super) fn partition_change<'a>(
+    pub(super) fn partition_change_builder<'a>(
         &'a self,
         topic: &TopicInfo,
         partition: &'a PartitionRegistration,
@@ -205,8 +205,8 @@ impl Controller {
             partition.directory(replica).is_none_or(|dir| broker.is_none_or(|broker| broker.has_online_directory(dir)))
         };
         let acceptable = move |replica| may_lead(replica) && directory_is_online(replica);
-        let replicas = topic.partitions.get(&0).map_or(usize::MAX, |first| first.replicas.len());
-        let min_isr = self.min_isr(&topic.name).min(replicas);
+        let replication_factor = topic.partitions.get(&0).map_or(usize::MAX, |first| first.replicas.len());
+        let min_isr = self.min_isr(&topic.name).min(replication_factor);
         let version = self.features.metadata_version();
         let mut builder = PartitionChangeBuilder::new(partition, acceptable, version, min_isr);
         builder.elr_enabled = self.features.elr_enabled();

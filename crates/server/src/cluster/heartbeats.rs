@@ -56,13 +56,13 @@ pub struct Heartbeats {
     session_timeout: SimDuration,
     brokers: OrdMap<i32, Heartbeat>,
     /// The last heartbeat time of each open session, keyed by broker ID and epoch.
-    contacts: OrdMap<(i32, i64), SimTime>,
+    last_heartbeats: OrdMap<(i32, i64), SimTime>,
 }
 
 impl Heartbeats {
     /// Creates an empty tracker. `session_timeout` is `broker.session.timeout.ms`.
     pub fn new(session_timeout: SimDuration) -> Self {
-        Self { session_timeout, brokers: OrdMap::new(), contacts: OrdMap::new() }
+        Self { session_timeout, brokers: OrdMap::new(), last_heartbeats: OrdMap::new() }
     }
 
     /// Applies a metadata record. `brokers` must already have replayed it.
@@ -89,10 +89,10 @@ impl Heartbeats {
     /// Records a new or changed registration. The session doesn't start until the first heartbeat. The broker's
     /// metadata offset is reset until its next heartbeat, unless this call changes whether it's fenced.
     pub(super) fn register(&mut self, id: i32, fenced: bool) {
-        let known = self.brokers.get(&id);
+        let existing = self.brokers.get(&id);
         let metadata_offset =
-            known.filter(|broker| broker.fenced != fenced).map_or(-1, |broker| broker.metadata_offset);
-        let shutdown_offset = known.filter(|_| !fenced).map_or(-1, |broker| broker.shutdown_offset);
+            existing.filter(|broker| broker.fenced != fenced).map_or(-1, |broker| broker.metadata_offset);
+        let shutdown_offset = existing.filter(|_| !fenced).map_or(-1, |broker| broker.shutdown_offset);
         self.brokers.insert(id, Heartbeat { fenced, metadata_offset, shutdown_offset });
     }
 
@@ -103,7 +103,7 @@ impl Heartbeats {
             _ => -1,
         };
         self.brokers.insert(id, Heartbeat { fenced, metadata_offset, shutdown_offset });
-        self.contacts.insert((id, epoch), now);
+        self.last_heartbeats.insert((id, epoch), now);
     }
 
     /// Marks a broker as fenced after its session expires.
@@ -116,29 +116,29 @@ impl Heartbeats {
 
     /// Returns `true` if the broker has an unexpired session at this epoch.
     pub fn has_valid_session(&self, id: i32, epoch: i64, now: SimTime) -> bool {
-        self.contacts.get(&(id, epoch)).is_some_and(|contact| now <= *contact + self.session_timeout)
+        self.last_heartbeats.get(&(id, epoch)).is_some_and(|last_heartbeat| now <= *last_heartbeat + self.session_timeout)
     }
 
     /// Returns the time of a broker's last heartbeat and the time its session expires, or `None` if it has no session.
     pub fn session(&self, id: i32, epoch: i64) -> Option<Countdown> {
-        let since = *self.contacts.get(&(id, epoch))?;
+        let since = *self.last_heartbeats.get(&(id, epoch))?;
         Some(Countdown { since, until: since + self.session_timeout })
     }
 
     /// Removes the oldest expired session, if any, and returns its broker ID and epoch. A broker that's already fenced
     /// is returned too, once.
     pub fn remove_expired(&mut self, now: SimTime) -> Option<(i32, i64)> {
-        let (&broker, contact) = self.contacts.iter().min_by_key(|(_, contact)| **contact)?;
-        if now <= *contact + self.session_timeout {
+        let (&broker, last_heartbeat) = self.last_heartbeats.iter().min_by_key(|(_, last_heartbeat)| **last_heartbeat)?;
+        if now <= *last_heartbeat + self.session_timeout {
             return None;
         }
-        self.contacts.remove(&broker);
+        self.last_heartbeats.remove(&broker);
         Some(broker)
     }
 
     /// Returns the time when the next session expires if no heartbeat arrives.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let first = self.contacts.values().min()?;
+        let first = self.last_heartbeats.values().min()?;
         Some(*first + self.session_timeout + SimDuration::from_micros(1))
     }
 
@@ -154,7 +154,7 @@ impl Heartbeats {
     pub fn next_state(
         &self,
         id: i32,
-        wish: HeartbeatIntent,
+        intent: HeartbeatIntent,
         register_offset: i64,
         has_leaderships: impl Fn() -> bool,
     ) -> (BrokerState, BrokerState) {
@@ -165,12 +165,12 @@ impl Heartbeats {
             _ => BrokerState::Unfenced,
         };
         let next = match current {
-            BrokerState::Fenced if wish.shut_down => BrokerState::ShutdownNow,
-            BrokerState::Fenced if wish.fence || wish.metadata_offset < register_offset => BrokerState::Fenced,
-            BrokerState::Unfenced if wish.fence && wish.shut_down => BrokerState::ShutdownNow,
-            BrokerState::Unfenced if wish.fence => BrokerState::Fenced,
-            BrokerState::Unfenced if wish.shut_down && has_leaderships() => BrokerState::ControlledShutdown,
-            BrokerState::Unfenced if wish.shut_down => BrokerState::ShutdownNow,
+            BrokerState::Fenced if intent.shut_down => BrokerState::ShutdownNow,
+            BrokerState::Fenced if intent.fence || intent.metadata_offset < register_offset => BrokerState::Fenced,
+            BrokerState::Unfenced if intent.fence && intent.shut_down => BrokerState::ShutdownNow,
+            BrokerState::Unfenced if intent.fence => BrokerState::Fenced,
+            BrokerState::Unfenced if intent.shut_down && has_leaderships() => BrokerState::ControlledShutdown,
+            BrokerState::Unfenced if intent.shut_down => BrokerState::ShutdownNow,
             BrokerState::Fenced | BrokerState::Unfenced => BrokerState::Unfenced,
             _ if has_leaderships() || broker.shutdown_offset > self.lowest_active_offset() => {
                 BrokerState::ControlledShutdown
@@ -197,7 +197,7 @@ mod tests {
         SimTime::ZERO + SECOND * seconds
     }
 
-    fn wish(metadata_offset: i64, fence: bool, shut_down: bool) -> HeartbeatIntent {
+    fn intent(metadata_offset: i64, fence: bool, shut_down: bool) -> HeartbeatIntent {
         HeartbeatIntent { metadata_offset, fence, shut_down }
     }
 
@@ -220,10 +220,10 @@ mod tests {
         let mut heartbeats = Heartbeats::new(SECOND * 9);
         heartbeats.register(1, true);
         let next = |w| heartbeats.next_state(1, w, 12, || false).1;
-        assert_eq!(next(wish(11, false, false)), BrokerState::Fenced);
-        assert_eq!(next(wish(12, true, false)), BrokerState::Fenced);
-        assert_eq!(next(wish(12, false, false)), BrokerState::Unfenced);
-        assert_eq!(next(wish(12, true, true)), BrokerState::ShutdownNow);
+        assert_eq!(next(intent(11, false, false)), BrokerState::Fenced);
+        assert_eq!(next(intent(12, true, false)), BrokerState::Fenced);
+        assert_eq!(next(intent(12, false, false)), BrokerState::Unfenced);
+        assert_eq!(next(intent(12, true, true)), BrokerState::ShutdownNow);
     }
 
     #[test]
@@ -231,11 +231,11 @@ mod tests {
         let mut heartbeats = Heartbeats::new(SECOND * 9);
         heartbeats.touch(1, 10, false, 20, at(0));
         heartbeats.touch(2, 11, false, 20, at(0));
-        assert_eq!(heartbeats.next_state(1, wish(20, false, true), 0, || true).1, BrokerState::ControlledShutdown);
+        assert_eq!(heartbeats.next_state(1, intent(20, false, true), 0, || true).1, BrokerState::ControlledShutdown);
         heartbeats.set_shutdown_offset(1, 25);
-        let state = heartbeats.next_state(1, wish(20, false, true), 0, || false);
+        let state = heartbeats.next_state(1, intent(20, false, true), 0, || false);
         assert_eq!(state, (BrokerState::ControlledShutdown, BrokerState::ControlledShutdown));
         heartbeats.touch(2, 11, false, 25, at(2));
-        assert_eq!(heartbeats.next_state(1, wish(20, false, true), 0, || false).1, BrokerState::ShutdownNow);
+        assert_eq!(heartbeats.next_state(1, intent(20, false, true), 0, || false).1, BrokerState::ShutdownNow);
     }
 }

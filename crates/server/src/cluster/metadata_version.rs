@@ -15,7 +15,7 @@ const NAMES: [&str; 27] = [
 ];
 
 /// The levels, starting at 8, that added record types or fields.
-const CHANGED: [i16; 7] = [8, 11, 13, 14, 15, 17, 23];
+const LEVELS_WITH_METADATA_CHANGES: [i16; 7] = [8, 11, 13, 14, 15, 17, 23];
 
 impl MetadataVersion {
     pub const FEATURE: &'static str = "metadata.version";
@@ -32,36 +32,36 @@ impl MetadataVersion {
     /// Returns `true` if the record formats differ between the two levels (`checkIfMetadataChanged`).
     pub fn changes_metadata(self, other: Self) -> bool {
         let (low, high) = if self < other { (self, other) } else { (other, self) };
-        CHANGED.iter().any(|level| low < Self(*level) && Self(*level) <= high)
+        LEVELS_WITH_METADATA_CHANGES.iter().any(|level| low < Self(*level) && Self(*level) <= high)
     }
 
-    fn at_least(self, name: &str) -> bool {
+    fn is_at_least(self, name: &str) -> bool {
         Self::from_name(name).is_some_and(|level| self >= level)
     }
 
     /// Returns `true` if partitions track leader recovery after an unclean election (KIP-704).
     pub fn has_leader_recovery(self) -> bool {
-        self.at_least("3.2-IV0")
+        self.is_at_least("3.2-IV0")
     }
 
     /// Returns `true` if broker registrations record controlled shutdown (KIP-841).
     pub fn has_controlled_shutdown_state(self) -> bool {
-        self.at_least("3.3-IV3")
+        self.is_at_least("3.3-IV3")
     }
 
     /// Returns `true` if shrinking the ISR doesn't bump the leader epoch (KAFKA-15021).
     pub fn keeps_leader_epoch_on_isr_shrink(self) -> bool {
-        self.at_least("3.6-IV0")
+        self.is_at_least("3.6-IV0")
     }
 
     /// Returns `true` if replicas are assigned to log directories (KIP-858).
     pub fn has_directories(self) -> bool {
-        self.at_least("3.7-IV2")
+        self.is_at_least("3.7-IV2")
     }
 
     /// Returns `true` if eligible leader replicas can be enabled (KIP-966).
     pub fn may_have_elr(self) -> bool {
-        self.at_least("4.0-IV1")
+        self.is_at_least("4.0-IV1")
     }
 
     /// Returns the version of `PartitionRecord` and `PartitionChangeRecord` to write.
@@ -77,7 +77,7 @@ impl MetadataVersion {
     pub fn register_broker_record_version(self) -> i16 {
         match self {
             v if v.has_directories() => 3,
-            v if v.at_least("3.4-IV0") => 2,
+            v if v.is_at_least("3.4-IV0") => 2,
             v if v.has_controlled_shutdown_state() => 1,
             _ => 0,
         }

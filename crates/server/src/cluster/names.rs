@@ -20,11 +20,11 @@ pub(super) fn check_new_topic_name(name: &str, topics: &ReplicationControl) -> R
     }
     // Metric names replace '.' with '_', so names that differ only in those characters would share metrics. Colliding
     // names are identical up to the first such character.
-    let Some(alike) = name.find(['.', '_']) else { return Ok(()) };
-    let folded = |byte: u8| if byte == b'.' { b'_' } else { byte };
-    let collides = |other: &&str| other.bytes().map(folded).eq(name.bytes().map(folded));
-    match topics.names_with_prefix(&name[..alike]).find(collides) {
-        Some(other) => Err(invalid(format!("Topic '{name}' collides with existing topic: {other}"))),
+    let Some(prefix_len) = name.find(['.', '_']) else { return Ok(()) };
+    let normalize = |byte: u8| if byte == b'.' { b'_' } else { byte };
+    let collides = |other: &&str| other.bytes().map(normalize).eq(name.bytes().map(normalize));
+    match topics.names_with_prefix(&name[..prefix_len]).find(collides) {
+        Some(other) => Err(invalid_topic(format!("Topic '{name}' collides with existing topic: {other}"))),
         None => Ok(()),
     }
 }
@@ -34,9 +34,9 @@ pub(super) fn check_new_topic_name(name: &str, topics: &ReplicationControl) -> R
 /// # Errors
 /// Returns INVALID_TOPIC_EXCEPTION with Kafka's message.
 pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
-    topic_name_error(name).map_or(Ok(()), |message| Err(invalid(message)))
+    topic_name_error(name).map_or(Ok(()), |message| Err(invalid_topic(message)))
 }
 
-fn invalid(message: String) -> ApiError {
+fn invalid_topic(message: String) -> ApiError {
     ApiError::new(ErrorCode::INVALID_TOPIC_EXCEPTION, message)
 }

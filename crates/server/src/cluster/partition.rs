@@ -113,7 +113,7 @@ impl PartitionRegistration {
     /// Returns a `PartitionRecord` with the current state.
     pub fn to_record(&self, topic_id: Uuid, partition_id: i32, version: MetadataVersion) -> VersionedRecord {
         let with_elr = version.may_have_elr();
-        let list = |list: &Vec<i32>| (with_elr && !list.is_empty()).then(|| list.clone());
+        let optional_list = |optional_list: &Vec<i32>| (with_elr && !optional_list.is_empty()).then(|| optional_list.clone());
         let record = PartitionRecord {
             partition_id,
             topic_id,
@@ -126,34 +126,34 @@ impl PartitionRegistration {
             leader_epoch: self.leader_epoch,
             partition_epoch: self.partition_epoch,
             directories: if version.has_directories() { self.directories.clone() } else { Vec::new() },
-            eligible_leader_replicas: list(&self.elr),
-            last_known_elr: list(&self.last_known_elr),
+            eligible_leader_replicas: optional_list(&self.elr),
+            last_known_elr: optional_list(&self.last_known_elr),
         };
         VersionedRecord::new(record, version.partition_record_version())
     }
 
     /// Returns the partition with `change` applied.
     pub fn merge(&self, change: &PartitionChangeRecord) -> Self {
-        let changed = |new: &Option<Vec<i32>>, old: &Vec<i32>| new.as_ref().unwrap_or(old).clone();
-        let replicas = changed(&change.replicas, &self.replicas);
+        let new_or_old = |new: &Option<Vec<i32>>, old: &Vec<i32>| new.as_ref().unwrap_or(old).clone();
+        let replicas = new_or_old(&change.replicas, &self.replicas);
         // `directories` is parallel to `replicas`, but a record that changes the replicas omits it if the list is
         // unchanged.
         let mut directories = change.directories.as_ref().unwrap_or(&self.directories).clone();
         directories.resize(replicas.len(), DIRECTORY_MIGRATING);
-        let elects = change.leader != LEADER_NO_CHANGE;
+        let is_election = change.leader != LEADER_NO_CHANGE;
         Self {
             directories,
-            isr: changed(&change.isr, &self.isr),
-            removing_replicas: changed(&change.removing_replicas, &self.removing_replicas),
-            adding_replicas: changed(&change.adding_replicas, &self.adding_replicas),
-            elr: changed(&change.eligible_leader_replicas, &self.elr),
-            last_known_elr: changed(&change.last_known_elr, &self.last_known_elr),
-            leader: if elects { change.leader } else { self.leader },
+            isr: new_or_old(&change.isr, &self.isr),
+            removing_replicas: new_or_old(&change.removing_replicas, &self.removing_replicas),
+            adding_replicas: new_or_old(&change.adding_replicas, &self.adding_replicas),
+            elr: new_or_old(&change.eligible_leader_replicas, &self.elr),
+            last_known_elr: new_or_old(&change.last_known_elr, &self.last_known_elr),
+            leader: if is_election { change.leader } else { self.leader },
             leader_recovery_state: match change.leader_recovery_state {
                 -1 => self.leader_recovery_state,
                 value => recovery_state(value),
             },
-            leader_epoch: self.leader_epoch + i32::from(elects),
+            leader_epoch: self.leader_epoch + i32::from(is_election),
             partition_epoch: self.partition_epoch + 1,
             replicas,
         }
@@ -177,8 +177,8 @@ impl PartitionRegistration {
 
     /// Returns a replica's log directory.
     pub fn directory(&self, replica: i32) -> Option<Uuid> {
-        let at = self.replicas.iter().position(|other| *other == replica)?;
-        self.directories.get(at).copied()
+        let index = self.replicas.iter().position(|other| *other == replica)?;
+        self.directories.get(index).copied()
     }
 
     pub fn has_leader(&self) -> bool {

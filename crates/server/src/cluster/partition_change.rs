@@ -120,8 +120,8 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if let Some(node) = self.last_known_leader() {
             return ElectionResult { node, unclean: true };
         }
-        let mut living = self.target_replicas.iter().filter(|replica| (self.is_acceptable_leader)(**replica));
-        match living.next() {
+        let mut alive = self.target_replicas.iter().filter(|replica| (self.is_acceptable_leader)(**replica));
+        match alive.next() {
             Some(&node) if self.election == Election::Unclean => ElectionResult { node, unclean: true },
             _ => clean(LEADER_NONE),
         }
@@ -138,18 +138,18 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         let mut record = PartitionChangeRecord { topic_id, partition_id, ..Default::default() };
         let unchanged = record.clone();
         self.complete_reassignment();
-        self.find_eligible_replicas();
-        self.elect(&mut record);
-        self.record_eligible_replicas(&mut record);
+        self.populate_target_elr();
+        self.try_election(&mut record);
+        self.update_record_elr(&mut record);
         // Without ELR, the last member never leaves the ISR, so the controller knows which replica can safely lead
         // again.
         let isr_may_be_set = !self.target_isr.is_empty() || self.elr_enabled;
         if record.isr.is_none() && isr_may_be_set && self.target_isr != self.partition.isr {
             record.isr = Some(self.target_isr.clone());
         }
-        self.bump_leader_epoch(&mut record);
-        self.record_last_known_leader(&mut record);
-        self.record_assignment(&mut record, default_directory);
+        self.maybe_bump_leader_epoch(&mut record);
+        self.update_last_known_leader(&mut record);
+        self.set_assignment_changes(&mut record, default_directory);
         if self.target_recovery_state != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.target_recovery_state.value();
         }
@@ -165,9 +165,9 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
 
     /// Returns the last known leader if it's acceptable and both the ISR and ELR are empty.
     fn last_known_leader(&self) -> Option<i32> {
-        let nobody_else = self.target_isr.is_empty() && self.target_elr.is_empty();
+        let has_no_candidates = self.target_isr.is_empty() && self.target_elr.is_empty();
         match self.partition.last_known_elr[..] {
-            [last] if self.elr_enabled && self.use_last_known_leader && nobody_else => {
+            [last] if self.elr_enabled && self.use_last_known_leader && has_no_candidates => {
                 (self.is_acceptable_leader)(last).then_some(last)
             }
             _ => None,
@@ -179,9 +179,9 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if self.target_removing.is_empty() && self.target_adding.is_empty() {
             return;
         }
-        let stays = |replica: &i32| !self.target_removing.contains(replica);
-        let isr: Vec<i32> = self.target_isr.iter().copied().filter(stays).collect();
-        let replicas: Vec<i32> = self.target_replicas.iter().copied().filter(stays).collect();
+        let is_kept = |replica: &i32| !self.target_removing.contains(replica);
+        let isr: Vec<i32> = self.target_isr.iter().copied().filter(is_kept).collect();
+        let replicas: Vec<i32> = self.target_replicas.iter().copied().filter(is_kept).collect();
         if isr.is_empty() || !replicas.iter().all(|replica| isr.contains(replica)) {
             return;
         }
@@ -191,7 +191,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         self.target_adding = Vec::new();
     }
 
-    fn find_eligible_replicas(&mut self) {
+    fn populate_target_elr(&mut self) {
         if !self.elr_enabled {
             return;
         }
@@ -201,16 +201,16 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
             return;
         }
         // These replicas are safe because nothing has been committed since the ISR fell below the minimum.
-        let mut candidates = as_in_a_hash_set(self.target_elr.iter().chain(&self.partition.isr));
-        let trusted = |replica: &i32| !self.unclean_shutdown_replicas.contains(replica);
-        let outside = |replica: &i32| !self.target_isr.contains(replica);
-        self.target_elr = candidates.iter().copied().filter(|replica| outside(replica) && trusted(replica)).collect();
-        candidates = as_in_a_hash_set(candidates.iter().chain(&self.partition.last_known_elr));
-        candidates.retain(|replica| outside(replica) && !self.target_elr.contains(replica));
+        let mut candidates = java_hash_set_order(self.target_elr.iter().chain(&self.partition.isr));
+        let is_trusted = |replica: &i32| !self.unclean_shutdown_replicas.contains(replica);
+        let is_outside_isr = |replica: &i32| !self.target_isr.contains(replica);
+        self.target_elr = candidates.iter().copied().filter(|replica| is_outside_isr(replica) && is_trusted(replica)).collect();
+        candidates = java_hash_set_order(candidates.iter().chain(&self.partition.last_known_elr));
+        candidates.retain(|replica| is_outside_isr(replica) && !self.target_elr.contains(replica));
         self.target_last_known_elr = candidates;
     }
 
-    fn elect(&mut self, record: &mut PartitionChangeRecord) {
+    fn try_election(&mut self, record: &mut PartitionChangeRecord) {
         let ElectionResult { node, unclean } = self.elect_leader();
         if node == self.partition.leader {
             return;
@@ -229,7 +229,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         }
     }
 
-    fn record_eligible_replicas(&mut self, record: &mut PartitionChangeRecord) {
+    fn update_record_elr(&mut self, record: &mut PartitionChangeRecord) {
         let was_unclean = record.isr.is_some();
         if was_unclean || !self.elr_enabled {
             self.target_elr = Vec::new();
@@ -238,38 +238,38 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if self.target_elr != self.partition.elr {
             record.eligible_leader_replicas = Some(self.target_elr.clone());
         }
-        // With `use_last_known_leader`, this field stores the last leader instead. See `record_last_known_leader`.
+        // With `use_last_known_leader`, this field stores the last leader instead. See `update_last_known_leader`.
         if !self.use_last_known_leader && self.target_last_known_elr != self.partition.last_known_elr {
             record.last_known_elr = Some(self.target_last_known_elr.clone());
         }
     }
 
-    fn record_last_known_leader(&self, record: &mut PartitionChangeRecord) {
+    fn update_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         if !self.use_last_known_leader || !self.elr_enabled {
             return;
         }
-        let is_known = !self.partition.last_known_elr.is_empty();
-        if record.leader == LEADER_NONE && !is_known {
+        let has_last_known_leader = !self.partition.last_known_elr.is_empty();
+        if record.leader == LEADER_NONE && !has_last_known_leader {
             record.last_known_elr = Some(vec![self.partition.leader]);
-        } else if record.leader >= 0 && is_known {
+        } else if record.leader >= 0 && has_last_known_leader {
             record.last_known_elr = Some(Vec::new());
         }
     }
 
     /// Sets the record's leader to the current leader when the epoch needs a bump without a leader change.
-    fn bump_leader_epoch(&self, record: &mut PartitionChangeRecord) {
+    fn maybe_bump_leader_epoch(&self, record: &mut PartitionChangeRecord) {
         if record.leader != LEADER_NO_CHANGE {
             return;
         }
-        let lost = |new: &[i32], old: &[i32]| old.iter().any(|replica| !new.contains(replica));
-        let replica_removed = lost(&self.target_replicas, &self.partition.replicas);
-        let isr_shrinks = record.isr.as_ref().is_some_and(|isr| lost(isr, &self.partition.isr));
+        let has_lost_member = |new: &[i32], old: &[i32]| old.iter().any(|replica| !new.contains(replica));
+        let replica_removed = has_lost_member(&self.target_replicas, &self.partition.replicas);
+        let isr_shrinks = record.isr.as_ref().is_some_and(|isr| has_lost_member(isr, &self.partition.isr));
         if replica_removed || (isr_shrinks && !self.version.keeps_leader_epoch_on_isr_shrink()) {
             record.leader = self.partition.leader;
         }
     }
 
-    fn record_assignment(&self, record: &mut PartitionChangeRecord, default_directory: impl Fn(i32) -> Uuid) {
+    fn set_assignment_changes(&self, record: &mut PartitionChangeRecord, default_directory: impl Fn(i32) -> Uuid) {
         let partition = self.partition;
         if !self.target_replicas.is_empty() {
             let directory = |replica: &i32| match self.assigned_directory {
@@ -295,16 +295,16 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
 
 /// Deduplicates replicas and returns them in Java's `HashSet` iteration order, because that order is visible in
 /// records.
-fn as_in_a_hash_set<'a>(replicas: impl Iterator<Item = &'a i32>) -> Vec<i32> {
-    let mut found = Vec::new();
+fn java_hash_set_order<'a>(replicas: impl Iterator<Item = &'a i32>) -> Vec<i32> {
+    let mut unique = Vec::new();
     replicas.for_each(|replica| {
-        if !found.contains(replica) {
-            found.push(*replica);
+        if !unique.contains(replica) {
+            unique.push(*replica);
         }
     });
-    let buckets = (found.len() * 4 / 3 + 1).next_power_of_two().max(16);
-    found.order_by_key(|replica| *replica as usize & (buckets - 1));
-    found
+    let buckets = (unique.len() * 4 / 3 + 1).next_power_of_two().max(16);
+    unique.order_by_key(|replica| *replica as usize & (buckets - 1));
+    unique
 }
 
 /// Returns the directory for a broker's new replicas, given its registered directories.
@@ -352,8 +352,8 @@ mod tests {
     /// then restart.
     #[test]
     fn tracks_eligible_leader_replicas_through_crashes_and_restarts() {
-        let whole = partition(&[1, 2, 3], &[1, 2, 3]);
-        let without_2 = change(&whole, &[1, 3], &[1, 3], &[]);
+        let healthy = partition(&[1, 2, 3], &[1, 2, 3]);
+        let without_2 = change(&healthy, &[1, 3], &[1, 3], &[]);
         assert_eq!((without_2.leader, &without_2.elr[..]), (1, &[][..]), "the ISR is large enough");
         let only_1 = change(&without_2, &[1], &[1], &[]);
         assert_eq!((only_1.leader, &only_1.elr[..]), (1, &[3][..]), "3 has all that was committed");
@@ -391,8 +391,8 @@ mod tests {
 
     #[test]
     fn builds_no_record_when_nothing_changes() {
-        let whole = partition(&[1, 2, 3], &[1, 2, 3]);
-        let builder = PartitionChangeBuilder::new(&whole, |_| true, MetadataVersion::LATEST, MIN_ISR);
+        let healthy = partition(&[1, 2, 3], &[1, 2, 3]);
+        let builder = PartitionChangeBuilder::new(&healthy, |_| true, MetadataVersion::LATEST, MIN_ISR);
         assert_eq!(builder.build(Uuid::nil(), 0, |_| DIRECTORY_UNASSIGNED), None);
     }
 }

@@ -97,17 +97,17 @@ impl Controller {
             }
         };
         let directories = replicas.iter().map(directory).collect::<Result<Vec<_>, _>>()?;
-        let changed = |new: &Vec<i32>, old: &Vec<i32>| (new != old).then(|| new.clone());
+        let if_changed = |new: &Vec<i32>, old: &Vec<i32>| (new != old).then(|| new.clone());
         let change = PartitionChangeRecord {
             topic_id: topic.id,
             partition_id: tp.partition,
             leader: state.leader.unwrap_or(LEADER_NONE),
-            replicas: changed(replicas, &current.replicas),
-            isr: changed(&state.isr, &current.isr),
-            eligible_leader_replicas: changed(&state.elr, &current.elr),
-            last_known_elr: changed(&state.last_known_elr, &current.last_known_elr),
-            adding_replicas: changed(&state.adding, &current.adding_replicas),
-            removing_replicas: changed(&state.removing, &current.removing_replicas),
+            replicas: if_changed(replicas, &current.replicas),
+            isr: if_changed(&state.isr, &current.isr),
+            eligible_leader_replicas: if_changed(&state.elr, &current.elr),
+            last_known_elr: if_changed(&state.last_known_elr, &current.last_known_elr),
+            adding_replicas: if_changed(&state.adding, &current.adding_replicas),
+            removing_replicas: if_changed(&state.removing, &current.removing_replicas),
             directories: (directories != current.directories).then_some(directories),
             ..Default::default()
         };
@@ -115,7 +115,7 @@ impl Controller {
         Ok((change, result))
     }
 
-    pub(crate) fn versioned_change(&self, change: PartitionChangeRecord) -> VersionedRecord {
+    pub(crate) fn to_versioned_record(&self, change: PartitionChangeRecord) -> VersionedRecord {
         VersionedRecord::new(change, self.features.metadata_version().partition_record_version())
     }
 
@@ -135,10 +135,10 @@ impl Controller {
         let online = current.merge(&change);
         let mut records = Vec::new();
         if online.directories != current.directories {
-            records.push(self.versioned_change(change));
+            records.push(self.to_versioned_record(change));
         }
         if !online.has_leader() {
-            let mut builder = self.partition_change(topic, &online, |id| self.brokers.is_active(id));
+            let mut builder = self.partition_change_builder(topic, &online, |id| self.brokers.is_active(id));
             // Older tools don't list the ISR's last member while it's down, so there may be no known candidate.
             if online.isr.is_empty() && online.elr.is_empty() || self.unclean_election_enabled(&tp.topic) {
                 builder.election = Election::Unclean;

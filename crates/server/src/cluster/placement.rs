@@ -47,8 +47,8 @@ pub fn place_replicas(
 ) -> Result<Vec<Vec<i32>>, String> {
     let mut racks = RackList::new(brokers, random);
     if replication_factor <= 0 {
-        let what = "the replication factor must be positive";
-        return Err(format!("Invalid replication factor {replication_factor}: {what}."));
+        let reason = "the replication factor must be positive";
+        return Err(format!("Invalid replication factor {replication_factor}: {reason}."));
     }
     if racks.unfenced == 0 {
         return Err("All brokers are currently fenced.".into());
@@ -112,19 +112,19 @@ impl RackList {
         if self.offset == self.order.len() {
             self.offset = 0;
         }
-        let (mut first_rack, leader) = self.leader();
+        let (mut first_rack, leader) = self.pick_leader();
         let mut replicas = vec![leader];
-        let mut at = self.offset;
+        let mut position = self.offset;
         while replicas.len() < replication_factor {
             // The leader's rack already has a replica, so skip it once.
-            let next = if Some(at) == first_rack {
+            let next = if Some(position) == first_rack {
                 first_rack = None;
                 None
             } else {
-                self.racks[self.order[at]].next(self.epoch)
+                self.racks[self.order[position]].next(self.epoch)
             };
             replicas.extend(next);
-            at = (at + 1) % self.order.len();
+            position = (position + 1) % self.order.len();
         }
         self.epoch += 1;
         self.offset += 1;
@@ -132,11 +132,11 @@ impl RackList {
     }
 
     /// Returns the first unfenced broker, searching from the current rack, along with its rack's position in `order`.
-    fn leader(&mut self) -> (Option<usize>, i32) {
+    fn pick_leader(&mut self) -> (Option<usize>, i32) {
         let racks = self.order.len();
-        for at in (0..racks).map(|step| (self.offset + step) % racks) {
-            if let Some(broker) = self.racks[self.order[at]].unfenced.next(self.epoch) {
-                return (Some(at), broker);
+        for position in (0..racks).map(|step| (self.offset + step) % racks) {
+            if let Some(broker) = self.racks[self.order[position]].unfenced.next(self.epoch) {
+                return (Some(position), broker);
             }
         }
         unreachable!("at least one broker is unfenced")
@@ -242,11 +242,11 @@ mod tests {
         for replicas in place_replicas(brokers(&[None; 3], &[1]), 20, 3, &mut rng).unwrap() {
             assert_eq!(replicas[2], 1, "{replicas:?}");
         }
-        let refused =
+        let try_place =
             |count, factor| place_replicas(brokers(&[None; 3], &[0, 1, 2][..count]), 1, factor, &mut rng.clone());
-        assert_eq!(refused(3, 1), Err("All brokers are currently fenced.".into()));
-        assert!(refused(0, 4).unwrap_err().starts_with("The target replication factor of 4 cannot be reached"));
-        assert!(refused(0, 0).unwrap_err().starts_with("Invalid replication factor 0"));
+        assert_eq!(try_place(3, 1), Err("All brokers are currently fenced.".into()));
+        assert!(try_place(0, 4).unwrap_err().starts_with("The target replication factor of 4 cannot be reached"));
+        assert!(try_place(0, 0).unwrap_err().starts_with("Invalid replication factor 0"));
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! targets in the ISR. Canceling it removes the replicas that were being added.
 
 use super::create_topics::{broker_ids, invalid_assignment};
-use super::result::{ApiError, text};
+use super::result::{ApiError, str_bytes};
 use super::{Controller, Election, Outcome, PartitionRegistration, TopicInfo};
 use crate::base::SortedSet;
 use crate::wire::messages::alter_partition_reassignments_request::ReassignablePartition;
@@ -30,14 +30,14 @@ impl Controller {
         let mut records = Vec::new();
         let may_change_factor = request.allow_replication_factor_change;
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let response = ReassignablePartitionResponse::default().with_partition_index(asked.partition_index);
-                match self.reassign(&topic.name, asked, may_change_factor) {
+            let partitions = topic.partitions.iter().map(|requested| {
+                let response = ReassignablePartitionResponse::default().with_partition_index(requested.partition_index);
+                match self.reassign(&topic.name, requested, may_change_factor) {
                     Ok(record) => {
                         records.extend(record);
                         response.with_error_message(None)
                     }
-                    Err(refused) => response.with_error_code(refused.error.0).with_error_message(refused.text()),
+                    Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
                 }
             });
             ReassignableTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
@@ -52,16 +52,16 @@ impl Controller {
     fn reassign(
         &self,
         name: &str,
-        asked: &ReassignablePartition,
+        requested: &ReassignablePartition,
         may_change_factor: bool,
     ) -> Result<Option<VersionedRecord>, ApiError> {
         let unknown = |message: String| ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, message);
         let topic =
             self.topics.by_name(name).ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
-        let index = asked.partition_index;
+        let index = requested.partition_index;
         let partition = topic.partitions.get(&index);
         let partition = partition.ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
-        match &asked.replicas {
+        match &requested.replicas {
             Some(replicas) => {
                 self.change_reassignment(topic, index, partition, &broker_ids(replicas), may_change_factor)
             }
@@ -87,7 +87,7 @@ impl Controller {
             (partition.replicas.iter().copied().collect(), target.iter().copied().collect());
         let removing: Vec<i32> = current.difference(&wanted).copied().collect();
         let adding: Vec<i32> = wanted.difference(&current).copied().collect();
-        let mut builder = self.partition_change(topic, partition, |replica| self.brokers.is_active(replica));
+        let mut builder = self.partition_change_builder(topic, partition, |replica| self.brokers.is_active(replica));
         builder.target_replicas = target.iter().chain(&removing).copied().collect();
         if !removing.is_empty() {
             builder.target_removing = removing;
@@ -107,9 +107,9 @@ impl Controller {
         if !partition.is_reassigning() {
             return Err(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS.into());
         }
-        let stays = |replica: &i32| !partition.adding_replicas.contains(replica);
-        let mut isr: Vec<i32> = partition.isr.iter().copied().filter(stays).collect();
-        let replicas: Vec<i32> = partition.replicas.iter().copied().filter(stays).collect();
+        let is_kept = |replica: &i32| !partition.adding_replicas.contains(replica);
+        let mut isr: Vec<i32> = partition.isr.iter().copied().filter(is_kept).collect();
+        let replicas: Vec<i32> = partition.replicas.iter().copied().filter(is_kept).collect();
         let may_be_unclean = self.unclean_election_enabled(&topic.name);
         if isr.is_empty() {
             // Every ISR member was being added, so reverting means trusting an out-of-sync replica.
@@ -126,7 +126,7 @@ impl Controller {
             }
             isr.push(first);
         }
-        let mut builder = self.partition_change(topic, partition, |replica| self.brokers.is_active(replica));
+        let mut builder = self.partition_change_builder(topic, partition, |replica| self.brokers.is_active(replica));
         if may_be_unclean {
             builder.election = Election::Unclean;
         }
@@ -140,14 +140,14 @@ impl Controller {
         &self,
         request: &ListPartitionReassignmentsRequest,
     ) -> ListPartitionReassignmentsResponse {
-        let asked = |topic: &TopicInfo, index: i32| match &request.topics {
+        let is_requested = |topic: &TopicInfo, index: i32| match &request.topics {
             None => true,
             Some(topics) => topics.iter().any(|t| **t.name == *topic.name && t.partition_indexes.contains(&index)),
         };
         let topics = self.topics.iter_by_name().filter_map(|topic| {
-            let ongoing = topic.partitions.iter().filter(|(index, p)| p.is_reassigning() && asked(topic, **index));
-            let partitions: Vec<_> = ongoing.map(|(index, partition)| describe(*index, partition)).collect();
-            let name = TopicName(text(&topic.name));
+            let ongoing = topic.partitions.iter().filter(|(index, p)| p.is_reassigning() && is_requested(topic, **index));
+            let partitions: Vec<_> = ongoing.map(|(index, partition)| describe_reassignment(*index, partition)).collect();
+            let name = TopicName(str_bytes(&topic.name));
             let found = OngoingTopicReassignment::default().with_name(name).with_partitions(partitions);
             (!found.partitions.is_empty()).then_some(found)
         });
@@ -161,7 +161,7 @@ fn replication_factor(partition: &PartitionRegistration) -> usize {
     all.iter().filter(|replica| !partition.removing_replicas.contains(replica)).count()
 }
 
-fn describe(index: i32, partition: &PartitionRegistration) -> OngoingPartitionReassignment {
+fn describe_reassignment(index: i32, partition: &PartitionRegistration) -> OngoingPartitionReassignment {
     let ids = |list: &[i32]| list.iter().copied().map(BrokerId).collect();
     OngoingPartitionReassignment::default()
         .with_partition_index(index)

@@ -10,20 +10,18 @@ use std::ops::Bound;
 use std::sync::Arc;
 use uuid::Uuid;
 
-/// A chunk of a topic's partitions.
-type Partitions = Vec<(i32, Arc<PartitionRegistration>)>;
+type PartitionChunk = Vec<(i32, Arc<PartitionRegistration>)>;
 
 thread_local! {
     /// Interns partition state across all of the simulated nodes on this thread.
     static REGISTRATIONS: RefCell<Interner<PartitionRegistration>> = const { RefCell::new(Interner::new(1 << 14)) };
     /// Interns chunks of consecutive partitions in the same way.
-    static PARTITIONS: RefCell<Interner<Partitions>> = const { RefCell::new(Interner::new(1 << 10)) };
+    static PARTITIONS: RefCell<Interner<PartitionChunk>> = const { RefCell::new(Interner::new(1 << 10)) };
     /// Recent topic names. Names that share an allocation are faster to compare.
     static NAMES: RefCell<[Option<Arc<str>>; 64]> = const { RefCell::new([const { None }; 64]) };
 }
 
-/// Interns a topic's name.
-fn name_of(record: &TopicRecord) -> Arc<str> {
+fn intern_name(record: &TopicRecord) -> Arc<str> {
     NAMES.with_borrow_mut(|names| {
         let slot = &mut names[usize::from(record.topic_id.as_bytes()[15]) % 64];
         slot.take_if(|name| **name != *record.name.as_str());
@@ -32,9 +30,9 @@ fn name_of(record: &TopicRecord) -> Arc<str> {
 }
 
 /// Interns a partition's state so that all nodes with the same view share one allocation.
-fn kept_once(topic_id: Uuid, index: i32, registration: PartitionRegistration) -> Arc<PartitionRegistration> {
-    let place = topic_id.as_u64_pair().1.wrapping_add(index as u64);
-    REGISTRATIONS.with_borrow_mut(|registrations| registrations.keep(place, registration))
+fn intern_registration(topic_id: Uuid, index: i32, registration: PartitionRegistration) -> Arc<PartitionRegistration> {
+    let slot_key = topic_id.as_u64_pair().1.wrapping_add(index as u64);
+    REGISTRATIONS.with_borrow_mut(|registrations| registrations.keep(slot_key, registration))
 }
 
 #[derive(Clone, Debug)]
@@ -84,7 +82,7 @@ impl ReplicationControl {
     }
 
     pub fn replay_topic(&mut self, record: &TopicRecord) {
-        let name = name_of(record);
+        let name = intern_name(record);
         self.ids.insert(name.clone(), record.topic_id);
         let topic = TopicInfo { name, id: record.topic_id, partitions: OrdMap::new() };
         self.topics.insert(record.topic_id, topic);
@@ -96,12 +94,12 @@ impl ReplicationControl {
     /// Panics if the topic doesn't exist. Like the other replay methods, this one assumes that the controller wrote a
     /// consistent log.
     pub fn replay_partition(&mut self, record: &PartitionRecord) {
-        let partition = kept_once(record.topic_id, record.partition_id, PartitionRegistration::from_record(record));
+        let partition = intern_registration(record.topic_id, record.partition_id, PartitionRegistration::from_record(record));
         let partitions = &mut self.topic_mut(record.topic_id).partitions;
         partitions.insert(record.partition_id, partition);
-        partitions.share_last_chunk(|nth, chunk| {
-            let place = record.topic_id.as_u64_pair().1.wrapping_add(nth as u64);
-            PARTITIONS.with_borrow_mut(|kept| kept.keep(place, chunk))
+        partitions.share_last_chunk(|chunk_index, chunk| {
+            let slot_key = record.topic_id.as_u64_pair().1.wrapping_add(chunk_index as u64);
+            PARTITIONS.with_borrow_mut(|interner| interner.keep(slot_key, chunk))
         });
     }
 
@@ -112,7 +110,7 @@ impl ReplicationControl {
     pub fn replay_partition_change(&mut self, record: &PartitionChangeRecord) {
         let topic = self.topic_mut(record.topic_id);
         let partition = topic.partitions.get_mut(&record.partition_id).expect("the partition exists");
-        *partition = kept_once(record.topic_id, record.partition_id, partition.merge(record));
+        *partition = intern_registration(record.topic_id, record.partition_id, partition.merge(record));
     }
 
     /// Replays a topic deletion and returns the topic's name.
@@ -128,25 +126,25 @@ impl ReplicationControl {
     /// Returns the partitions that a `ClearElrRecord` would change: those with eligible leader replicas. An empty
     /// `topic` means all topics.
     pub fn with_elr(&self, topic: &str) -> Vec<(Uuid, i32)> {
-        let of_topic = self.iter().filter(|info| topic.is_empty() || *info.name == *topic);
+        let topics = self.iter().filter(|info| topic.is_empty() || *info.name == *topic);
         let has_elr = |p: &PartitionRegistration| !p.elr.is_empty() || !p.last_known_elr.is_empty();
         let partitions = |info: &TopicInfo| {
             let (id, partitions) = (info.id, info.partitions.clone());
             partitions.into_iter().filter(|(_, p)| has_elr(p)).map(move |(index, _)| (id, index)).collect::<Vec<_>>()
         };
-        of_topic.flat_map(partitions).collect()
+        topics.flat_map(partitions).collect()
     }
 
     /// Clears the eligible leader replicas of one topic, or of all topics if the record doesn't name one.
     pub fn replay_clear_elr(&mut self, record: &ClearElrRecord) {
-        let nothing = PartitionChangeRecord {
+        let clear_elr = PartitionChangeRecord {
             eligible_leader_replicas: Some(Vec::new()),
             last_known_elr: Some(Vec::new()),
             ..Default::default()
         };
         for (id, index) in self.with_elr(&record.topic_name) {
             let partition = &mut self.topic_mut(id).partitions[&index];
-            *partition = kept_once(id, index, partition.merge(&nothing));
+            *partition = intern_registration(id, index, partition.merge(&clear_elr));
         }
     }
 

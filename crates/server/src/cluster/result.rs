@@ -34,8 +34,7 @@ impl ApiError {
         Self { error, message: Some(message.into()) }
     }
 
-    /// Returns the message as a protocol string.
-    pub(super) fn text(&self) -> Option<StrBytes> {
+    pub(super) fn wire_message(&self) -> Option<StrBytes> {
         self.message.clone().map(StrBytes::from_string)
     }
 }
@@ -51,7 +50,6 @@ pub(super) fn v0(record: impl Into<MetadataRecord>) -> VersionedRecord {
     VersionedRecord::new(record, 0)
 }
 
-/// Converts a string to a protocol string.
-pub(super) fn text(text: &str) -> StrBytes {
+pub(super) fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_string())
 }

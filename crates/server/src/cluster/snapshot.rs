@@ -4,7 +4,7 @@
 //! configs, quotas, the next producer ID, ACLs, and credentials. It starts and ends with a control batch.
 
 use super::features::KRAFT_FEATURE;
-use super::result::{text, v0};
+use super::result::{str_bytes, v0};
 use super::{BrokerRegistration, Controller, ControllerSettings, MetadataVersion};
 use crate::wire::messages::VotersRecord;
 use crate::wire::metadata_records::{
@@ -20,33 +20,33 @@ impl Controller {
     /// Returns the current metadata as records, in the order that Kafka writes them.
     pub fn to_records(&self) -> Vec<VersionedRecord> {
         let version = self.features().metadata_version();
-        let feature = |(name, level): (&str, i16)| v0(FeatureLevelRecord { name: text(name), feature_level: level });
+        let feature = |(name, level): (&str, i16)| v0(FeatureLevelRecord { name: str_bytes(name), feature_level: level });
         // The log stores `kraft.version` in its control records instead.
         let features = self.features().finalized().filter(|(name, _)| *name != KRAFT_FEATURE);
-        let mut all: Vec<VersionedRecord> = features.map(feature).collect();
-        all.extend(self.brokers().iter().map(|broker| register_record(broker, version)));
-        all.extend(self.brokers().controllers().map(|record| v0(record.clone())));
+        let mut snapshot_records: Vec<VersionedRecord> = features.map(feature).collect();
+        snapshot_records.extend(self.brokers().iter().map(|broker| register_record(broker, version)));
+        snapshot_records.extend(self.brokers().controllers().map(|record| v0(record.clone())));
         for topic in self.topics().iter() {
-            all.push(v0(TopicRecord { name: text(&topic.name), topic_id: topic.id }));
-            all.extend(topic.partitions.iter().map(|(index, p)| p.to_record(topic.id, *index, version)));
+            snapshot_records.push(v0(TopicRecord { name: str_bytes(&topic.name), topic_id: topic.id }));
+            snapshot_records.extend(topic.partitions.iter().map(|(index, p)| p.to_record(topic.id, *index, version)));
         }
         for ((kind, name), configs) in self.configs().iter() {
             let record = |(key, value): (&std::sync::Arc<str>, &std::sync::Arc<str>)| ConfigRecord {
                 resource_type: *kind as i8,
-                resource_name: text(name),
-                name: text(key),
-                value: Some(text(value)),
+                resource_name: str_bytes(name),
+                name: str_bytes(key),
+                value: Some(str_bytes(value)),
             };
-            all.extend(configs.iter().map(record).map(v0));
+            snapshot_records.extend(configs.iter().map(record).map(v0));
         }
-        all.extend(self.quotas.to_records());
+        snapshot_records.extend(self.quotas.to_records());
         let next_producer_id = self.next_producer_id();
         if next_producer_id > 0 {
-            all.push(v0(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }));
+            snapshot_records.push(v0(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }));
         }
-        all.extend(self.acls().to_records());
-        all.extend(self.credentials.to_records());
-        all
+        snapshot_records.extend(self.acls().to_records());
+        snapshot_records.extend(self.credentials.to_records());
+        snapshot_records
     }
 
     /// Serializes the metadata as a snapshot. `timestamp_ms` is the timestamp of the last record that it covers.
@@ -54,18 +54,18 @@ impl Controller {
     pub fn to_snapshot(&self, timestamp_ms: i64, voters: Option<&VotersRecord>) -> Bytes {
         let mut out = BytesMut::new();
         let mut offset = 0;
-        let mut put = |batch: &Bytes, count: usize| {
+        let mut write_batch = |batch: &Bytes, count: usize| {
             out.extend_from_slice(&records::stamp(batch, offset, 0));
             offset += count as i64;
         };
-        put(&control::snapshot_header(timestamp_ms, voters), if voters.is_some() { 3 } else { 1 });
+        write_batch(&control::snapshot_header(timestamp_ms, voters), if voters.is_some() { 3 } else { 1 });
         for chunk in self.to_records().chunks(RECORDS_PER_BATCH) {
             let record =
                 |record: &VersionedRecord| Record { timestamp_ms, value: Some(record.encode()), ..Record::default() };
             let batch: Vec<Record> = chunk.iter().map(record).collect();
-            put(&records::build(&batch), batch.len());
+            write_batch(&records::build(&batch), batch.len());
         }
-        put(&control::snapshot_footer(timestamp_ms), 1);
+        write_batch(&control::snapshot_footer(timestamp_ms), 1);
         out.freeze()
     }
 

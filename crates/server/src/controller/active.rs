@@ -13,7 +13,7 @@ use crate::wire::records::Record;
 use crate::wire::{MetadataRecord, ResponseKind, VersionedRecord};
 
 #[derive(Clone, Debug)]
-pub(super) struct Active {
+pub(super) struct ActiveState {
     pub(super) epoch: i32,
     /// Includes records that have been appended but not yet committed.
     pub(super) state: Controller,
@@ -27,7 +27,7 @@ pub(super) struct Active {
     pub(super) next_unclean_election: SimTime,
 }
 
-impl Active {
+impl ActiveState {
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
         let fixed = self.next_no_op.min(self.next_fence_check).min(self.next_unclean_election);
         earlier(Some(fixed), self.next_balance)
@@ -46,7 +46,7 @@ impl QuorumController {
         let (epoch, next_write_offset, now) = (replica.epoch(), replica.log().end_offset(), node.ctx.now());
         let config = &self.config;
         let balance = config.auto_leader_rebalance.then_some(now + config.leader_imbalance_check_interval);
-        self.active = Some(Active {
+        self.active = Some(ActiveState {
             epoch,
             heartbeats: self.committed.begin_heartbeats(config.broker_session_timeout, now),
             state: self.committed.clone(),
@@ -89,8 +89,8 @@ impl QuorumController {
         );
         node.ctx.fact(Fact::ControllerInactive { epoch: active.epoch });
         for (pending, body) in active.deferred.into_values().flatten() {
-            let refused = super::requests::not_controller(&pending, &body);
-            self.server.respond(&pending, refused, node.ctx);
+            let rejection = super::requests::not_controller_response(&pending, &body);
+            self.server.respond(&pending, rejection, node.ctx);
         }
     }
 
@@ -100,7 +100,7 @@ impl QuorumController {
     }
 
     /// Refreshes the next write offset, because the Raft replica appends its own records when the voters change.
-    pub(super) fn look_at_log(&mut self, node: &Node<'_, '_>) {
+    pub(super) fn refresh_write_offset(&mut self, node: &Node<'_, '_>) {
         if let (Some(active), Some(next)) = (&mut self.active, node.raft.replica().next_offset()) {
             active.next_write_offset = next;
         }
@@ -108,9 +108,9 @@ impl QuorumController {
 
     /// Appends and replays records. Returns the last record's offset, or `None` if this node is no longer the leader.
     pub(crate) fn append(&mut self, mut records: Vec<VersionedRecord>, node: &mut Node<'_, '_>) -> Option<i64> {
-        self.look_at_log(node);
+        self.refresh_write_offset(node);
         if node.ctx.is_mutant(Mutant::UncleanElectionKeepsIsr) {
-            records.iter_mut().for_each(keep_isr);
+            records.iter_mut().for_each(inject_keep_isr_bug);
         }
         let active = self.active.as_mut()?;
         let (epoch, timestamp_ms) = (active.epoch, node.ctx.wall_clock_ms());
@@ -138,7 +138,7 @@ impl QuorumController {
     }
 
     /// Appends an operation's records and sends the response once they're committed.
-    pub(super) fn finish(&mut self, pending: Pending, outcome: Outcome<ResponseKind>, node: &mut Node<'_, '_>) {
+    pub(super) fn append_and_respond(&mut self, pending: Pending, outcome: Outcome<ResponseKind>, node: &mut Node<'_, '_>) {
         let wait_for = match outcome.records.is_empty() {
             // Even a read-only response can depend on uncommitted records from any writer, so it has to wait for them
             // (`deferredEventQueue.highestPendingOffset`).
@@ -151,13 +151,13 @@ impl QuorumController {
             false => match self.append(outcome.records, node) {
                 Some(last) => Some(last),
                 None => {
-                    let refused = super::requests::not_controller(&pending, &outcome.response);
-                    return self.server.respond(&pending, refused, node.ctx);
+                    let rejection = super::requests::not_controller_response(&pending, &outcome.response);
+                    return self.server.respond(&pending, rejection, node.ctx);
                 }
             },
         };
         match (wait_for, &mut self.active) {
-            (Some(at), Some(active)) => active.deferred.entry(at).or_default().push((pending, outcome.response)),
+            (Some(offset), Some(active)) => active.deferred.entry(offset).or_default().push((pending, outcome.response)),
             _ => self.server.respond(&pending, outcome.response, node.ctx),
         }
     }
@@ -181,7 +181,7 @@ impl QuorumController {
 }
 
 /// Injects the bug for [`Mutant::UncleanElectionKeepsIsr`].
-fn keep_isr(record: &mut VersionedRecord) {
+fn inject_keep_isr_bug(record: &mut VersionedRecord) {
     if let MetadataRecord::PartitionChange(change) = &mut record.record
         && change.leader_recovery_state == 1
     {

@@ -1,7 +1,7 @@
 //! Converts metadata records into facts for the trace.
 
 use crate::base::TopicPartition;
-use crate::cluster::config_defs::{is_built_for, is_built_quota};
+use crate::cluster::config_defs::{is_simulated_config, is_simulated_quota};
 use crate::cluster::{Controller, ResourceType};
 use crate::machine::Fact;
 use crate::wire::MetadataRecord;
@@ -29,20 +29,20 @@ pub(super) fn metadata_facts(record: &MetadataRecord, metadata: &mut Controller,
         },
         MetadataRecord::Topic(r) => Some(Fact::TopicCreated { topic: r.name.as_str().into(), id: r.topic_id }),
         MetadataRecord::Config(r) if r.value.is_some() => {
-            let is_built = ResourceType::from_value(r.resource_type).is_some_and(|kind| is_built_for(kind, &r.name));
-            (!is_built).then(|| Fact::ConfigNotBuilt { name: r.name.as_str().into() })
+            let is_simulated = ResourceType::from_value(r.resource_type).is_some_and(|kind| is_simulated_config(kind, &r.name));
+            (!is_simulated).then(|| Fact::ConfigNotBuilt { name: r.name.as_str().into() })
         }
-        MetadataRecord::ClientQuota(r) if !r.remove && !is_built_quota(&r.key) => {
+        MetadataRecord::ClientQuota(r) if !r.remove && !is_simulated_quota(&r.key) => {
             Some(Fact::ConfigNotBuilt { name: r.key.as_str().into() })
         }
         MetadataRecord::RemoveTopic(_) => removed.map(|topic| Fact::TopicDeleted { topic }),
-        MetadataRecord::Partition(r) => partition(r.topic_id, r.partition_id, metadata),
-        MetadataRecord::PartitionChange(r) => partition(r.topic_id, r.partition_id, metadata),
+        MetadataRecord::Partition(r) => partition_fact(r.topic_id, r.partition_id, metadata),
+        MetadataRecord::PartitionChange(r) => partition_fact(r.topic_id, r.partition_id, metadata),
         _ => None,
     }
 }
 
-fn partition(topic_id: Uuid, index: i32, metadata: &Controller) -> Option<Fact> {
+fn partition_fact(topic_id: Uuid, index: i32, metadata: &Controller) -> Option<Fact> {
     let topic = metadata.topics().by_id(topic_id)?;
     Some(topic.partitions.get(&index)?.changed_fact(TopicPartition::new(topic.name.clone(), index)))
 }

@@ -53,7 +53,7 @@ pub(super) fn log_replay(record: &MetadataRecord, metadata: &Controller, ctx: &m
 fn log_unclean_election(change: &PartitionChangeRecord, metadata: &Controller, ctx: &mut Ctx<'_>) {
     let Some(topic) = metadata.topics().by_id(change.topic_id) else { return };
     let Some(before) = topic.partitions.get(&change.partition_id) else { return };
-    let changed = |pattern, old: &[i32], new: &Option<Vec<i32>>| {
+    let describe_change = |pattern, old: &[i32], new: &Option<Vec<i32>>| {
         let new = new.as_deref().filter(|new| *new != old);
         Value::list("", new.map(|new| Value::of(pattern, &[&Value::list(", ", old), &Value::list(", ", new)])))
     };
@@ -66,13 +66,13 @@ fn log_unclean_election(change: &PartitionChangeRecord, metadata: &Controller, c
         topic.name,
         change.partition_id,
         change.topic_id,
-        changed("isr: [{}] -> [{}], ", &before.isr, &change.isr),
+        describe_change("isr: [{}] -> [{}], ", &before.isr, &change.isr),
         before.leader,
         change.leader,
         before.leader_epoch,
         before.leader_epoch + 1,
-        changed("elr: [{}] -> [{}], ", &before.elr, &change.eligible_leader_replicas),
-        changed("lastKnownElr: [{}] -> [{}], ", &before.last_known_elr, &change.last_known_elr),
+        describe_change("elr: [{}] -> [{}], ", &before.elr, &change.eligible_leader_replicas),
+        describe_change("lastKnownElr: [{}] -> [{}], ", &before.last_known_elr, &change.last_known_elr),
         before.partition_epoch,
         before.partition_epoch + 1
     );
@@ -95,14 +95,14 @@ pub(super) fn log_create_topics(request: &CreateTopicsRequest, response: &Create
             ErrorCode::NONE => Value::of("SUCCESS", &[]),
             error => Value::of("{} ({})", &[&error, &result.error_message]),
         };
-        let assignments = topic.assignments.iter().map(|it| {
-            let brokers = Value::list(", ", it.broker_ids.iter().map(|id| id.0));
-            Value::of("CreatableReplicaAssignment(partitionIndex={}, brokerIds=[{}])", &[&it.partition_index, &brokers])
+        let assignments = topic.assignments.iter().map(|assignment| {
+            let brokers = Value::list(", ", assignment.broker_ids.iter().map(|id| id.0));
+            Value::of("CreatableReplicaAssignment(partitionIndex={}, brokerIds=[{}])", &[&assignment.partition_index, &brokers])
         });
         let configs = topic
             .configs
             .iter()
-            .map(|it| Value::of("CreatableTopicConfig(name='{}', value='{}')", &[&it.name, &it.value]));
+            .map(|config| Value::of("CreatableTopicConfig(name='{}', value='{}')", &[&config.name, &config.value]));
         let (assignments, configs) = (Value::list(", ", assignments), Value::list(", ", configs));
         Some(Value::of(
             "CreatableTopic(name='{}', numPartitions={}, replicationFactor={}, assignments=[{}], configs=[{}]): {}",

@@ -13,7 +13,7 @@
 //! - It moves leadership back to preferred replicas.
 //! - It runs unclean elections where they're enabled.
 
-mod access;
+mod authorization;
 mod active;
 mod facts;
 mod logging;
@@ -28,7 +28,7 @@ use crate::network::{SocketServer, controller_channel::ActiveController};
 use crate::quorum::{LogBatch, RaftEvent, RaftManager, Role};
 use crate::wire::CONTROLLER_APIS;
 use crate::wire::quota::QuotaEntity;
-use active::Active;
+use active::ActiveState;
 use facts::metadata_facts;
 use registration::ControllerRegistration;
 
@@ -93,10 +93,10 @@ pub struct QuorumController {
     /// The offset of the next record to apply.
     next_offset: i64,
     /// Only set while this is the active controller.
-    active: Option<Active>,
+    active: Option<ActiveState>,
     registration: ControllerRegistration,
     /// Each client's remaining `controller_mutation_rate` quota.
-    mutations: OrdMap<QuotaEntity, MutationQuota>,
+    mutation_quotas: OrdMap<QuotaEntity, MutationQuota>,
 }
 
 impl Node<'_, '_> {
@@ -121,7 +121,7 @@ impl QuorumController {
             next_offset: 0,
             active: None,
             registration,
-            mutations: OrdMap::new(),
+            mutation_quotas: OrdMap::new(),
         }
     }
 
@@ -173,32 +173,32 @@ impl QuorumController {
             }
             other => self.registration.handle(other, node.ctx),
         }
-        self.register(node);
+        self.maybe_register(node);
     }
 
     /// Returns the time of the next wakeup.
     pub fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let tasks = self.active.as_ref().and_then(Active::next_deadline);
+        let tasks = self.active.as_ref().and_then(ActiveState::next_deadline);
         earlier(tasks, self.registration.next_deadline(leader))
     }
 
     /// Handles a leader change or newly committed records from the Raft replica.
     pub fn raft_event(&mut self, node: &mut Node<'_, '_>) {
         let replica = node.raft.replica();
-        let still_leads = |epoch: i32| replica.role() == Role::Leader && replica.epoch() == epoch;
-        if self.active.as_ref().is_some_and(|active| !still_leads(active.epoch)) {
+        let is_leader_in = |epoch: i32| replica.role() == Role::Leader && replica.epoch() == epoch;
+        if self.active.as_ref().is_some_and(|active| !is_leader_in(active.epoch)) {
             self.renounce(node);
         }
         self.apply_committed(node);
         self.maybe_claim(node);
-        self.register(node);
+        self.maybe_register(node);
     }
 
     /// Applies any committed records that haven't been applied yet.
     fn apply_committed(&mut self, node: &mut Node<'_, '_>) {
         let Some(high_watermark) = node.committed_end() else { return };
         self.load_snapshot(node);
-        let leads = node.raft.replica().role() == Role::Leader;
+        let is_leader = node.raft.replica().role() == Role::Leader;
         let log = node.raft.replica().log();
         let batches: Vec<LogBatch> = log
             .batches_from(self.next_offset)
@@ -219,7 +219,7 @@ impl QuorumController {
             }
             // The leader also reports batches that commit before it becomes active. The simulation reports each batch
             // only once.
-            if leads {
+            if is_leader {
                 facts.into_iter().for_each(|fact| node.ctx.fact(fact));
             }
             self.next_offset = batch.header.next_offset();

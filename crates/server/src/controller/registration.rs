@@ -22,9 +22,9 @@ pub(super) struct ControllerRegistration {
     listener: Endpoint,
     incarnation_id: Uuid,
     channel: ControllerChannel<()>,
-    pending: bool,
+    is_pending: bool,
     failures: u32,
-    not_before: SimTime,
+    retry_at: SimTime,
 }
 
 impl ControllerRegistration {
@@ -34,9 +34,9 @@ impl ControllerRegistration {
             listener,
             incarnation_id: uuid::Builder::from_random_bytes(ctx.rng().bytes16()).into_uuid(),
             channel: ControllerChannel::new(node_id, REQUEST_TIMEOUT, None),
-            pending: false,
+            is_pending: false,
             failures: 0,
-            not_before: SimTime::ZERO,
+            retry_at: SimTime::ZERO,
         }
     }
 
@@ -46,21 +46,21 @@ impl ControllerRegistration {
 
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         for event in self.channel.handle(input, ctx) {
-            self.pending = false;
+            self.is_pending = false;
             let ChannelEvent::Answered((), response) = event else { continue };
             if envelope::error_of(&response.body) != ErrorCode::NONE {
                 self.failures += 1;
-                self.not_before = ctx.now() + exponential_backoff(self.failures, BACKOFF, BACKOFF_MAX, ctx.rng());
+                self.retry_at = ctx.now() + exponential_backoff(self.failures, BACKOFF, BACKOFF_MAX, ctx.rng());
             }
         }
     }
 
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let retry = (self.failures > 0 && !self.pending).then_some(self.not_before);
+        let retry = (self.failures > 0 && !self.is_pending).then_some(self.retry_at);
         earlier(self.channel.next_deadline(leader), retry)
     }
 
-    fn request(&self) -> ControllerRegistrationRequest {
+    fn build_request(&self) -> ControllerRegistrationRequest {
         let listener = Listener::default()
             .with_name(StrBytes::from_static_str("CONTROLLER"))
             .with_host(StrBytes::from_string(self.listener.host.to_string()))
@@ -82,16 +82,16 @@ impl ControllerRegistration {
 impl QuorumController {
     /// Registers with the active controller, unless this incarnation is already registered. Waits until the feature
     /// levels have been read from the metadata log.
-    pub(super) fn register(&mut self, node: &mut Node<'_, '_>) {
+    pub(super) fn maybe_register(&mut self, node: &mut Node<'_, '_>) {
         let leader = node.raft.leader();
         let registration = &mut self.registration;
-        let known = self.committed.brokers().controller(registration.node_id);
-        let is_registered = known == Some(registration.incarnation_id);
+        let registered_incarnation = self.committed.brokers().controller(registration.node_id);
+        let is_registered = registered_incarnation == Some(registration.incarnation_id);
         let is_ready = self.committed.features().finalized().count() > 1;
-        if !is_registered && is_ready && !registration.pending && registration.not_before <= node.ctx.now() {
-            let request = RequestKind::ControllerRegistration(registration.request());
+        if !is_registered && is_ready && !registration.is_pending && registration.retry_at <= node.ctx.now() {
+            let request = RequestKind::ControllerRegistration(registration.build_request());
             registration.channel.enqueue((), ApiKey::ControllerRegistration, request, node.ctx.now());
-            registration.pending = true;
+            registration.is_pending = true;
         }
         registration.channel.poll(&leader, node.ctx);
     }

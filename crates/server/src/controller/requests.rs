@@ -2,7 +2,7 @@
 
 use super::{Node, QuorumController};
 use crate::base::ConnId;
-use crate::cluster::{ApiError, KRAFT_FEATURE, MutationQuota, Outcome, features_refused};
+use crate::cluster::{ApiError, KRAFT_FEATURE, MutationQuota, Outcome, update_features_error_response};
 use crate::network::{Pending, envelope};
 use crate::quorum::{RaftManager, Replica, Turn};
 use crate::wire::acl::Caller;
@@ -38,61 +38,61 @@ impl QuorumController {
     }
 
     fn serve(&mut self, pending: Pending, request: &Request, caller: &Caller, node: &mut Node<'_, '_>) {
-        if let Some(refused) = self.unauthorized(caller, pending.conn, &request.body, request.version) {
-            return self.server.respond(&pending, refused, node.ctx);
+        if let Some(rejection) = self.unauthorized_response(caller, pending.conn, &request.body, request.version) {
+            return self.server.respond(&pending, rejection, node.ctx);
         }
         match &request.body {
             RequestKind::ApiVersions(body) => {
                 let features = self.committed.features();
                 let epoch = self.next_offset - 1;
-                let answer = features.api_versions(CONTROLLER_APIS, request.version, body, epoch);
-                self.server.respond(&pending, ResponseKind::ApiVersions(answer), node.ctx);
+                let response = features.api_versions(CONTROLLER_APIS, request.version, body, epoch);
+                self.server.respond(&pending, ResponseKind::ApiVersions(response), node.ctx);
             }
             RequestKind::Envelope(body) => match envelope::open(&pending, body, CONTROLLER_APIS) {
                 Ok((inner, request, caller)) => self.serve(inner, &request, &caller, node),
                 Err(error) => {
-                    let refused = EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
-                    self.server.respond(&pending, ResponseKind::Envelope(refused), node.ctx);
+                    let rejection = EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
+                    self.server.respond(&pending, ResponseKind::Envelope(rejection), node.ctx);
                 }
             },
             body @ (RequestKind::CreateAcls(_) | RequestKind::DeleteAcls(_)) if !self.committed.has_authorizer() => {
                 let (error, message) = (ErrorCode::SECURITY_DISABLED, "No Authorizer is configured.");
-                let refused = error_response(body, request.version, error, Some(message));
-                self.server.respond(&pending, refused, node.ctx);
+                let rejection = error_response(body, request.version, error, Some(message));
+                self.server.respond(&pending, rejection, node.ctx);
             }
             body if RaftManager::serves(body) => node.raft.request(pending, request, node.ctx, node.events),
-            body => match self.operate_within_quota(caller, request, node) {
-                Ok(outcome) => self.finish(pending, outcome, node),
+            body => match self.run_within_quota(caller, request, node) {
+                Ok(outcome) => self.append_and_respond(pending, outcome, node),
                 Err(error) => {
-                    let refused = error_response(body, request.version, error.error, error.message.as_deref());
-                    self.server.respond(&pending, refused, node.ctx);
+                    let rejection = error_response(body, request.version, error.error, error.message.as_deref());
+                    self.server.respond(&pending, rejection, node.ctx);
                 }
             },
         }
     }
 
     /// Runs an operation, subject to the client's `controller_mutation_rate`.
-    fn operate_within_quota(&mut self, caller: &Caller, request: &Request, node: &mut Node<'_, '_>) -> OperationResult {
-        let quota = first_version_to_refuse(request.api).and_then(|first| {
+    fn run_within_quota(&mut self, caller: &Caller, request: &Request, node: &mut Node<'_, '_>) -> OperationResult {
+        let quota = first_strict_quota_version(request.api).and_then(|first| {
             let quota = self.committed.quotas().of(CONTROLLER_MUTATION_RATE, caller, &request.client_id)?;
             Some((quota, request.version >= first))
         });
-        let Some((quota, refuses)) = quota else {
-            return self.operate_as(caller, request, &mut MutationQuota::default(), node);
+        let Some((quota, is_strict)) = quota else {
+            return self.run_authorized(caller, request, &mut MutationQuota::default(), node);
         };
-        let before = self.mutations.get(&quota.shared_by).copied().unwrap_or_default();
-        let mut left = before.refilled(quota.limit, self.config.mutation_burst, refuses, node.ctx.now());
-        let mut outcome = self.operate_as(caller, request, &mut left, node)?;
-        if let Some(wait) = left.wait() {
+        let before = self.mutation_quotas.get(&quota.shared_by).copied().unwrap_or_default();
+        let mut remaining = before.refilled(quota.limit, self.config.mutation_burst, is_strict, node.ctx.now());
+        let mut outcome = self.run_authorized(caller, request, &mut remaining, node)?;
+        if let Some(wait) = remaining.throttle_time() {
             outcome.response.set_throttle_time(wait);
-            node.ctx.fact(quota.exceeded(wait, before.wait().is_some()));
+            node.ctx.fact(quota.exceeded(wait, before.throttle_time().is_some()));
         }
-        self.mutations.insert(quota.shared_by, left);
+        self.mutation_quotas.insert(quota.shared_by, remaining);
         Ok(outcome)
     }
 
     /// Runs the parts of an operation that the caller is authorized for.
-    fn operate_as(
+    fn run_authorized(
         &mut self,
         caller: &Caller,
         request: &Request,
@@ -100,16 +100,16 @@ impl QuorumController {
         node: &mut Node<'_, '_>,
     ) -> OperationResult {
         let (body, version) = (&request.body, request.version);
-        let Some(allowed) = self.without_unauthorized(caller, body, version) else {
-            return self.operate(body, version, quota, node);
+        let Some(split) = self.split_by_authorization(caller, body, version) else {
+            return self.run_operation(body, version, quota, node);
         };
-        let mut outcome = self.operate(&allowed.rest, version, quota, node)?;
-        self.with_refused(caller, &mut outcome.response, allowed);
+        let mut outcome = self.run_operation(&split.authorized, version, quota, node)?;
+        self.merge_denied(caller, &mut outcome.response, split);
         Ok(outcome)
     }
 
     /// Runs an operation against the active state, which includes uncommitted records.
-    fn operate(
+    fn run_operation(
         &mut self,
         body: &RequestKind,
         version: i16,
@@ -117,23 +117,23 @@ impl QuorumController {
         node: &mut Node<'_, '_>,
     ) -> OperationResult {
         let now = node.ctx.now();
-        self.look_at_log(node);
+        self.refresh_write_offset(node);
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
         let state = &active.state;
         match body {
-            RequestKind::BrokerRegistration(body) => self.register_broker(body, node),
-            RequestKind::BrokerHeartbeat(body) => self.heartbeat(body, node),
-            RequestKind::ControllerRegistration(body) => Ok(register_controller(body)),
+            RequestKind::BrokerRegistration(body) => self.handle_broker_registration(body, node),
+            RequestKind::BrokerHeartbeat(body) => self.handle_broker_heartbeat(body, node),
+            RequestKind::ControllerRegistration(body) => Ok(handle_controller_registration(body)),
             RequestKind::AlterPartition(body) => Ok(state.alter_partition(body)?.map(ResponseKind::AlterPartition)),
             RequestKind::AssignReplicasToDirs(body) => {
                 Ok(state.assign_replicas_to_dirs(body)?.map(ResponseKind::AssignReplicasToDirs))
             }
             RequestKind::AllocateProducerIds(body) => {
                 let Outcome { records, response } = state.allocate_producer_ids(body.broker_id.0, body.broker_epoch)?;
-                let answer = AllocateProducerIdsResponse::default()
+                let ids_response = AllocateProducerIdsResponse::default()
                     .with_producer_id_start(response.into())
                     .with_producer_id_len(crate::cluster::PRODUCER_ID_BLOCK_SIZE);
-                Ok(Outcome { records, response: ResponseKind::AllocateProducerIds(answer) })
+                Ok(Outcome { records, response: ResponseKind::AllocateProducerIds(ids_response) })
             }
             RequestKind::CreateTopics(body) => {
                 let outcome = state.create_topics(body, quota, node.ctx.rng());
@@ -168,15 +168,15 @@ impl QuorumController {
                 let ongoing = state.list_partition_reassignments(body);
                 Ok(Outcome::unchanged(ResponseKind::ListPartitionReassignments(ongoing)))
             }
-            RequestKind::UpdateFeatures(body) => Ok(self.update_features(body, node)),
+            RequestKind::UpdateFeatures(body) => Ok(self.handle_update_features(body, node)),
             RequestKind::CreateAcls(body) => Ok(state.create_acls(body, node.ctx.rng()).map(ResponseKind::CreateAcls)),
             RequestKind::DeleteAcls(body) => Ok(state.delete_acls(body).map(ResponseKind::DeleteAcls)),
             RequestKind::AlterClientQuotas(body) => Ok(state.alter_client_quotas(body).map(Into::into)),
             RequestKind::AlterUserScramCredentials(body) => Ok(state.alter_scram_credentials(body).map(Into::into)),
             RequestKind::UnregisterBroker(body) => {
                 let outcome = state.unregister_broker(body.broker_id.0)?;
-                let answer = UnregisterBrokerResponse::default().with_error_message(None);
-                Ok(outcome.map(|()| ResponseKind::UnregisterBroker(answer)))
+                let response = UnregisterBrokerResponse::default().with_error_message(None);
+                Ok(outcome.map(|()| ResponseKind::UnregisterBroker(response)))
             }
             other => unreachable!("unexpected API on the controller listener at {now}: {other:?}"),
         }
@@ -184,30 +184,30 @@ impl QuorumController {
 
     /// Handles UpdateFeatures. The Raft replica sets `kraft.version`, because the metadata log itself stores that
     /// level.
-    fn update_features(&mut self, body: &UpdateFeaturesRequest, node: &mut Node<'_, '_>) -> Outcome<ResponseKind> {
+    fn handle_update_features(&mut self, body: &UpdateFeaturesRequest, node: &mut Node<'_, '_>) -> Outcome<ResponseKind> {
         let active = self.active.as_ref().expect("the caller checked that this controller is active");
         let mut outcome = active.state.update_features(body);
         let level = body.feature_updates.iter().find(|update| *update.feature == *KRAFT_FEATURE);
         if let Some(level) = level.filter(|_| outcome.response.error_code == 0) {
-            let (level, dry) = (level.max_version_level, body.validate_only);
-            let upgrade = |replica: &mut Replica, turn: &mut Turn<'_>| replica.upgrade_kraft_version(level, dry, turn);
+            let (level, validate_only) = (level.max_version_level, body.validate_only);
+            let upgrade = |replica: &mut Replica, turn: &mut Turn<'_>| replica.upgrade_kraft_version(level, validate_only, turn);
             if let Err((error, message)) = node.raft.act(node.ctx, node.events, upgrade) {
-                outcome = Outcome::unchanged(features_refused(error, &message));
+                outcome = Outcome::unchanged(update_features_error_response(error, &message));
             }
-            self.look_at_log(node);
+            self.refresh_write_offset(node);
         }
         outcome.map(ResponseKind::UpdateFeatures)
     }
 
-    fn register_broker(&mut self, body: &BrokerRegistrationRequest, node: &mut Node<'_, '_>) -> OperationResult {
+    fn handle_broker_registration(&mut self, body: &BrokerRegistrationRequest, node: &mut Node<'_, '_>) -> OperationResult {
         let now = node.ctx.now();
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
         let outcome = active.state.register_broker(body, &active.heartbeats, active.next_write_offset, now)?;
-        let answer = |epoch| BrokerRegistrationResponse::default().with_broker_epoch(epoch);
-        Ok(outcome.map(|epoch| ResponseKind::BrokerRegistration(answer(epoch))))
+        let to_response = |epoch| BrokerRegistrationResponse::default().with_broker_epoch(epoch);
+        Ok(outcome.map(|epoch| ResponseKind::BrokerRegistration(to_response(epoch))))
     }
 
-    fn heartbeat(&mut self, body: &BrokerHeartbeatRequest, node: &mut Node<'_, '_>) -> OperationResult {
+    fn handle_broker_heartbeat(&mut self, body: &BrokerHeartbeatRequest, node: &mut Node<'_, '_>) -> OperationResult {
         let now = node.ctx.now();
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
         let outcome = active.state.process_heartbeat(body, &mut active.heartbeats, now)?;
@@ -216,16 +216,16 @@ impl QuorumController {
             let last = active.next_write_offset + outcome.records.len() as i64 - 1;
             active.heartbeats.set_shutdown_offset(body.broker_id.0, last);
         }
-        let answer = BrokerHeartbeatResponse::default()
+        let response = BrokerHeartbeatResponse::default()
             .with_is_caught_up(reply.is_caught_up)
             .with_is_fenced(reply.is_fenced)
             .with_should_shut_down(reply.should_shut_down);
-        Ok(outcome.map(|_| ResponseKind::BrokerHeartbeat(answer)))
+        Ok(outcome.map(|_| ResponseKind::BrokerHeartbeat(response)))
     }
 }
 
 /// Returns the first version that supports THROTTLING_QUOTA_EXCEEDED, for APIs that create or delete partitions.
-fn first_version_to_refuse(api: ApiKey) -> Option<i16> {
+fn first_strict_quota_version(api: ApiKey) -> Option<i16> {
     match api {
         ApiKey::CreateTopics => Some(6),
         ApiKey::DeleteTopics => Some(5),
@@ -234,7 +234,7 @@ fn first_version_to_refuse(api: ApiKey) -> Option<i16> {
     }
 }
 
-fn register_controller(body: &ControllerRegistrationRequest) -> Outcome<ResponseKind> {
+fn handle_controller_registration(body: &ControllerRegistrationRequest) -> Outcome<ResponseKind> {
     let endpoint = |listener: &crate::wire::messages::controller_registration_request::Listener| ControllerEndpoint {
         name: listener.name.clone(),
         host: listener.host.clone(),
@@ -253,15 +253,15 @@ fn register_controller(body: &ControllerRegistrationRequest) -> Outcome<Response
         end_points: body.listeners.iter().map(endpoint).collect(),
         features: body.features.iter().map(feature).collect(),
     };
-    let answer = ControllerRegistrationResponse::default().with_error_message(Some(StrBytes::from_static_str("")));
-    Outcome { records: vec![VersionedRecord::new(record, 0)], response: ResponseKind::ControllerRegistration(answer) }
+    let response = ControllerRegistrationResponse::default().with_error_message(Some(StrBytes::from_static_str("")));
+    Outcome { records: vec![VersionedRecord::new(record, 0)], response: ResponseKind::ControllerRegistration(response) }
 }
 
 /// Converts a response to NOT_CONTROLLER, for a request whose records weren't committed before the controller lost
 /// leadership.
-pub(super) fn not_controller(pending: &Pending, answer: &ResponseKind) -> ResponseKind {
+pub(super) fn not_controller_response(pending: &Pending, response: &ResponseKind) -> ResponseKind {
     let error = ErrorCode::NOT_CONTROLLER.0;
-    match answer.clone() {
+    match response.clone() {
         ResponseKind::BrokerRegistration(_) => {
             ResponseKind::BrokerRegistration(BrokerRegistrationResponse::default().with_error_code(error))
         }
@@ -288,8 +288,8 @@ pub(super) fn not_controller(pending: &Pending, answer: &ResponseKind) -> Respon
 }
 
 /// Sets `error` on every topic or resource in a response.
-fn with_error(mut answer: ResponseKind, api: ApiKey, error: i16) -> ResponseKind {
-    match &mut answer {
+fn with_error(mut response: ResponseKind, api: ApiKey, error: i16) -> ResponseKind {
+    match &mut response {
         ResponseKind::CreateTopics(body) => body.topics.iter_mut().for_each(|topic| topic.error_code = error),
         ResponseKind::DeleteTopics(body) => body.responses.iter_mut().for_each(|topic| topic.error_code = error),
         ResponseKind::CreatePartitions(body) => body.results.iter_mut().for_each(|topic| topic.error_code = error),
@@ -305,5 +305,5 @@ fn with_error(mut answer: ResponseKind, api: ApiKey, error: i16) -> ResponseKind
         ResponseKind::AlterUserScramCredentials(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
         other => unreachable!("{api:?} responses are never deferred: {other:?}"),
     }
-    answer
+    response
 }

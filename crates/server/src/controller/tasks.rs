@@ -37,9 +37,9 @@ impl QuorumController {
         }
     }
 
-    fn reschedule(&mut self, set: impl FnOnce(&mut super::Active, &ControllerConfig)) {
+    fn reschedule(&mut self, update: impl FnOnce(&mut super::ActiveState, &ControllerConfig)) {
         if let Some(active) = &mut self.active {
-            set(active, &self.config);
+            update(active, &self.config);
         }
     }
 
@@ -49,11 +49,11 @@ impl QuorumController {
             let Some(active) = &mut self.active else { return };
             let outcome = active.state.maybe_fence_stale_broker(&mut active.heartbeats, now);
             super::logging::log_fencing(&outcome.records, node.ctx);
-            let more = outcome.response;
+            let has_more = outcome.response;
             if !outcome.records.is_empty() {
                 self.append(outcome.records, node);
             }
-            if !more {
+            if !has_more {
                 return;
             }
         }
@@ -62,16 +62,16 @@ impl QuorumController {
     fn elect_until_done(
         &mut self,
         node: &mut Node<'_, '_>,
-        elect: impl Fn(&super::Active) -> crate::cluster::Outcome<bool>,
+        elect: impl Fn(&super::ActiveState) -> crate::cluster::Outcome<bool>,
     ) {
         loop {
             let Some(active) = &self.active else { return };
             let outcome = elect(active);
-            let more = outcome.response && !outcome.records.is_empty();
+            let has_more = outcome.response && !outcome.records.is_empty();
             if !outcome.records.is_empty() {
                 self.append(outcome.records, node);
             }
-            if !more {
+            if !has_more {
                 return;
             }
         }

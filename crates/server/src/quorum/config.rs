@@ -34,9 +34,12 @@ impl ReplicaKey {
     }
 
     /// Returns `true` if this key can refer to `other`. If this key's directory is unknown, any directory matches.
-    pub fn fits(&self, other: &Self) -> bool {
+    pub fn matches(&self, other: &Self) -> bool {
         self.id == other.id && (self.directory.is_none() || self.directory == other.directory)
     }
+
+    #[deprecated(note = "renamed to `matches`")]
+    pub fn fits(&self, other: &Self) -> bool { self.matches(other) }
 }
 
 /// Matches Kafka's `toString`.

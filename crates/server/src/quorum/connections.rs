@@ -30,7 +30,7 @@ impl Connections {
         self.nodes.clear();
     }
 
-    pub(super) fn forget(&mut self, node: i32) {
+    pub(super) fn reset_node(&mut self, node: i32) {
         self.nodes.remove(&node);
     }
 
@@ -51,7 +51,7 @@ impl Connections {
     }
 
     /// Returns the deadline of an in-flight request to any node, or `None` if nothing is in flight.
-    pub(super) fn in_flight(&self, now: SimTime) -> Option<SimTime> {
+    pub(super) fn in_flight_deadline(&self, now: SimTime) -> Option<SimTime> {
         self.nodes.values().find_map(|state| match state {
             State::InFlight(_, until) if *until > now => Some(*until),
             _ => None,
@@ -59,7 +59,7 @@ impl Connections {
     }
 
     /// Records a new request and returns its correlation ID and deadline.
-    pub(super) fn sent(&mut self, node: i32, now: SimTime) -> (i32, SimTime) {
+    pub(super) fn on_request_sent(&mut self, node: i32, now: SimTime) -> (i32, SimTime) {
         let id = self.next_correlation_id;
         self.next_correlation_id = id.wrapping_add(1);
         let until = now + self.request_timeout;
@@ -68,16 +68,16 @@ impl Connections {
     }
 
     /// Returns `true` if the replica is still waiting for this response.
-    pub(super) fn expects(&self, node: i32, correlation_id: i32) -> bool {
+    pub(super) fn is_response_expected(&self, node: i32, correlation_id: i32) -> bool {
         matches!(self.nodes.get(&node), Some(State::InFlight(id, _)) if *id == correlation_id)
     }
 
     /// Records a request's outcome, unless the connections have been reset since it was sent.
-    pub(super) fn answered(&mut self, node: i32, correlation_id: i32, well: bool, now: SimTime) {
-        if !self.expects(node, correlation_id) {
+    pub(super) fn on_response(&mut self, node: i32, correlation_id: i32, is_success: bool, now: SimTime) {
+        if !self.is_response_expected(node, correlation_id) {
             return;
         }
-        if well {
+        if is_success {
             self.nodes.remove(&node);
         } else {
             self.nodes.insert(node, State::BackingOff(now + self.retry_backoff));
@@ -85,13 +85,13 @@ impl Connections {
     }
 
     /// Picks a random ready node from `bootstrap`, or returns the time to try again.
-    pub(super) fn any_of(&self, bootstrap: &[i32], now: SimTime, rng: &mut Rng) -> Result<i32, SimTime> {
-        if let Some(until) = self.in_flight(now) {
+    pub(super) fn find_ready_node(&self, bootstrap: &[i32], now: SimTime, rng: &mut Rng) -> Result<i32, SimTime> {
+        if let Some(until) = self.in_flight_deadline(now) {
             return Err(until);
         }
         let first = rng.below(bootstrap.len() as u64) as usize;
-        let turned = bootstrap.iter().skip(first).chain(bootstrap.iter().take(first));
-        turned.copied().find(|node| self.ready(*node, now).is_ok()).ok_or_else(|| self.next_ready(bootstrap, now))
+        let rotated = bootstrap.iter().skip(first).chain(bootstrap.iter().take(first));
+        rotated.copied().find(|node| self.ready(*node, now).is_ok()).ok_or_else(|| self.next_ready(bootstrap, now))
     }
 
     fn next_ready(&self, bootstrap: &[i32], now: SimTime) -> SimTime {

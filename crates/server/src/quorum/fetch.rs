@@ -15,7 +15,7 @@ use crate::wire::{ErrorCode, ResponseKind};
 use bytes::Bytes;
 
 /// The first Fetch version with the `ReplicaState` field.
-const FIRST_WITH_REPLICA_STATE: i16 = 15;
+const MIN_VERSION_WITH_REPLICA_STATE: i16 = 15;
 
 /// The sender and position of a fetch.
 #[derive(Clone, Copy, Debug)]
@@ -31,15 +31,15 @@ pub(super) struct MetadataFetchParams {
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
     pub(super) request: RequestToken,
-    asked: MetadataFetchParams,
+    params: MetadataFetchParams,
     pub(super) deadline: SimTime,
     /// The response built when the fetch arrived. It's sent if the wait times out.
-    answer: FetchResponse,
+    timeout_response: FetchResponse,
 }
 
 impl Replica {
     /// Handles a Fetch request. Returns `None` if the fetch was parked to wait for new data.
-    pub(super) fn fetch(
+    pub(super) fn handle_fetch(
         &mut self,
         token: RequestToken,
         version: i16,
@@ -57,20 +57,20 @@ impl Replica {
             return Some(self.fetch_error(version, ErrorCode::INVALID_REQUEST));
         }
         let replica =
-            if version >= FIRST_WITH_REPLICA_STATE { request.replica_state.replica_id } else { request.replica_id };
-        let asked = MetadataFetchParams {
+            if version >= MIN_VERSION_WITH_REPLICA_STATE { request.replica_state.replica_id } else { request.replica_id };
+        let params = MetadataFetchParams {
             version,
             replica: ReplicaKey::new(replica.0, partition.replica_directory_id),
             epoch,
             offset: partition.fetch_offset,
             last_epoch,
         };
-        let answer = self.try_fetch(&asked, turn);
-        if request.max_wait_ms == 0 || has_news(&answer, partition.high_watermark) {
-            return Some(answer);
+        let response = self.try_fetch(&params, turn);
+        if request.max_wait_ms == 0 || should_respond_now(&response, partition.high_watermark) {
+            return Some(response);
         }
         let deadline = turn.now + SimDuration::from_millis(request.max_wait_ms as u64);
-        self.parked.push(ParkedFetch { request: token, asked, deadline, answer });
+        self.parked_fetches.push(ParkedFetch { request: token, params, deadline, timeout_response: response });
         None
     }
 
@@ -90,7 +90,7 @@ impl Replica {
             Some(ErrorCode::UNKNOWN_LEADER_EPOCH)
         } else if self.role() != Role::Leader {
             Some(ErrorCode::NOT_LEADER_OR_FOLLOWER)
-        } else if self.stopping.is_some() {
+        } else if self.shutdown_deadline.is_some() {
             Some(ErrorCode::BROKER_NOT_AVAILABLE)
         } else {
             None
@@ -98,25 +98,25 @@ impl Replica {
     }
 
     /// Builds a fetch response from the current log, and records the fetch offset as the replica's progress.
-    fn try_fetch(&mut self, asked: &MetadataFetchParams, turn: &mut Turn<'_>) -> FetchResponse {
-        if let Some(error) = self.leader_error(asked.epoch) {
-            return self.fetch_error(asked.version, error);
+    fn try_fetch(&mut self, params: &MetadataFetchParams, turn: &mut Turn<'_>) -> FetchResponse {
+        if let Some(error) = self.leader_error(params.epoch) {
+            return self.fetch_error(params.version, error);
         }
-        if asked.replica.id == self.config.node_id && asked.replica.id >= 0 {
-            return self.fetch_error(asked.version, ErrorCode::UNKNOWN_SERVER_ERROR);
+        if params.replica.id == self.config.node_id && params.replica.id >= 0 {
+            return self.fetch_error(params.version, ErrorCode::UNKNOWN_SERVER_ERROR);
         }
         // A replica with an empty log starts from the snapshot.
         let validity = match self.log.latest_snapshot() {
-            Some(snapshot) if asked.offset == 0 && snapshot.offset > 0 => Validity::Snapshot(snapshot),
-            _ => self.log.validate(asked.offset, asked.last_epoch),
+            Some(snapshot) if params.offset == 0 && snapshot.offset > 0 => Validity::Snapshot(snapshot),
+            _ => self.log.validate(params.offset, params.last_epoch),
         };
         let mut records = Bytes::new();
         if validity == Validity::Valid {
-            records = self.log.read(asked.offset, MAX_FETCH_BYTES as usize);
+            records = self.log.read(params.offset, MAX_FETCH_BYTES as usize);
             let State::Leader(leader) = &mut self.state else {
                 unreachable!("`leader_error` already checked the role")
             };
-            leader.fetched(asked.replica, asked.offset, turn.now, &self.config);
+            leader.record_fetch(params.replica, params.offset, turn.now, &self.config);
             self.advance_high_watermark(turn);
         }
         let mut partition = PartitionData::default().with_records(Some(records));
@@ -131,7 +131,7 @@ impl Replica {
                 partition.snapshot_id = SnapshotId::default().with_epoch(id.epoch).with_end_offset(id.offset);
             }
         }
-        self.config.fetch_response(&self.situation(), asked.version, partition)
+        self.config.fetch_response(&self.leader_info(), params.version, partition)
     }
 
     fn fetch_error(&self, version: i16, error: ErrorCode) -> FetchResponse {
@@ -139,42 +139,41 @@ impl Replica {
             .with_error_code(error.0)
             .with_high_watermark(-1)
             .with_log_start_offset(self.log.start_offset());
-        self.config.fetch_response(&self.situation(), version, partition)
+        self.config.fetch_response(&self.leader_info(), version, partition)
     }
 
     /// Advances the high watermark to the offset that a majority has reached, then completes all parked fetches.
     pub(super) fn advance_high_watermark(&mut self, turn: &mut Turn<'_>) {
-        let committed = self.leader_state().and_then(LeaderState::committed);
+        let committed = self.leader_state().and_then(LeaderState::majority_offset);
         let Some(offset) = committed.filter(|offset| self.high_watermark.is_none_or(|known| known < *offset)) else {
             return;
         };
-        self.commit(offset, turn);
-        self.settle_change(turn);
-        self.answer_parked(|_| true, turn);
+        self.set_high_watermark(offset, turn);
+        self.maybe_complete_voter_change(turn);
+        self.complete_parked_fetches(|_| true, turn);
     }
 
     /// Completes the parked fetches whose offsets satisfy `is_ready`.
-    pub(super) fn answer_parked(&mut self, is_ready: impl Fn(i64) -> bool, turn: &mut Turn<'_>) {
-        let ready: Vec<ParkedFetch> = self.parked.extract_if(.., |parked| is_ready(parked.asked.offset)).collect();
+    pub(super) fn complete_parked_fetches(&mut self, is_ready: impl Fn(i64) -> bool, turn: &mut Turn<'_>) {
+        let ready: Vec<ParkedFetch> = self.parked_fetches.extract_if(.., |parked| is_ready(parked.params.offset)).collect();
         for parked in ready {
-            let answer = self.try_fetch(&parked.asked, turn);
-            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(answer) });
+            let response = self.try_fetch(&parked.params, turn);
+            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(response) });
         }
     }
 
-    /// Completes the parked fetches that have timed out.
-    pub(super) fn expire_parked(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn expire_parked_fetches(&mut self, turn: &mut Turn<'_>) {
         let now = turn.now;
-        for parked in self.parked.extract_if(.., |parked| parked.deadline <= now) {
-            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(parked.answer) });
+        for parked in self.parked_fetches.extract_if(.., |parked| parked.deadline <= now) {
+            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(parked.timeout_response) });
         }
     }
 
     /// Fails all parked fetches because this replica is no longer the leader.
-    pub(super) fn refuse_parked(&mut self, turn: &mut Turn<'_>) {
-        for parked in std::mem::take(&mut self.parked) {
-            let answer = self.fetch_error(parked.asked.version, ErrorCode::NOT_LEADER_OR_FOLLOWER);
-            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(answer) });
+    pub(super) fn reject_parked_fetches(&mut self, turn: &mut Turn<'_>) {
+        for parked in std::mem::take(&mut self.parked_fetches) {
+            let response = self.fetch_error(parked.params.version, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+            turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(response) });
         }
     }
 }
@@ -182,8 +181,8 @@ impl Replica {
 /// Returns `true` if the response should be sent immediately to a replica whose high watermark is `high_watermark`.
 /// Replicas send theirs in version 18 and later (KIP-1166). In older versions, the field's default means that a new
 /// high watermark never triggers a response.
-fn has_news(answer: &FetchResponse, high_watermark: i64) -> bool {
-    let partition = &answer.responses[0].partitions[0];
+fn should_respond_now(response: &FetchResponse, high_watermark: i64) -> bool {
+    let partition = &response.responses[0].partitions[0];
     partition.error_code != 0
         || partition.records.as_ref().is_some_and(|records| !records.is_empty())
         || partition.diverging_epoch != EpochEndOffset::default()

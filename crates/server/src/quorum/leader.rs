@@ -7,7 +7,7 @@ use crate::wire::records::{self, Record};
 use bytes::Bytes;
 
 /// The leader forgets an observer that hasn't fetched for this long.
-const OBSERVER_SESSION: SimDuration = SimDuration::from_secs(300);
+const OBSERVER_SESSION_TIMEOUT: SimDuration = SimDuration::from_secs(300);
 
 /// Kafka's `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`.
 pub(super) const MAX_BATCH_BYTES: usize = 8 * 1024 * 1024;
@@ -29,7 +29,7 @@ impl Progress {
         Self { key, end_offset: None, last_fetch: None, last_caught_up: None, leader_end_at_fetch: -1 }
     }
 
-    fn fetched(&mut self, now: SimTime, offset: i64, leader_end: i64) {
+    fn update_on_fetch(&mut self, now: SimTime, offset: i64, leader_end: i64) {
         if offset >= leader_end {
             self.last_caught_up = self.last_caught_up.max(Some(now));
         } else if self.leader_end_at_fetch > 0 && offset >= self.leader_end_at_fetch {
@@ -43,11 +43,11 @@ impl Progress {
 
 #[derive(Clone, Debug)]
 pub(super) struct LeaderState {
-    own_id: i32,
+    local_id: i32,
     pub(super) epoch_start: i64,
-    pub(super) granting: Vec<i32>,
+    pub(super) granting_voters: Vec<i32>,
     /// The leader's log end offset.
-    own_end: i64,
+    local_end_offset: i64,
     voters: SortedMap<i32, Progress>,
     observers: SortedMap<ReplicaKey, Progress>,
     fetched_voters: SortedSet<i32>,
@@ -57,29 +57,29 @@ pub(super) struct LeaderState {
     pub(super) accumulator: Accumulator,
     /// The directories and endpoints that the voters of a static quorum have reported. Needed to upgrade to a dynamic
     /// quorum.
-    pub(super) told: Voters,
+    pub(super) reported_voters: Voters,
 }
 
 impl LeaderState {
-    /// Creates the state for a leader that was elected by `granting` and whose log ends at `epoch_start`.
+    /// Creates the state for a leader that was elected by `granting_voters` and whose log ends at `epoch_start`.
     pub(super) fn new(
         config: &QuorumConfig,
         voters: &Voters,
         epoch_start: i64,
-        granting: Vec<i32>,
+        granting_voters: Vec<i32>,
         now: SimTime,
     ) -> Self {
-        let alone = voters.len() == 1;
+        let is_only_voter = voters.len() == 1;
         Self {
-            own_id: config.node_id,
+            local_id: config.node_id,
             epoch_start,
-            granting,
-            own_end: epoch_start,
-            told: Voters::new(),
+            granting_voters,
+            local_end_offset: epoch_start,
+            reported_voters: Voters::new(),
             voters: voters.iter().map(|(id, voter)| (*id, Progress::new(voter.key))).collect(),
             observers: SortedMap::new(),
             fetched_voters: SortedSet::new(),
-            check_quorum_deadline: (!alone).then_some(now + config.check_quorum_timeout()),
+            check_quorum_deadline: (!is_only_voter).then_some(now + config.check_quorum_timeout()),
             next_begin_epoch: now,
             resign_requested: false,
             accumulator: Accumulator::new(epoch_start),
@@ -91,61 +91,61 @@ impl LeaderState {
         self.check_quorum_deadline
     }
 
-    pub(super) fn set_own_end(&mut self, end: i64) {
-        self.own_end = end;
+    pub(super) fn set_local_end_offset(&mut self, end: i64) {
+        self.local_end_offset = end;
         // A leader that removed itself is no longer a voter, but it stays leader until the removal is committed.
-        if let Some(own) = self.voters.get_mut(&self.own_id) {
-            own.end_offset = Some(end);
+        if let Some(local) = self.voters.get_mut(&self.local_id) {
+            local.end_offset = Some(end);
         }
     }
 
     /// Replaces the voter set, keeping each replica's progress.
     pub(super) fn set_voters(&mut self, voters: &Voters, config: &QuorumConfig, now: SimTime) {
-        let mut known: SortedMap<ReplicaKey, Progress> = std::mem::take(&mut self.observers);
-        known.extend(std::mem::take(&mut self.voters).into_values().map(|progress| (progress.key, progress)));
+        let mut previous: SortedMap<ReplicaKey, Progress> = std::mem::take(&mut self.observers);
+        previous.extend(std::mem::take(&mut self.voters).into_values().map(|progress| (progress.key, progress)));
         for (id, voter) in voters {
             // The old key has no directory if the quorum was static.
-            let key = known.keys().find(|key| key.fits(&voter.key)).copied();
-            let found = key.and_then(|key| known.remove(&key));
+            let key = previous.keys().find(|key| key.matches(&voter.key)).copied();
+            let found = key.and_then(|key| previous.remove(&key));
             let progress = found.unwrap_or_else(|| Progress::new(voter.key));
             self.voters.insert(*id, Progress { key: voter.key, ..progress });
         }
-        known.retain(|key, _| key.id != self.own_id);
-        self.observers = known;
+        previous.retain(|key, _| key.id != self.local_id);
+        self.observers = previous;
         self.fetched_voters.retain(|id| self.voters.contains_key(id));
-        let alone = self.voters.len() == 1 && self.voters.contains_key(&self.own_id);
+        let is_only_voter = self.voters.len() == 1 && self.voters.contains_key(&self.local_id);
         let deadline = self.check_quorum_deadline.unwrap_or(now + config.check_quorum_timeout());
-        self.check_quorum_deadline = (!alone).then_some(deadline);
+        self.check_quorum_deadline = (!is_only_voter).then_some(deadline);
     }
 
-    /// Returns `true` if the observer has caught up at least once and has fetched within `span`.
-    pub(super) fn has_caught_up(&self, key: &ReplicaKey, now: SimTime, span: SimDuration) -> bool {
+    /// Returns `true` if the observer has caught up at least once and has fetched within `max_fetch_age`.
+    pub(super) fn has_caught_up(&self, key: &ReplicaKey, now: SimTime, max_fetch_age: SimDuration) -> bool {
         let progress = self.observers.get(key);
-        let lately = |progress: &Progress| progress.last_fetch.is_some_and(|at| now.since(at) < span);
-        progress.is_some_and(|progress| progress.last_caught_up.is_some() && lately(progress))
+        let has_fetched_recently = |progress: &Progress| progress.last_fetch.is_some_and(|at| now.since(at) < max_fetch_age);
+        progress.is_some_and(|progress| progress.last_caught_up.is_some() && has_fetched_recently(progress))
     }
 
     /// Records a fetch from `offset`. Replicas without an ID aren't tracked.
-    pub(super) fn fetched(&mut self, key: ReplicaKey, offset: i64, now: SimTime, config: &QuorumConfig) {
+    pub(super) fn record_fetch(&mut self, key: ReplicaKey, offset: i64, now: SimTime, config: &QuorumConfig) {
         if key.id < 0 {
             return;
         }
-        let own_end = self.own_end;
+        let local_end_offset = self.local_end_offset;
         let progress = match self.voters.get_mut(&key.id) {
-            Some(voter) if voter.key.fits(&key) => voter,
+            Some(voter) if voter.key.matches(&key) => voter,
             _ => self.observers.entry(key).or_insert_with(|| Progress::new(key)),
         };
-        progress.fetched(now, offset, own_end);
-        self.heard_of(key, now, config);
+        progress.update_on_fetch(now, offset, local_end_offset);
+        self.update_check_quorum(key, now, config);
     }
 
     /// Counts a Fetch or FetchSnapshot toward the check-quorum timer, and resets the timer once a majority has fetched.
-    pub(super) fn heard_of(&mut self, key: ReplicaKey, now: SimTime, config: &QuorumConfig) {
-        if self.voters.get(&key.id).is_some_and(|voter| voter.key.fits(&key)) {
+    pub(super) fn update_check_quorum(&mut self, key: ReplicaKey, now: SimTime, config: &QuorumConfig) {
+        if self.voters.get(&key.id).is_some_and(|voter| voter.key.matches(&key)) {
             self.fetched_voters.insert(key.id);
         }
-        let own = usize::from(self.voters.contains_key(&self.own_id));
-        if self.fetched_voters.len() + own >= majority(self.voters.len()) {
+        let local_count = usize::from(self.voters.contains_key(&self.local_id));
+        if self.fetched_voters.len() + local_count >= majority(self.voters.len()) {
             self.fetched_voters.clear();
             self.check_quorum_deadline = self.check_quorum_deadline.map(|_| now + config.check_quorum_timeout());
         }
@@ -154,7 +154,7 @@ impl LeaderState {
     /// Returns the offset that a majority of the voters has reached, or `None` until that is past the start of the
     /// leader's epoch. Records from earlier epochs are only committed along with one from this epoch (Raft, section
     /// 5.4.2).
-    pub(super) fn committed(&self) -> Option<i64> {
+    pub(super) fn majority_offset(&self) -> Option<i64> {
         let mut ends: Vec<Option<i64>> = self.voters.values().map(|voter| voter.end_offset).collect();
         ends.order_by(|a, b| b.cmp(a));
         ends[ends.len() / 2].filter(|offset| *offset > self.epoch_start)
@@ -162,7 +162,7 @@ impl LeaderState {
 
     /// Returns the other voters, longest log first.
     pub(super) fn successors(&self) -> Vec<ReplicaKey> {
-        let mut others: Vec<&Progress> = self.voters.values().filter(|voter| voter.key.id != self.own_id).collect();
+        let mut others: Vec<&Progress> = self.voters.values().filter(|voter| voter.key.id != self.local_id).collect();
         others.order_by_key(|voter| (std::cmp::Reverse(voter.end_offset), voter.key));
         others.into_iter().map(|voter| voter.key).collect()
     }
@@ -173,25 +173,24 @@ impl LeaderState {
 
     /// Returns the observers that have fetched recently.
     pub(super) fn observers(&self, now: SimTime) -> impl Iterator<Item = &Progress> {
-        self.observers.values().filter(move |progress| progress.last_fetch.is_some_and(|at| still_there(at, now)))
+        self.observers.values().filter(move |progress| progress.last_fetch.is_some_and(|at| is_session_active(at, now)))
     }
 
-    /// Removes observers whose sessions have expired.
-    pub(super) fn forget_observers(&mut self, now: SimTime) {
-        self.observers.retain(|_, progress| progress.last_fetch.is_some_and(|at| still_there(at, now)));
+    pub(super) fn remove_expired_observers(&mut self, now: SimTime) {
+        self.observers.retain(|_, progress| progress.last_fetch.is_some_and(|at| is_session_active(at, now)));
     }
 }
 
-fn still_there(last_fetch: SimTime, now: SimTime) -> bool {
-    now.since(last_fetch) < OBSERVER_SESSION
+fn is_session_active(last_fetch: SimTime, now: SimTime) -> bool {
+    now.since(last_fetch) < OBSERVER_SESSION_TIMEOUT
 }
 
 /// Accumulates appended records until a batch is full or `controller.quorum.append.linger.ms` has passed, so that many
 /// records share one write and one round of fetches.
 #[derive(Clone, Debug)]
 pub(super) struct Accumulator {
-    complete: Vec<Bytes>,
-    open: Vec<Record>,
+    completed_batches: Vec<Bytes>,
+    open_records: Vec<Record>,
     open_bytes: usize,
     next_offset: i64,
     drain_at: Option<SimTime>,
@@ -199,27 +198,27 @@ pub(super) struct Accumulator {
 
 impl Accumulator {
     fn new(next_offset: i64) -> Self {
-        Self { complete: Vec::new(), open: Vec::new(), open_bytes: 0, next_offset, drain_at: None }
+        Self { completed_batches: Vec::new(), open_records: Vec::new(), open_bytes: 0, next_offset, drain_at: None }
     }
 
     /// Adds records to a single batch and returns the last one's offset.
     pub(super) fn append(&mut self, records: Vec<Record>, now: SimTime, linger: SimDuration) -> i64 {
         let bytes: usize = records.iter().map(records::size_upper_bound).sum();
-        if !self.open.is_empty() && self.open_bytes + bytes > MAX_BATCH_BYTES {
+        if !self.open_records.is_empty() && self.open_bytes + bytes > MAX_BATCH_BYTES {
             self.close_batch(now);
         }
         self.next_offset += records.len() as i64;
         self.open_bytes += bytes;
-        self.open.extend(records);
+        self.open_records.extend(records);
         self.drain_at.get_or_insert(now + linger);
         self.next_offset - 1
     }
 
-    /// Adds a control batch with `records` records, bypassing the linger time. Returns its last offset.
-    pub(super) fn append_control(&mut self, batch: Bytes, records: i64, now: SimTime) -> i64 {
+    /// Adds a control batch with `record_count` records, bypassing the linger time. Returns its last offset.
+    pub(super) fn append_control(&mut self, batch: Bytes, record_count: i64, now: SimTime) -> i64 {
         self.close_batch(now);
-        self.next_offset += records;
-        self.complete.push(batch);
+        self.next_offset += record_count;
+        self.completed_batches.push(batch);
         self.drain_at = Some(now);
         self.next_offset - 1
     }
@@ -229,8 +228,8 @@ impl Accumulator {
     }
 
     fn close_batch(&mut self, now: SimTime) {
-        if !self.open.is_empty() {
-            self.complete.push(records::build(&std::mem::take(&mut self.open)));
+        if !self.open_records.is_empty() {
+            self.completed_batches.push(records::build(&std::mem::take(&mut self.open_records)));
             self.open_bytes = 0;
             self.drain_at = Some(now);
         }
@@ -245,6 +244,6 @@ impl Accumulator {
     pub(super) fn drain(&mut self, now: SimTime) -> Vec<Bytes> {
         self.close_batch(now);
         self.drain_at = None;
-        std::mem::take(&mut self.complete)
+        std::mem::take(&mut self.completed_batches)
     }
 }

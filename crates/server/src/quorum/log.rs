@@ -62,8 +62,8 @@ impl LogBatch {
 
     /// Returns the voter IDs if the batch contains a voters record.
     pub fn voters(&self) -> Option<Vec<i32>> {
-        let named = self.header.is_control().then(|| voters_of(&self.bytes)).into_iter().flatten().last();
-        named.map(|(_, record)| record.voters.iter().map(|voter| voter.voter_id.0).collect())
+        let last_record = self.header.is_control().then(|| voters_records(&self.bytes)).into_iter().flatten().last();
+        last_record.map(|(_, record)| record.voters.iter().map(|voter| voter.voter_id.0).collect())
     }
 
     /// Returns the batch's metadata records with their offsets. For a control batch, returns the `kraft.version` level
@@ -92,7 +92,7 @@ impl LogBatch {
 pub struct MetadataLog {
     start_offset: i64,
     end_offset: i64,
-    flushed: i64,
+    flushed_offset: i64,
     high_watermark: i64,
     batches: Vector<LogBatch>,
     /// Each epoch and its start offset.
@@ -111,7 +111,7 @@ impl MetadataLog {
     /// Creates the empty log of a controller whose disk was formatted with these voters (`kafka-storage.sh format
     /// --initial-controllers`).
     pub fn formatted(voters: Voters) -> Self {
-        Self { voters: Vector::unit((FORMATTED, Arc::new(voters))), ..Self::default() }
+        Self { voters: Vector::unit((BOOTSTRAP_VOTERS_OFFSET, Arc::new(voters))), ..Self::default() }
     }
 
     /// Returns the latest voter set, if the log has one.
@@ -156,9 +156,9 @@ impl MetadataLog {
     /// Returns the batches in order, starting with the one that contains `offset`.
     pub fn batches_from(&self, offset: i64) -> impl Iterator<Item = &LogBatch> {
         let first = match self.batches.binary_search_by_key(&offset, |batch| batch.header.last_offset()) {
-            Ok(at) | Err(at) => at,
+            Ok(index) | Err(index) => index,
         };
-        (first..self.batches.len()).map(|at| &self.batches[at])
+        (first..self.batches.len()).map(|index| &self.batches[index])
     }
 
     /// Reads whole batches from `offset`, up to `max_bytes`. The first batch is returned even if it's larger.
@@ -189,8 +189,8 @@ impl MetadataLog {
 
     /// Appends batches from the leader of `epoch`, stopping at the first one that's corrupt or has a later epoch.
     /// Returns `false` if the offsets don't continue from the end of the log.
-    pub(super) fn append_as_follower(&mut self, sent: Bytes, epoch: i32) -> bool {
-        for (_, bytes) in records::split(sent).unwrap_or_default() {
+    pub(super) fn append_as_follower(&mut self, batches: Bytes, epoch: i32) -> bool {
+        for (_, bytes) in records::split(batches).unwrap_or_default() {
             let Ok(header) = records::check_crc(&bytes) else { return true };
             if header.leader_epoch > epoch {
                 return true;
@@ -206,7 +206,7 @@ impl MetadataLog {
     fn push(&mut self, batch: LogBatch) {
         self.begin_epoch(batch.header.leader_epoch);
         if batch.header.is_control() {
-            for (offset, record) in voters_of(&batch.bytes) {
+            for (offset, record) in voters_records(&batch.bytes) {
                 self.voters.push_back((offset, Arc::new(from_record(&record))));
             }
         }
@@ -225,7 +225,7 @@ impl MetadataLog {
     }
 
     pub(super) fn flush(&mut self) {
-        self.flushed = self.end_offset;
+        self.flushed_offset = self.end_offset;
     }
 
     /// Returns the log as it is after a process restart. All written records survive, but the replica must learn the
@@ -241,12 +241,11 @@ impl MetadataLog {
     /// observers don't.
     pub fn after_power_loss(&self) -> Self {
         let mut log = self.reopened();
-        log.truncate(log.flushed.max(log.start_offset));
+        log.truncate(log.flushed_offset.max(log.start_offset));
         log
     }
 
-    /// Advances the high watermark.
-    pub(super) fn commit(&mut self, offset: i64) {
+    pub(super) fn advance_high_watermark(&mut self, offset: i64) {
         self.high_watermark = self.high_watermark.max(offset);
     }
 
@@ -256,9 +255,9 @@ impl MetadataLog {
             return self.end();
         }
         let later = self.epochs.iter().position(|(e, _)| *e > epoch);
-        let end = later.map_or(self.end_offset, |at| self.epochs[at].1);
-        match later.and_then(|at| at.checked_sub(1)) {
-            Some(at) => OffsetAndEpoch { offset: end, epoch: self.epochs[at].0 },
+        let end = later.map_or(self.end_offset, |index| self.epochs[index].1);
+        match later.and_then(|index| index.checked_sub(1)) {
+            Some(index) => OffsetAndEpoch { offset: end, epoch: self.epochs[index].0 },
             None => match self.earliest_snapshot() {
                 Some(oldest) if oldest.offset == end => oldest,
                 _ => OffsetAndEpoch { offset: end, epoch },
@@ -272,8 +271,8 @@ impl MetadataLog {
             return Validity::Valid;
         }
         if let Some(oldest) = self.earliest_snapshot() {
-            let before = offset < self.start_offset || epoch < oldest.epoch;
-            if before || (offset == self.start_offset && epoch != oldest.epoch) {
+            let is_before_snapshot = offset < self.start_offset || epoch < oldest.epoch;
+            if is_before_snapshot || (offset == self.start_offset && epoch != oldest.epoch) {
                 return Validity::Snapshot(self.latest_snapshot().expect("the log should have at least one snapshot"));
             }
         }
@@ -282,12 +281,12 @@ impl MetadataLog {
     }
 
     /// Returns the offset to truncate to, given the leader's diverging epoch and its end offset.
-    pub(super) fn divergence(&self, leaders: OffsetAndEpoch) -> i64 {
-        if leaders.epoch == 0 {
-            return leaders.offset.min(self.end_offset);
+    pub(super) fn truncation_offset(&self, leader_end: OffsetAndEpoch) -> i64 {
+        if leader_end.epoch == 0 {
+            return leader_end.offset.min(self.end_offset);
         }
-        let own = self.end_of_epoch(leaders.epoch);
-        if own.epoch == leaders.epoch { own.offset.min(leaders.offset) } else { own.offset }
+        let local_end = self.end_of_epoch(leader_end.epoch);
+        if local_end.epoch == leader_end.epoch { local_end.offset.min(leader_end.offset) } else { local_end.offset }
     }
 
     /// Removes everything from `offset` on.
@@ -303,15 +302,15 @@ impl MetadataLog {
         }
         let last = self.batches.back().map_or(self.start_offset, |batch| batch.header.next_offset());
         self.end_offset = last;
-        self.flushed = self.flushed.min(last);
+        self.flushed_offset = self.flushed_offset.min(last);
     }
 }
 
 /// The pseudo-offset of the voter set that the disk was formatted with.
-pub(super) const FORMATTED: i64 = -1;
+pub(super) const BOOTSTRAP_VOTERS_OFFSET: i64 = -1;
 
 /// Returns the voters records in a control batch, with their offsets.
-fn voters_of(batch: &Bytes) -> Vec<(i64, VotersRecord)> {
+fn voters_records(batch: &Bytes) -> Vec<(i64, VotersRecord)> {
     let records = records::decode(batch).unwrap_or_default().into_iter();
     let voters = records.filter_map(|(offset, record)| match control::read(&record) {
         Ok(Control::Voters(record)) => Some((offset, record)),
@@ -362,14 +361,14 @@ impl MetadataLog {
     }
 
     /// Replaces the whole log with the leader's snapshot.
-    pub(super) fn restart_at(&mut self, id: OffsetAndEpoch, content: Bytes) {
-        let named = records::split(content.clone()).unwrap_or_default().into_iter();
-        let named = named.filter(|(header, _)| header.is_control()).flat_map(|(_, batch)| voters_of(&batch)).last();
+    pub(super) fn reset_to_snapshot(&mut self, id: OffsetAndEpoch, content: Bytes) {
+        let batches = records::split(content.clone()).unwrap_or_default().into_iter();
+        let last_record = batches.filter(|(header, _)| header.is_control()).flat_map(|(_, batch)| voters_records(&batch)).last();
         *self = Self {
-            voters: named.map(|(_, record)| (id.offset - 1, Arc::new(from_record(&record)))).into_iter().collect(),
+            voters: last_record.map(|(_, record)| (id.offset - 1, Arc::new(from_record(&record)))).into_iter().collect(),
             start_offset: id.offset,
             end_offset: id.offset,
-            flushed: id.offset,
+            flushed_offset: id.offset,
             high_watermark: id.offset.max(self.high_watermark),
             snapshots: SortedMap::from([(id, content)]),
             ..Self::default()
@@ -419,21 +418,21 @@ mod tests {
 
     #[test]
     fn a_follower_truncates_to_the_earlier_epoch_end() {
-        let mut own = log(&[(1, 3), (2, 6)]);
-        assert_eq!(own.divergence(at(5, 2)), 5);
-        assert_eq!(own.divergence(at(9, 2)), 6);
-        assert_eq!(own.divergence(at(2, 1)), 2);
-        assert_eq!(own.divergence(at(4, 3)), 6, "an unknown epoch is resolved in the next round");
-        own.truncate(2);
-        assert_eq!((own.end(), own.batches_from(0).count()), (at(2, 1), 2));
-        own.truncate(0);
-        assert_eq!(own.end(), at(0, 0));
+        let mut follower = log(&[(1, 3), (2, 6)]);
+        assert_eq!(follower.truncation_offset(at(5, 2)), 5);
+        assert_eq!(follower.truncation_offset(at(9, 2)), 6);
+        assert_eq!(follower.truncation_offset(at(2, 1)), 2);
+        assert_eq!(follower.truncation_offset(at(4, 3)), 6, "an unknown epoch is resolved in the next round");
+        follower.truncate(2);
+        assert_eq!((follower.end(), follower.batches_from(0).count()), (at(2, 1), 2));
+        follower.truncate(0);
+        assert_eq!(follower.end(), at(0, 0));
     }
 
     #[test]
     fn a_snapshot_replaces_the_log_before_it() {
         let mut log = log(&[(1, 3), (2, 6)]);
-        log.commit(6);
+        log.advance_high_watermark(6);
         log.keep_snapshot(3, "state".into());
         assert_eq!((log.start_offset(), log.end_offset(), log.latest_snapshot()), (3, 6, Some(at(3, 1))));
         assert_eq!(log.validate(3, 1), Validity::Valid, "the fetch continues from the snapshot");
@@ -442,33 +441,33 @@ mod tests {
             assert_eq!(log.validate(offset, epoch), Validity::Snapshot(at(3, 1)), "{offset} in epoch {epoch}");
         }
         let mut other = MetadataLog::new();
-        other.restart_at(at(3, 1), "state".into());
+        other.reset_to_snapshot(at(3, 1), "state".into());
         assert_eq!((other.end(), other.high_watermark()), (at(3, 1), 3));
     }
 
     #[test]
     fn only_a_power_loss_drops_unflushed_records() {
-        let leaders = log(&[(1, 3)]);
-        let mut own = log(&[(1, 2)]);
-        assert!(own.append_as_follower(leaders.read(2, 1), 1));
-        own.begin_epoch(5);
-        assert_eq!(own.last_epoch(), 5);
-        assert_eq!(own.reopened().end(), at(3, 1), "an epoch without records is forgotten");
-        assert_eq!(own.after_power_loss().end(), at(2, 1));
-        own.flush();
-        assert_eq!(own.after_power_loss().end(), at(3, 1));
+        let leader_log = log(&[(1, 3)]);
+        let mut follower = log(&[(1, 2)]);
+        assert!(follower.append_as_follower(leader_log.read(2, 1), 1));
+        follower.begin_epoch(5);
+        assert_eq!(follower.last_epoch(), 5);
+        assert_eq!(follower.reopened().end(), at(3, 1), "an epoch without records is forgotten");
+        assert_eq!(follower.after_power_loss().end(), at(2, 1));
+        follower.flush();
+        assert_eq!(follower.after_power_loss().end(), at(3, 1));
     }
 
     #[test]
     fn a_follower_rejects_corrupt_batches_later_epochs_and_gaps() {
-        let leaders = log(&[(1, 2), (3, 4)]);
-        let mut own = MetadataLog::new();
-        assert!(own.append_as_follower(leaders.read(0, usize::MAX), 2), "batches from a later epoch are skipped");
-        assert_eq!(own.end(), at(2, 1));
-        let mut corrupt = leaders.read(2, usize::MAX).to_vec();
+        let leader_log = log(&[(1, 2), (3, 4)]);
+        let mut follower = MetadataLog::new();
+        assert!(follower.append_as_follower(leader_log.read(0, usize::MAX), 2), "batches from a later epoch are skipped");
+        assert_eq!(follower.end(), at(2, 1));
+        let mut corrupt = leader_log.read(2, usize::MAX).to_vec();
         *corrupt.last_mut().unwrap() ^= 1;
-        assert!(own.append_as_follower(corrupt.into(), 3));
-        assert_eq!(own.end(), at(3, 3), "the append stops at the corrupt batch");
-        assert!(!own.append_as_follower(leaders.read(1, 1), 3), "offsets must continue from the log end offset");
+        assert!(follower.append_as_follower(corrupt.into(), 3));
+        assert_eq!(follower.end(), at(3, 3), "the append stops at the corrupt batch");
+        assert!(!follower.append_as_follower(leader_log.read(1, 1), 3), "offsets must continue from the log end offset");
     }
 }

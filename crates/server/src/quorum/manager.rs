@@ -31,7 +31,7 @@ pub enum RaftEvent {
 
 /// An outgoing request that is waiting for its connection.
 #[derive(Clone, Debug)]
-struct Unsent {
+struct UnsentRequest {
     to: i32,
     correlation_id: i32,
     body: RequestKind,
@@ -44,7 +44,7 @@ pub struct RaftManager {
     config: Arc<QuorumConfig>,
     replica: Replica,
     net: NetworkClient<i32>,
-    unsent: Vec<Unsent>,
+    unsent: Vec<UnsentRequest>,
     waiting: SortedMap<RequestToken, Pending>,
     next_token: u64,
 }
@@ -74,7 +74,7 @@ impl RaftManager {
             next_token: 0,
         };
         let mut events = Vec::new();
-        raft.carry_out(effects, ctx, &mut events);
+        raft.apply_effects(effects, ctx, &mut events);
         raft.poll(ctx, &mut events);
         (raft, events)
     }
@@ -105,23 +105,23 @@ impl RaftManager {
                 NetEvent::Response(from, correlation_id, response) => self.act(ctx, events, |replica, turn| {
                     replica.handle_response(from, correlation_id, &response.body, turn);
                 }),
-                NetEvent::Failed(from, correlation_id, _) => self.failed(from, correlation_id, ctx, events),
-                NetEvent::Disconnected(node) => self.give_up_unsent(ctx, events, |unsent| unsent.to == node),
+                NetEvent::Failed(from, correlation_id, _) => self.fail_request(from, correlation_id, ctx, events),
+                NetEvent::Disconnected(node) => self.fail_unsent(ctx, events, |unsent| unsent.to == node),
             }
         }
         self.poll(ctx, events);
     }
 
-    fn failed(&mut self, from: i32, correlation_id: i32, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
+    fn fail_request(&mut self, from: i32, correlation_id: i32, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
         self.act(ctx, events, |replica, turn| {
             replica.handle_failure(from, correlation_id, ErrorCode::BROKER_NOT_AVAILABLE, turn);
         });
     }
 
-    fn give_up_unsent(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>, which: impl Fn(&Unsent) -> bool) {
-        let given_up: Vec<Unsent> = self.unsent.extract_if(.., |unsent| which(unsent)).collect();
-        for unsent in given_up {
-            self.failed(unsent.to, unsent.correlation_id, ctx, events);
+    fn fail_unsent(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>, should_fail: impl Fn(&UnsentRequest) -> bool) {
+        let failed: Vec<UnsentRequest> = self.unsent.extract_if(.., |unsent| should_fail(unsent)).collect();
+        for unsent in failed {
+            self.fail_request(unsent.to, unsent.correlation_id, ctx, events);
         }
     }
 
@@ -148,42 +148,42 @@ impl RaftManager {
         self.next_token += 1;
         self.waiting.insert(token, pending);
         self.act(ctx, events, |replica, turn| {
-            let known = replica.handle_request(token, request.version, &request.body, turn);
-            assert!(known, "{} is not a Raft request", api_name(request.api));
+            let is_raft_request = replica.handle_request(token, request.version, &request.body, turn);
+            assert!(is_raft_request, "{} is not a Raft request", api_name(request.api));
         });
         self.poll(ctx, events);
     }
 
     /// Drops the pending requests of a closed connection to the controller listener.
     pub fn forget(&mut self, conn: ConnId) {
-        let gone: Vec<RequestToken> =
+        let tokens: Vec<RequestToken> =
             self.waiting.iter().filter(|(_, pending)| pending.conn == conn).map(|(token, _)| *token).collect();
-        for token in gone {
+        for token in tokens {
             self.waiting.remove(&token);
             self.replica.forget(token);
         }
     }
 
-    /// Runs `act` on the replica, then runs the resulting effects.
+    /// Runs `action` on the replica, then runs the resulting effects.
     pub fn act<R>(
         &mut self,
         ctx: &mut Ctx<'_>,
         events: &mut Vec<RaftEvent>,
-        act: impl FnOnce(&mut Replica, &mut Turn<'_>) -> R,
+        action: impl FnOnce(&mut Replica, &mut Turn<'_>) -> R,
     ) -> R {
         let mut effects = Vec::new();
         let (now, start_ms, mutant) = (ctx.now(), ctx.start_ms(), ctx.mutant());
-        let result = act(&mut self.replica, &mut Turn::new(now, start_ms, ctx.rng(), &mut effects).with_mutant(mutant));
-        self.carry_out(effects, ctx, events);
+        let result = action(&mut self.replica, &mut Turn::new(now, start_ms, ctx.rng(), &mut effects).with_mutant(mutant));
+        self.apply_effects(effects, ctx, events);
         result
     }
 
     /// Polls the replica and sends the requests whose connections are ready.
     pub fn poll(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
         let now = ctx.now();
-        self.give_up_unsent(ctx, events, |unsent| unsent.deadline <= now);
+        self.fail_unsent(ctx, events, |unsent| unsent.deadline <= now);
         self.act(ctx, events, |replica, turn| replica.poll(turn));
-        self.send(ctx);
+        self.send_unsent(ctx);
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {
@@ -198,12 +198,12 @@ impl RaftManager {
         self.net.close(ctx);
     }
 
-    fn carry_out(&mut self, effects: Vec<Effect>, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
+    fn apply_effects(&mut self, effects: Vec<Effect>, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
         for effect in effects {
             match effect {
                 Effect::Send { to, correlation_id, body, .. } => {
                     let deadline = ctx.after(self.config.request_timeout);
-                    self.unsent.push(Unsent { to, correlation_id, body, deadline });
+                    self.unsent.push(UnsentRequest { to, correlation_id, body, deadline });
                 }
                 Effect::Respond { request, body } => {
                     if let Some(pending) = self.waiting.remove(&request) {
@@ -218,13 +218,13 @@ impl RaftManager {
                 }
                 Effect::HighWatermark(_) | Effect::SnapshotTaken(_) => events.push(RaftEvent::Committed),
                 Effect::Stopped => events.push(RaftEvent::Stopped),
-                Effect::Failed(why) => events.push(RaftEvent::Failed(why)),
+                Effect::Failed(reason) => events.push(RaftEvent::Failed(reason)),
             }
         }
     }
 
     /// Sends the requests whose connections are ready, and opens connections for the rest.
-    fn send(&mut self, ctx: &mut Ctx<'_>) {
+    fn send_unsent(&mut self, ctx: &mut Ctx<'_>) {
         let mut waiting = Vec::new();
         for unsent in std::mem::take(&mut self.unsent) {
             let endpoint = self.endpoint(unsent.to);

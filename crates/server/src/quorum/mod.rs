@@ -59,7 +59,7 @@ mod change_voters;
 mod config;
 mod connections;
 mod describe;
-mod drive;
+mod poll;
 mod effect;
 mod fetch;
 mod leader;
@@ -80,7 +80,5 @@ pub use leader::Progress;
 pub use log::{LogBatch, MetadataLog, OffsetAndEpoch, Validity};
 pub use manager::{RaftEvent, RaftManager};
 pub use replica::{AppendError, DurableRaftState, Replica};
-#[deprecated(note = "renamed to `DurableRaftState`")]
-pub type Durable = DurableRaftState;
 pub use state::{ElectionState, Role};
 pub use voters::Voters;

@@ -6,7 +6,7 @@ use super::connections::Connections;
 use super::effect::{Effect, RequestToken, Turn};
 use super::fetch::ParkedFetch;
 use super::leader::{LeaderState, MAX_BATCH_BYTES, Progress};
-use super::log::{FORMATTED, MetadataLog, OffsetAndEpoch};
+use super::log::{BOOTSTRAP_VOTERS_OFFSET, MetadataLog, OffsetAndEpoch};
 use super::state::{ElectionState, Role, State};
 use super::tally::Tally;
 use super::voters::to_record;
@@ -56,14 +56,14 @@ pub struct Replica {
     pub(super) high_watermark: Option<i64>,
     pub(super) log: MetadataLog,
     pub(super) connections: Connections,
-    pub(super) parked: Vec<ParkedFetch>,
-    pub(super) stopping: Option<SimTime>,
+    pub(super) parked_fetches: Vec<ParkedFetch>,
+    pub(super) shutdown_deadline: Option<SimTime>,
     pub(super) stopped: bool,
-    pub(super) wake: Option<SimTime>,
+    pub(super) wake_at: Option<SimTime>,
     /// Endpoints learned from other nodes.
     pub(super) addresses: SortedMap<i32, Endpoint>,
     /// The pending voter change, if any.
-    pub(super) change: Option<VoterChange>,
+    pub(super) voter_change: Option<VoterChange>,
     election: ElectionState,
 }
 
@@ -74,7 +74,7 @@ impl Replica {
     /// in the same epoch.
     pub fn start(config: Arc<QuorumConfig>, disk: DurableRaftState, turn: &mut Turn<'_>) -> Self {
         let DurableRaftState { election, log } = disk;
-        let own = config.own_key();
+        let own_key = config.own_key();
         let connections = Connections::new(config.request_timeout, config.retry_backoff);
         let state = State::Unattached { leader: None, voted: None, election_deadline: None };
         let mut replica = Self {
@@ -83,34 +83,33 @@ impl Replica {
             high_watermark: None,
             log,
             connections,
-            parked: Vec::new(),
-            stopping: None,
+            parked_fetches: Vec::new(),
+            shutdown_deadline: None,
             stopped: false,
-            wake: Some(turn.now),
+            wake_at: Some(turn.now),
             addresses: SortedMap::new(),
-            change: None,
+            voter_change: None,
             election,
             config,
         };
-        let deadline = replica.election_deadline(turn);
+        let deadline = replica.random_election_deadline(turn);
         let state = if election.epoch < replica.log.last_epoch() {
             State::Unattached { leader: None, voted: None, election_deadline: Some(deadline) }
-        } else if election.leader == Some(own.id) {
-            replica.resigned(Vec::new(), deadline)
-        } else if election.voted.is_some_and(|voted| voted.fits(&own)) {
+        } else if election.leader == Some(own_key.id) {
+            replica.resigned_state(Vec::new(), deadline)
+        } else if election.voted.is_some_and(|voted| voted.matches(&own_key)) {
             State::Candidate { tally: replica.new_tally(), election_deadline: deadline }
         } else if let Some(leader) = election.leader.filter(|leader| replica.voters().contains_key(leader)) {
-            replica.follower(leader, election.voted, turn.now)
+            replica.follower_state(leader, election.voted, turn.now)
         } else {
             State::Unattached { leader: election.leader, voted: election.voted, election_deadline: Some(deadline) }
         };
-        replica.enter(state, turn);
-        replica.start_alone(turn);
+        replica.transition_to(state, turn);
+        replica.elect_if_only_voter(turn);
         replica
     }
 
-    /// Elects this replica immediately if it's the only voter.
-    fn start_alone(&mut self, turn: &mut Turn<'_>) {
+    fn elect_if_only_voter(&mut self, turn: &mut Turn<'_>) {
         if let State::Candidate { tally, .. } = &self.state {
             if tally.is_won() {
                 self.become_leader(turn);
@@ -141,7 +140,7 @@ impl Replica {
     /// Returns when this voter will act if it doesn't hear from a leader. A follower starts an election after
     /// `controller.quorum.fetch.timeout.ms`, and a candidate retries when its election times out. Returns `None` for
     /// leaders and observers.
-    pub fn patience(&self) -> Option<SimTime> {
+    pub fn leader_timeout_deadline(&self) -> Option<SimTime> {
         match &self.state {
             _ if !self.is_voter() => None,
             State::Unattached { election_deadline, .. } => *election_deadline,
@@ -219,7 +218,7 @@ impl Replica {
         if records.is_empty() || bytes > MAX_BATCH_BYTES {
             return Err(AppendError::BadSize);
         }
-        self.wake = Some(turn.now);
+        self.wake_at = Some(turn.now);
         Ok(leader.accumulator.append(records, turn.now, linger))
     }
 
@@ -229,20 +228,20 @@ impl Replica {
             && epoch == self.epoch
         {
             leader.resign_requested = true;
-            self.wake = Some(turn.now);
+            self.wake_at = Some(turn.now);
         }
     }
 
     /// Starts a graceful shutdown, which ends with [`Effect::Stopped`]. A leader resigns and waits up to `timeout` for
     /// a new leader.
     pub fn shutdown(&mut self, timeout: SimDuration, turn: &mut Turn<'_>) {
-        self.stopping.get_or_insert(turn.now + timeout);
-        self.wake = Some(turn.now);
+        self.shutdown_deadline.get_or_insert(turn.now + timeout);
+        self.wake_at = Some(turn.now);
     }
 
     /// Drops a parked request whose connection has closed.
     pub fn forget(&mut self, request: RequestToken) {
-        self.parked.retain(|parked| parked.request != request);
+        self.parked_fetches.retain(|parked| parked.request != request);
     }
 
     pub(super) fn leader_state(&self) -> Option<&LeaderState> {
@@ -251,18 +250,21 @@ impl Replica {
             _ => None,
         }
     }
+
+    #[deprecated(note = "renamed to `leader_timeout_deadline`")]
+    pub fn patience(&self) -> Option<SimTime> { self.leader_timeout_deadline() }
 }
 
 /// State transitions. A transition that Kafka forbids means there's a bug here, or a peer violated the protocol.
 impl Replica {
     /// Stops the replica with a fatal error, where Kafka's process would exit.
-    pub(super) fn fail(&mut self, why: impl Into<String>, turn: &mut Turn<'_>) {
+    pub(super) fn fail(&mut self, reason: impl Into<String>, turn: &mut Turn<'_>) {
         self.stopped = true;
-        turn.push(Effect::Failed(why.into()));
+        turn.push(Effect::Failed(reason.into()));
     }
 
     /// Returns a random deadline between one and two times `controller.quorum.election.timeout.ms` from now.
-    pub(super) fn election_deadline(&self, turn: &mut Turn<'_>) -> SimTime {
+    pub(super) fn random_election_deadline(&self, turn: &mut Turn<'_>) -> SimTime {
         // With a zero timeout, elections would repeat forever without advancing the clock.
         let timeout = self.config.election_timeout.max(SimDuration::from_millis(1));
         turn.now + timeout + SimDuration(turn.rng.below(timeout.0))
@@ -272,21 +274,21 @@ impl Replica {
         Tally::new(self.voters().keys().copied(), self.config.node_id)
     }
 
-    fn follower(&self, leader: i32, voted: Option<ReplicaKey>, now: SimTime) -> State {
+    fn follower_state(&self, leader: i32, voted: Option<ReplicaKey>, now: SimTime) -> State {
         let fetch_deadline = now + self.config.fetch_timeout;
         // In a static quorum, the leader only keeps voter updates in memory, so each new leader needs them again.
-        let tells = self.is_voter() && !self.is_dynamic();
-        let update_voter_at = tells.then(|| now + self.config.update_voter_period());
+        let needs_voter_update = self.is_voter() && !self.is_dynamic();
+        let update_voter_at = needs_voter_update.then(|| now + self.config.update_voter_period());
         State::Follower { leader, voted, fetch_deadline, has_fetched: false, update_voter_at, download: None }
     }
 
-    fn resigned(&self, successors: Vec<ReplicaKey>, election_deadline: SimTime) -> State {
+    fn resigned_state(&self, successors: Vec<ReplicaKey>, election_deadline: SimTime) -> State {
         let unacknowledged: SortedSet<i32> = self.remote_voters().into_iter().collect();
         State::Resigned { unacknowledged, successors, election_deadline }
     }
 
     /// Switches to `state`, persists the election state if it changed, and notifies the owner.
-    fn enter(&mut self, state: State, turn: &mut Turn<'_>) {
+    fn transition_to(&mut self, state: State, turn: &mut Turn<'_>) {
         self.state = state;
         let election =
             ElectionState { epoch: self.epoch, leader: self.leader(), voted: self.state.voted(self.config.own_key()) };
@@ -294,18 +296,18 @@ impl Replica {
             self.election = election;
             turn.push(Effect::Persist(election));
         }
-        self.wake = Some(turn.now);
+        self.wake_at = Some(turn.now);
         if self.role() != Role::Leader {
-            self.end_change(ErrorCode::NOT_LEADER_OR_FOLLOWER, None, turn);
+            self.complete_voter_change(ErrorCode::NOT_LEADER_OR_FOLLOWER, None, turn);
         }
         turn.push(Effect::Changed { role: self.role(), epoch: self.epoch, leader: self.leader() });
     }
 
     /// Transitions to Unattached. `epoch` must be a later epoch, or the current one after a failed pre-vote.
     pub(super) fn become_unattached(&mut self, epoch: i32, leader: Option<i32>, turn: &mut Turn<'_>) {
-        let prospective = self.role() == Role::Prospective;
+        let is_prospective = self.role() == Role::Prospective;
         assert!(
-            epoch > self.epoch || (epoch == self.epoch && prospective),
+            epoch > self.epoch || (epoch == self.epoch && is_prospective),
             "invalid transition from {} in epoch {} to Unattached in epoch {epoch}",
             self.role(),
             self.epoch
@@ -317,18 +319,18 @@ impl Replica {
                 Some(*election_deadline)
             }
             State::Prospective { tally, election_deadline, .. } if !tally.is_lost() => Some(*election_deadline),
-            _ => Some(self.election_deadline(turn)),
+            _ => Some(self.random_election_deadline(turn)),
         };
         let voted = if epoch == self.epoch { self.voted() } else { None };
         self.epoch = epoch;
-        self.enter(State::Unattached { leader, voted, election_deadline }, turn);
+        self.transition_to(State::Unattached { leader, voted, election_deadline }, turn);
         self.connections.reset();
     }
 
     /// Records a vote for `candidate` in the current epoch.
     pub(super) fn add_vote(&mut self, candidate: ReplicaKey, turn: &mut Turn<'_>) {
         assert_ne!(candidate.id, self.config.node_id, "a candidate should not send a Vote request to itself");
-        let deadline = self.election_deadline(turn);
+        let deadline = self.random_election_deadline(turn);
         let state = match &self.state {
             State::Unattached { leader, voted: None, .. } => {
                 State::Unattached { leader: *leader, voted: Some(candidate), election_deadline: Some(deadline) }
@@ -342,13 +344,13 @@ impl Replica {
             // The candidate repeated its request.
             _ => return,
         };
-        self.enter(state, turn);
+        self.transition_to(state, turn);
     }
 
     pub(super) fn become_follower(&mut self, epoch: i32, leader: i32, turn: &mut Turn<'_>) {
         // In a dynamic quorum, this log may not have the record that makes the leader a voter yet.
-        let is_other_voter = !self.config.voters.is_empty() && !self.is_dynamic();
-        if leader == self.config.node_id || (is_other_voter && !self.voters().contains_key(&leader)) {
+        let is_static_quorum = !self.config.voters.is_empty() && !self.is_dynamic();
+        if leader == self.config.node_id || (is_static_quorum && !self.voters().contains_key(&leader)) {
             return self.fail(format!("cannot follow {leader} in epoch {epoch}: it is no other voter"), turn);
         }
         if self.endpoint(leader).is_none() {
@@ -357,18 +359,18 @@ impl Replica {
             }
             return;
         }
-        let leads = matches!(self.role(), Role::Follower | Role::Leader);
+        let has_leader = matches!(self.role(), Role::Follower | Role::Leader);
         assert!(
-            epoch > self.epoch || (epoch == self.epoch && !leads),
+            epoch > self.epoch || (epoch == self.epoch && !has_leader),
             "invalid transition from {} in epoch {} to Follower in epoch {epoch}",
             self.role(),
             self.epoch
         );
         let voted = if epoch == self.epoch { self.voted() } else { None };
         self.epoch = epoch;
-        self.enter(self.follower(leader, voted, turn.now), turn);
+        self.transition_to(self.follower_state(leader, voted, turn.now), turn);
         self.connections.reset();
-        self.refuse_parked(turn);
+        self.reject_parked_fetches(turn);
     }
 
     /// Transitions to Prospective because the leader is unknown or isn't responding. The epoch doesn't change.
@@ -380,10 +382,10 @@ impl Replica {
             self.role()
         );
         let tally = self.new_tally();
-        let won = tally.is_won();
-        let (leader, voted, election_deadline) = (self.leader(), self.voted(), self.election_deadline(turn));
-        self.enter(State::Prospective { leader, voted, tally, election_deadline }, turn);
-        if won {
+        let has_won = tally.is_won();
+        let (leader, voted, election_deadline) = (self.leader(), self.voted(), self.random_election_deadline(turn));
+        self.transition_to(State::Prospective { leader, voted, tally, election_deadline }, turn);
+        if has_won {
             self.become_candidate(turn);
         } else {
             self.connections.reset();
@@ -395,10 +397,10 @@ impl Replica {
         assert_eq!(self.role(), Role::Prospective, "only a Prospective voter can become a Candidate");
         self.epoch += 1;
         let tally = self.new_tally();
-        let won = tally.is_won();
-        let election_deadline = self.election_deadline(turn);
-        self.enter(State::Candidate { tally, election_deadline }, turn);
-        if won {
+        let has_won = tally.is_won();
+        let election_deadline = self.random_election_deadline(turn);
+        self.transition_to(State::Candidate { tally, election_deadline }, turn);
+        if has_won {
             self.become_leader(turn);
         } else {
             self.connections.reset();
@@ -412,45 +414,44 @@ impl Replica {
             panic!("invalid transition from {} to Leader", self.role());
         };
         assert!(tally.is_won(), "cannot become Leader without a majority of the votes");
-        let granting = tally.granting();
-        let mut leader = LeaderState::new(&self.config, self.voters(), self.log.end_offset(), granting, turn.now);
-        let (opening, records) = self.opening(&leader.granting, turn);
-        leader.accumulator.append_control(opening, records, turn.now);
+        let granting_voters = tally.granting_voters();
+        let mut leader = LeaderState::new(&self.config, self.voters(), self.log.end_offset(), granting_voters, turn.now);
+        let (batch, record_count) = self.leader_change_batch(&leader.granting_voters, turn);
+        leader.accumulator.append_control(batch, record_count, turn.now);
         self.log.begin_epoch(self.epoch);
         self.high_watermark = None;
-        self.enter(State::Leader(Box::new(leader)), turn);
+        self.transition_to(State::Leader(Box::new(leader)), turn);
         self.connections.reset();
     }
 
     /// Returns the control batch that starts a new epoch, and its record count.
-    fn opening(&self, granting: &[i32], turn: &Turn<'_>) -> (Bytes, i64) {
+    fn leader_change_batch(&self, granting_voters: &[i32], turn: &Turn<'_>) -> (Bytes, i64) {
         let voters = self.voters();
         let ids: Vec<i32> = voters.keys().copied().collect();
-        let formatted = (self.log.voters_offset() == Some(FORMATTED)).then(|| to_record(voters));
+        let formatted = (self.log.voters_offset() == Some(BOOTSTRAP_VOTERS_OFFSET)).then(|| to_record(voters));
         let now_ms = turn.wall_clock_ms(turn.now);
-        let batch = control::leader_change(now_ms, self.config.node_id, &ids, granting, formatted.as_ref());
+        let batch = control::leader_change(now_ms, self.config.node_id, &ids, granting_voters, formatted.as_ref());
         (batch, if formatted.is_some() { 3 } else { 1 })
     }
 
     /// Transitions to Resigned and asks the voters to elect a new leader, preferring those with the longest logs.
     pub(super) fn become_resigned(&mut self, turn: &mut Turn<'_>) {
-        self.refuse_parked(turn);
+        self.reject_parked_fetches(turn);
         let successors = self.leader_state().expect("only the leader can resign").successors();
-        let deadline = self.election_deadline(turn);
+        let deadline = self.random_election_deadline(turn);
         self.high_watermark = None;
-        self.enter(self.resigned(successors, deadline), turn);
+        self.transition_to(self.resigned_state(successors, deadline), turn);
         self.connections.reset();
     }
 
-    /// Advances the high watermark to `offset`.
-    pub(super) fn commit(&mut self, offset: i64, turn: &mut Turn<'_>) {
+    pub(super) fn set_high_watermark(&mut self, offset: i64, turn: &mut Turn<'_>) {
         self.high_watermark = Some(offset);
-        self.log.commit(offset);
+        self.log.advance_high_watermark(offset);
         turn.push(Effect::HighWatermark(offset));
     }
 
     /// Returns the log's end offset and last epoch, which voters use to compare logs.
-    pub(super) fn end(&self) -> OffsetAndEpoch {
+    pub(super) fn log_end(&self) -> OffsetAndEpoch {
         self.log.end()
     }
 }

@@ -27,44 +27,44 @@ impl Replica {
         if self.stopped {
             return true;
         }
-        self.wake = Some(turn.now);
-        let answer = match body {
-            RequestKind::Vote(body) => ResponseKind::Vote(self.vote(version, body, turn)),
+        self.wake_at = Some(turn.now);
+        let response = match body {
+            RequestKind::Vote(body) => ResponseKind::Vote(self.handle_vote(version, body, turn)),
             RequestKind::BeginQuorumEpoch(body) => {
-                ResponseKind::BeginQuorumEpoch(self.begin_epoch(version, body, turn))
+                ResponseKind::BeginQuorumEpoch(self.handle_begin_quorum_epoch(version, body, turn))
             }
-            RequestKind::EndQuorumEpoch(body) => ResponseKind::EndQuorumEpoch(self.end_epoch(version, body, turn)),
-            RequestKind::Fetch(body) => match self.fetch(request, version, body, turn) {
-                Some(answer) => ResponseKind::Fetch(answer),
+            RequestKind::EndQuorumEpoch(body) => ResponseKind::EndQuorumEpoch(self.handle_end_quorum_epoch(version, body, turn)),
+            RequestKind::Fetch(body) => match self.handle_fetch(request, version, body, turn) {
+                Some(response) => ResponseKind::Fetch(response),
                 None => return true,
             },
-            RequestKind::FetchSnapshot(body) => ResponseKind::FetchSnapshot(self.fetch_snapshot(version, body, turn)),
+            RequestKind::FetchSnapshot(body) => ResponseKind::FetchSnapshot(self.handle_fetch_snapshot(version, body, turn)),
             RequestKind::DescribeQuorum(body) => {
-                ResponseKind::DescribeQuorum(self.describe_quorum(version, body, turn))
+                ResponseKind::DescribeQuorum(self.handle_describe_quorum(version, body, turn))
             }
-            RequestKind::UpdateRaftVoter(body) => ResponseKind::UpdateRaftVoter(self.voter_updated(body, turn)),
-            RequestKind::AddRaftVoter(body) => match self.add_voter(request, body, turn) {
-                Some(answer) => answer.into(),
+            RequestKind::UpdateRaftVoter(body) => ResponseKind::UpdateRaftVoter(self.handle_update_voter_request(body, turn)),
+            RequestKind::AddRaftVoter(body) => match self.handle_add_voter(request, body, turn) {
+                Some(response) => response.into(),
                 None => return true,
             },
-            RequestKind::RemoveRaftVoter(body) => match self.remove_voter(request, body, turn) {
-                Some(answer) => answer.into(),
+            RequestKind::RemoveRaftVoter(body) => match self.handle_remove_voter(request, body, turn) {
+                Some(response) => response.into(),
                 None => return true,
             },
             _ => return false,
         };
         if !self.stopped {
-            turn.push(Effect::Respond { request, body: answer });
+            turn.push(Effect::Respond { request, body: response });
         }
         true
     }
 
     /// Returns the epoch and leader to include in responses. An Unattached replica only knows the leader secondhand, so
     /// it omits the endpoint.
-    pub(super) fn situation(&self) -> QuorumLeaderInfo {
+    pub(super) fn leader_info(&self) -> QuorumLeaderInfo {
         let leader = self.leader();
-        let known = leader.filter(|_| self.role() != Role::Unattached);
-        let endpoint = known.and_then(|id| self.endpoint(id)).cloned();
+        let direct_leader = leader.filter(|_| self.role() != Role::Unattached);
+        let endpoint = direct_leader.and_then(|id| self.endpoint(id)).cloned();
         QuorumLeaderInfo { epoch: self.epoch, leader, endpoint }
     }
 
@@ -89,28 +89,28 @@ impl Replica {
     }
 
     /// Returns `true` if the request's voter key matches this replica (KIP-853), or the request doesn't have one.
-    fn is_addressed(&self, voter: ReplicaKey) -> bool {
-        voter.id < 0 || voter.fits(&self.config.own_key())
+    fn is_addressed_to_self(&self, voter: ReplicaKey) -> bool {
+        voter.id < 0 || voter.matches(&self.config.own_key())
     }
 
-    fn vote(&mut self, version: i16, request: &VoteRequest, turn: &mut Turn<'_>) -> VoteResponse {
+    fn handle_vote(&mut self, version: i16, request: &VoteRequest, turn: &mut Turn<'_>) -> VoteResponse {
         if !self.is_own_cluster(request.cluster_id.as_ref()) {
             return VoteResponse::default().with_error_code(ErrorCode::INCONSISTENT_CLUSTER_ID.0);
         }
-        let [topic] = &request.topics[..] else { return invalid_vote() };
+        let [topic] = &request.topics[..] else { return invalid_vote_response() };
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return invalid_vote();
+            return invalid_vote_response();
         }
-        let asked = &topic.partitions[0];
-        let candidate = ReplicaKey::new(asked.replica_id.0, asked.replica_directory_id);
-        let voter = ReplicaKey::new(request.voter_id.0, asked.voter_directory_id);
-        let end = OffsetAndEpoch { offset: asked.last_offset, epoch: asked.last_offset_epoch };
-        let decided = self.decide_vote(candidate, voter, asked.replica_epoch, end, asked.pre_vote, turn);
-        let (error, granted) = match decided {
+        let partition = &topic.partitions[0];
+        let candidate = ReplicaKey::new(partition.replica_id.0, partition.replica_directory_id);
+        let voter = ReplicaKey::new(request.voter_id.0, partition.voter_directory_id);
+        let end = OffsetAndEpoch { offset: partition.last_offset, epoch: partition.last_offset_epoch };
+        let decision = self.decide_vote(candidate, voter, partition.replica_epoch, end, partition.pre_vote, turn);
+        let (error, granted) = match decision {
             Ok(granted) => (ErrorCode::NONE, granted),
             Err(error) => (error, false),
         };
-        self.config.vote_response(&self.situation(), version, error, granted)
+        self.config.vote_response(&self.leader_info(), version, error, granted)
     }
 
     /// Decides whether to vote for `candidate`. `voter` is the key that the request was addressed to.
@@ -134,82 +134,82 @@ impl Replica {
         if epoch > self.epoch {
             self.become_unattached(epoch, None, turn);
         }
-        if !self.is_addressed(voter) {
+        if !self.is_addressed_to_self(voter) {
             return Err(ErrorCode::INVALID_VOTER_KEY);
         }
         let granted =
-            self.state.grants(&candidate, end >= self.end(), pre_vote) || turn.is_mutant(Mutant::VoteGrantedTwice);
+            self.state.can_grant_vote(&candidate, end >= self.log_end(), pre_vote) || turn.is_mutant(Mutant::VoteGrantedTwice);
         if granted && !pre_vote {
             self.add_vote(candidate, turn);
         }
         Ok(granted)
     }
 
-    fn begin_epoch(
+    fn handle_begin_quorum_epoch(
         &mut self,
         version: i16,
         request: &BeginQuorumEpochRequest,
         turn: &mut Turn<'_>,
     ) -> BeginQuorumEpochResponse {
-        let refused = |error: ErrorCode| BeginQuorumEpochResponse::default().with_error_code(error.0);
+        let reject = |error: ErrorCode| BeginQuorumEpochResponse::default().with_error_code(error.0);
         if !self.is_own_cluster(request.cluster_id.as_ref()) {
-            return refused(ErrorCode::INCONSISTENT_CLUSTER_ID);
+            return reject(ErrorCode::INCONSISTENT_CLUSTER_ID);
         }
-        let [topic] = &request.topics[..] else { return refused(ErrorCode::INVALID_REQUEST) };
+        let [topic] = &request.topics[..] else { return reject(ErrorCode::INVALID_REQUEST) };
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return refused(ErrorCode::INVALID_REQUEST);
+            return reject(ErrorCode::INVALID_REQUEST);
         }
-        let told = &topic.partitions[0];
+        let partition = &topic.partitions[0];
         if let Some(listener) = request.leader_endpoints.first() {
-            self.learn_address(told.leader_id.0, &listener.host, listener.port);
+            self.learn_address(partition.leader_id.0, &listener.host, listener.port);
         }
-        let error = match self.voter_error(told.leader_id.0, told.leader_epoch) {
+        let error = match self.voter_error(partition.leader_id.0, partition.leader_epoch) {
             Some(error) => error,
             None => {
-                self.learn(Some(told.leader_id.0), told.leader_epoch, turn);
-                let voter = ReplicaKey::new(request.voter_id.0, told.voter_directory_id);
-                if self.is_addressed(voter) { ErrorCode::NONE } else { ErrorCode::INVALID_VOTER_KEY }
+                self.maybe_transition(Some(partition.leader_id.0), partition.leader_epoch, turn);
+                let voter = ReplicaKey::new(request.voter_id.0, partition.voter_directory_id);
+                if self.is_addressed_to_self(voter) { ErrorCode::NONE } else { ErrorCode::INVALID_VOTER_KEY }
             }
         };
-        self.config.begin_response(&self.situation(), version, error)
+        self.config.begin_quorum_epoch_response(&self.leader_info(), version, error)
     }
 
-    fn end_epoch(
+    fn handle_end_quorum_epoch(
         &mut self,
         version: i16,
         request: &EndQuorumEpochRequest,
         turn: &mut Turn<'_>,
     ) -> EndQuorumEpochResponse {
-        let refused = |error: ErrorCode| EndQuorumEpochResponse::default().with_error_code(error.0);
+        let reject = |error: ErrorCode| EndQuorumEpochResponse::default().with_error_code(error.0);
         if !self.is_own_cluster(request.cluster_id.as_ref()) {
-            return refused(ErrorCode::INCONSISTENT_CLUSTER_ID);
+            return reject(ErrorCode::INCONSISTENT_CLUSTER_ID);
         }
-        let [topic] = &request.topics[..] else { return refused(ErrorCode::INVALID_REQUEST) };
+        let [topic] = &request.topics[..] else { return reject(ErrorCode::INVALID_REQUEST) };
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return refused(ErrorCode::INVALID_REQUEST);
+            return reject(ErrorCode::INVALID_REQUEST);
         }
-        let told = &topic.partitions[0];
-        let error = self.voter_error(told.leader_id.0, told.leader_epoch);
+        let partition = &topic.partitions[0];
+        let error = self.voter_error(partition.leader_id.0, partition.leader_epoch);
         if error.is_none() {
-            self.learn(Some(told.leader_id.0), told.leader_epoch, turn);
+            self.maybe_transition(Some(partition.leader_id.0), partition.leader_epoch, turn);
             // Version 0 identifies the successors by node ID only.
-            let candidates = told
+            let candidates = partition
                 .preferred_candidates
                 .iter()
                 .map(|candidate| ReplicaKey::new(candidate.candidate_id.0, candidate.candidate_directory_id));
-            let ids = told.preferred_successors.iter().map(|id| ReplicaKey { id: *id, directory: None });
+            let ids = partition.preferred_successors.iter().map(|id| ReplicaKey { id: *id, directory: None });
             let successors: Vec<ReplicaKey> =
-                if told.preferred_candidates.is_empty() { ids.collect() } else { candidates.collect() };
-            self.await_election(told.leader_id.0, &successors, turn.now);
+                if partition.preferred_candidates.is_empty() { ids.collect() } else { candidates.collect() };
+            self.schedule_election(partition.leader_id.0, &successors, turn.now);
         }
-        self.config.end_response(&self.situation(), version, error.unwrap_or(ErrorCode::NONE))
+        self.config.end_quorum_epoch_response(&self.leader_info(), version, error.unwrap_or(ErrorCode::NONE))
     }
 
     /// Schedules an election after the leader resigns. Its first successor starts immediately, and the others back off.
-    fn await_election(&mut self, resigned: i32, successors: &[ReplicaKey], now: SimTime) {
-        let own = self.config.own_key();
-        let place = successors.iter().position(|key| key.fits(&own)).unwrap_or(successors.len());
-        let wait = succession_wait(self.config.election_backoff_max, place, successors.len());
+    fn schedule_election(&mut self, resigned: i32, successors: &[ReplicaKey], now: SimTime) {
+        let own_key = self.config.own_key();
+        let position = successors.iter().position(|key| key.matches(&own_key)).unwrap_or(successors.len());
+        let wait = successor_backoff(self.config.election_backoff_max, position, successors.len());
         if let State::Follower { leader, fetch_deadline, .. } = &mut self.state
             && *leader == resigned
         {
@@ -218,11 +218,11 @@ impl Replica {
     }
 
     /// Applies an epoch and leader that a peer reported.
-    pub(super) fn learn(&mut self, leader: Option<i32>, epoch: i32, turn: &mut Turn<'_>) {
-        if !self.agrees(leader, epoch) {
-            let (own, known) = (self.epoch, self.leader());
-            let why = format!("told of leader {leader:?} of epoch {epoch}, but knows {known:?} as leader of {own}");
-            return self.fail(why, turn);
+    pub(super) fn maybe_transition(&mut self, leader: Option<i32>, epoch: i32, turn: &mut Turn<'_>) {
+        if !self.has_consistent_leader(leader, epoch) {
+            let (own_epoch, known_leader) = (self.epoch, self.leader());
+            let reason = format!("told of leader {leader:?} of epoch {epoch}, but knows {known_leader:?} as leader of {own_epoch}");
+            return self.fail(reason, turn);
         }
         match leader {
             Some(leader) if epoch > self.epoch => self.become_follower(epoch, leader, turn),
@@ -236,7 +236,7 @@ impl Replica {
 
     /// Returns `true` if a peer's view of the leader is consistent with ours. An epoch has only one leader, and this
     /// replica knows whether it's the leader.
-    fn agrees(&self, leader: Option<i32>, epoch: i32) -> bool {
+    fn has_consistent_leader(&self, leader: Option<i32>, epoch: i32) -> bool {
         if leader == Some(self.config.node_id) {
             return self.role() == Role::Leader;
         }
@@ -244,22 +244,22 @@ impl Replica {
     }
 }
 
-fn invalid_vote() -> VoteResponse {
+fn invalid_vote_response() -> VoteResponse {
     VoteResponse::default().with_error_code(ErrorCode::INVALID_REQUEST.0)
 }
 
-/// Returns the election backoff for the voter at index `place` among `count` successors. The first doesn't wait. After
+/// Returns the election backoff for the voter at index `position` among `count` successors. The first doesn't wait. After
 /// that, the wait doubles with each position, up to `controller.quorum.election.backoff.max.ms`. An unlisted voter
 /// waits the maximum.
-fn succession_wait(max: SimDuration, place: usize, count: usize) -> SimDuration {
-    if place == 0 {
+fn successor_backoff(max: SimDuration, position: usize, count: usize) -> SimDuration {
+    if position == 0 {
         return SimDuration::ZERO;
     }
-    if place >= count {
+    if position >= count {
         return max;
     }
     let base = max.as_millis() >> (count - 1).min(63);
-    SimDuration::from_millis((base << (place - 1).min(63)).min(max.as_millis()))
+    SimDuration::from_millis((base << (position - 1).min(63)).min(max.as_millis()))
 }
 
 #[cfg(test)]
@@ -268,7 +268,7 @@ mod tests {
 
     #[test]
     fn successors_back_off_by_position() {
-        let ms = |place, count| succession_wait(SimDuration::from_millis(1_000), place, count).as_millis();
+        let ms = |position, count| successor_backoff(SimDuration::from_millis(1_000), position, count).as_millis();
         assert_eq!([ms(0, 2), ms(1, 2), ms(2, 2)], [0, 500, 1_000]);
         assert_eq!([ms(0, 4), ms(1, 4), ms(2, 4), ms(3, 4), ms(4, 4)], [0, 125, 250, 500, 1_000]);
         assert_eq!([ms(0, 0), ms(0, 1), ms(1, 1)], [0, 0, 1_000]);

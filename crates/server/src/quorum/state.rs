@@ -40,7 +40,7 @@ impl fmt::Display for Role {
 
 /// A snapshot that a follower is fetching in chunks.
 #[derive(Clone, Debug)]
-pub(super) struct Download {
+pub(super) struct SnapshotDownload {
     pub(super) id: OffsetAndEpoch,
     pub(super) received: BytesMut,
 }
@@ -77,7 +77,7 @@ pub(super) enum State {
         has_fetched: bool,
         /// When to send this voter's listeners to the leader, or `None` if the leader doesn't need them.
         update_voter_at: Option<SimTime>,
-        download: Option<Download>,
+        download: Option<SnapshotDownload>,
     },
 }
 
@@ -93,33 +93,33 @@ impl State {
         }
     }
 
-    /// Returns the epoch's leader. `own` is this replica's ID.
-    pub(super) fn leader(&self, own: i32) -> Option<i32> {
+    /// Returns the epoch's leader. `own_id` is this replica's ID.
+    pub(super) fn leader(&self, own_id: i32) -> Option<i32> {
         match self {
             Self::Unattached { leader, .. } | Self::Prospective { leader, .. } => *leader,
             Self::Candidate { .. } => None,
-            Self::Leader(_) | Self::Resigned { .. } => Some(own),
+            Self::Leader(_) | Self::Resigned { .. } => Some(own_id),
             Self::Follower { leader, .. } => Some(*leader),
         }
     }
 
-    /// Returns the candidate that this replica (`own`) voted for in this epoch. A leader voted for itself, but returns
+    /// Returns the candidate that this replica (`own_key`) voted for in this epoch. A leader voted for itself, but returns
     /// `None`.
-    pub(super) fn voted(&self, own: ReplicaKey) -> Option<ReplicaKey> {
+    pub(super) fn voted(&self, own_key: ReplicaKey) -> Option<ReplicaKey> {
         match self {
             Self::Unattached { voted, .. } | Self::Prospective { voted, .. } | Self::Follower { voted, .. } => *voted,
-            Self::Candidate { .. } => Some(own),
+            Self::Candidate { .. } => Some(own_key),
             Self::Leader(_) | Self::Resigned { .. } => None,
         }
     }
 
     /// Returns `true` if this replica grants `candidate` its vote. `up_to_date` means that the candidate's log is at
     /// least as up to date as this replica's.
-    pub(super) fn grants(&self, candidate: &ReplicaKey, up_to_date: bool, pre_vote: bool) -> bool {
+    pub(super) fn can_grant_vote(&self, candidate: &ReplicaKey, up_to_date: bool, pre_vote: bool) -> bool {
         match self {
             Self::Unattached { leader, voted, .. } | Self::Prospective { leader, voted, .. } => match (voted, leader) {
                 _ if pre_vote => up_to_date,
-                (Some(voted), _) => voted.fits(candidate),
+                (Some(voted), _) => voted.matches(candidate),
                 (None, Some(_)) => false,
                 (None, None) => up_to_date,
             },

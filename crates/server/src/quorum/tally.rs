@@ -9,9 +9,9 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Starts an election among `voters`, in which `own` has voted for itself.
-    pub(super) fn new(voters: impl Iterator<Item = i32>, own: i32) -> Self {
-        Self { votes: voters.map(|id| (id, (id == own).then_some(true))).collect() }
+    /// Starts an election among `voters`, in which `local_id` has voted for itself.
+    pub(super) fn new(voters: impl Iterator<Item = i32>, local_id: i32) -> Self {
+        Self { votes: voters.map(|id| (id, (id == local_id).then_some(true))).collect() }
     }
 
     /// Records a vote. Ignores nodes that aren't voters.
@@ -21,8 +21,8 @@ impl Tally {
         }
     }
 
-    fn count(&self, answer: Option<bool>) -> usize {
-        self.votes.values().filter(|vote| **vote == answer).count()
+    fn count(&self, wanted: Option<bool>) -> usize {
+        self.votes.values().filter(|vote| **vote == wanted).count()
     }
 
     fn majority(&self) -> usize {
@@ -39,12 +39,11 @@ impl Tally {
     }
 
     /// Returns the voters that haven't responded.
-    pub(super) fn unanswered(&self) -> Vec<i32> {
+    pub(super) fn unrecorded_voters(&self) -> Vec<i32> {
         self.votes.iter().filter(|(_, vote)| vote.is_none()).map(|(id, _)| *id).collect()
     }
 
-    /// Returns the voters that granted their vote.
-    pub(super) fn granting(&self) -> Vec<i32> {
+    pub(super) fn granting_voters(&self) -> Vec<i32> {
         self.votes.iter().filter(|(_, vote)| **vote == Some(true)).map(|(id, _)| *id).collect()
     }
 }

@@ -6,9 +6,9 @@
 
 use super::config::{ReplicaKey, Voter};
 use super::effect::Turn;
-use super::messages::LISTENER;
+use super::messages::LISTENER_NAME;
 use super::replica::Replica;
-use super::responses::Outcome;
+use super::responses::ResponseOutcome;
 use super::state::State;
 use super::voters::KRAFT_VERSIONS;
 use crate::base::{Endpoint, SimTime};
@@ -19,29 +19,29 @@ use crate::wire::{ApiKey, ErrorCode, RequestKind, StrBytes};
 
 impl Replica {
     /// Sends UpdateRaftVoter to the leader, after any in-flight fetch has finished. Returns the time to check again.
-    pub(super) fn update_voter(&mut self, leader: i32, turn: &mut Turn<'_>) -> SimTime {
+    pub(super) fn send_update_voter(&mut self, leader: i32, turn: &mut Turn<'_>) -> SimTime {
         if let Err(until) = self.connections.ready(leader, turn.now) {
             return until;
         }
-        let again = turn.now + self.config.update_voter_period();
+        let retry_at = turn.now + self.config.update_voter_period();
         if let State::Follower { update_voter_at, .. } = &mut self.state {
-            *update_voter_at = Some(again);
+            *update_voter_at = Some(retry_at);
         }
         let body = |replica: &Self| RequestKind::UpdateRaftVoter(replica.update_voter_request());
-        self.send(leader, ApiKey::UpdateRaftVoter, body, turn).min(again)
+        self.send(leader, ApiKey::UpdateRaftVoter, body, turn).min(retry_at)
     }
 
     fn update_voter_request(&self) -> UpdateRaftVoterRequest {
         let endpoint = self.config.listener.as_ref().expect("a voter should have a controller listener");
         let listener = Listener::default()
-            .with_name(StrBytes::from_static_str(LISTENER))
+            .with_name(StrBytes::from_static_str(LISTENER_NAME))
             .with_host(StrBytes::from_string(endpoint.host.to_string()))
             .with_port(endpoint.port);
         let versions = KRaftVersionFeature::default()
             .with_min_supported_version(KRAFT_VERSIONS.0)
             .with_max_supported_version(KRAFT_VERSIONS.1);
         UpdateRaftVoterRequest::default()
-            .with_cluster_id(self.config.cluster())
+            .with_cluster_id(self.config.wire_cluster_id())
             .with_current_leader_epoch(self.epoch)
             .with_voter_id(self.config.node_id)
             .with_voter_directory_id(self.config.directory_id)
@@ -50,31 +50,31 @@ impl Replica {
     }
 
     /// Handles UpdateRaftVoter on the leader (`UpdateVoterHandler`).
-    pub(super) fn voter_updated(
+    pub(super) fn handle_update_voter_request(
         &mut self,
         request: &UpdateRaftVoterRequest,
         turn: &mut Turn<'_>,
     ) -> UpdateRaftVoterResponse {
         let error = self.update_voter_error(request).unwrap_or(ErrorCode::NONE);
         if error == ErrorCode::NONE {
-            self.take_voter_in(request, turn);
+            self.store_voter_update(request, turn);
         }
-        let at = self.situation();
-        let mut leader = CurrentLeader::default().with_leader_id(at.leader_id()).with_leader_epoch(at.epoch);
-        if let Some((_, host, port)) = at.node(true) {
+        let leader_info = self.leader_info();
+        let mut leader = CurrentLeader::default().with_leader_id(leader_info.leader_id()).with_leader_epoch(leader_info.epoch);
+        if let Some((_, host, port)) = leader_info.node_endpoint(true) {
             leader = leader.with_host(host).with_port(i32::from(port));
         }
         UpdateRaftVoterResponse::default().with_error_code(error.0).with_current_leader(leader)
     }
 
     /// Stores a voter's update: in the log for a dynamic quorum, and in memory for a static one.
-    fn take_voter_in(&mut self, request: &UpdateRaftVoterRequest, turn: &mut Turn<'_>) {
-        let Some(listener) = request.listeners.iter().find(|listener| *listener.name == *LISTENER) else { return };
+    fn store_voter_update(&mut self, request: &UpdateRaftVoterRequest, turn: &mut Turn<'_>) {
+        let Some(listener) = request.listeners.iter().find(|listener| *listener.name == *LISTENER_NAME) else { return };
         let endpoint = Endpoint { host: listener.host.as_str().into(), port: listener.port };
         let voter = Voter { key: ReplicaKey::new(request.voter_id, request.voter_directory_id), endpoint };
         if !self.is_dynamic() {
             if let State::Leader(leader) = &mut self.state {
-                leader.told.insert(request.voter_id, voter);
+                leader.reported_voters.insert(request.voter_id, voter);
             }
         } else if self.voters().get(&request.voter_id) != Some(&voter) {
             let mut voters = self.voters().clone();
@@ -90,16 +90,16 @@ impl Replica {
         if let Some(error) = self.leader_error(request.current_leader_epoch) {
             return Some(error);
         }
-        let has_listener = request.listeners.iter().any(|listener| *listener.name == *LISTENER);
+        let has_listener = request.listeners.iter().any(|listener| *listener.name == *LISTENER_NAME);
         let versions = &request.k_raft_version_feature;
         let level = i16::from(self.is_dynamic());
-        let fits = (versions.min_supported_version..=versions.max_supported_version).contains(&level);
+        let is_supported = (versions.min_supported_version..=versions.max_supported_version).contains(&level);
         if request.voter_id < 0 || request.voter_directory_id.is_nil() || !has_listener {
             Some(ErrorCode::INVALID_REQUEST)
         } else if self.high_watermark.is_none() {
             // Kafka waits for the high watermark and then checks the request's timeout. The voter will retry.
             Some(ErrorCode::REQUEST_TIMED_OUT)
-        } else if !fits {
+        } else if !is_supported {
             Some(ErrorCode::INVALID_REQUEST)
         } else if !self.voters().contains_key(&request.voter_id) {
             Some(ErrorCode::VOTER_NOT_FOUND)
@@ -109,17 +109,17 @@ impl Replica {
     }
 
     /// Handles the response on a follower, which stops sending updates to this leader unless it needs to retry.
-    pub(super) fn update_voter_answered(&mut self, body: &UpdateRaftVoterResponse, turn: &mut Turn<'_>) -> Outcome {
+    pub(super) fn handle_update_voter_response(&mut self, body: &UpdateRaftVoterResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
         let (error, leader) = (ErrorCode(body.error_code), &body.current_leader);
-        if let Some(outcome) = self.common(error, leader.leader_id.0, leader.leader_epoch, turn) {
+        if let Some(outcome) = self.maybe_handle_common_response(error, leader.leader_id.0, leader.leader_epoch, turn) {
             return outcome;
         }
         if error != ErrorCode::NONE && error != ErrorCode::UNSUPPORTED_VERSION {
-            return Outcome::Bad;
+            return ResponseOutcome::BackOff;
         }
         if let State::Follower { update_voter_at, .. } = &mut self.state {
             *update_voter_at = None;
         }
-        Outcome::Good
+        ResponseOutcome::Handled
     }
 }

@@ -4,7 +4,7 @@
 //! KIP-853), a replica uses the last voters record in its log, even if that record isn't committed.
 
 use super::config::{ReplicaKey, Voter};
-use super::messages::LISTENER;
+use super::messages::LISTENER_NAME;
 use super::replica::Replica;
 use crate::base::{Endpoint, SortedMap};
 use crate::wire::messages::voters_record::{self, KRaftVersionFeature, VotersRecord};
@@ -16,14 +16,14 @@ pub type Voters = SortedMap<i32, Voter>;
 /// The `kraft.version` range that Kafka 4.1 supports: static (0) and dynamic (1) quorums.
 pub(super) const KRAFT_VERSIONS: (i16, i16) = (0, 1);
 
-pub(super) fn majority(voters: usize) -> usize {
-    voters / 2 + 1
+pub(super) fn majority(voter_count: usize) -> usize {
+    voter_count / 2 + 1
 }
 
 pub(super) fn to_record(voters: &Voters) -> VotersRecord {
     let voter = |voter: &Voter| {
         let endpoint = voters_record::Endpoint::default()
-            .with_name(StrBytes::from_static_str(LISTENER))
+            .with_name(StrBytes::from_static_str(LISTENER_NAME))
             .with_host(StrBytes::from_string(voter.endpoint.host.to_string()))
             .with_port(voter.endpoint.port);
         let versions = KRaftVersionFeature::default()
@@ -40,7 +40,7 @@ pub(super) fn to_record(voters: &Voters) -> VotersRecord {
 
 pub(super) fn from_record(record: &VotersRecord) -> Voters {
     let voter = |voter: &voters_record::Voter| {
-        let listener = voter.endpoints.iter().find(|endpoint| *endpoint.name == *LISTENER)?;
+        let listener = voter.endpoints.iter().find(|endpoint| *endpoint.name == *LISTENER_NAME)?;
         let endpoint = Endpoint { host: listener.host.as_str().into(), port: listener.port };
         let key = ReplicaKey::new(voter.voter_id.0, voter.voter_directory_id);
         Some((key.id, Voter { key, endpoint }))
@@ -49,7 +49,7 @@ pub(super) fn from_record(record: &VotersRecord) -> Voters {
 }
 
 /// Formats the voters as Kafka does, as a set of `ReplicaKey`s.
-pub(super) fn printed(voters: &Voters) -> String {
+pub(super) fn format_voters(voters: &Voters) -> String {
     let keys: Vec<String> = voters.values().map(|voter| voter.key.to_string()).collect();
     format!("[{}]", keys.join(", "))
 }
@@ -67,8 +67,8 @@ impl Replica {
 
     /// Returns `true` for a voter and `false` for an observer.
     pub fn is_voter(&self) -> bool {
-        let own = self.config.own_key();
-        self.voters().get(&own.id).is_some_and(|voter| voter.key.fits(&own))
+        let local_key = self.config.own_key();
+        self.voters().get(&local_key.id).is_some_and(|voter| voter.key.matches(&local_key))
     }
 
     pub(super) fn is_only_voter(&self) -> bool {
@@ -99,20 +99,20 @@ impl Replica {
 
     /// Stores the leader endpoint from a response.
     pub(super) fn learn_addresses(&mut self, body: &ResponseKind) {
-        let mut found: Vec<(i32, StrBytes, i32)> = Vec::new();
+        let mut endpoints: Vec<(i32, StrBytes, i32)> = Vec::new();
         match body {
             ResponseKind::Vote(body) => {
-                found.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port.into())));
+                endpoints.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port.into())));
             }
             ResponseKind::Fetch(body) => {
-                found.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port)));
+                endpoints.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port)));
             }
             ResponseKind::FetchSnapshot(body) => {
-                found.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port.into())));
+                endpoints.extend(body.node_endpoints.iter().map(|n| (n.node_id.0, n.host.clone(), n.port.into())));
             }
             _ => {}
         }
-        for (node, host, port) in found {
+        for (node, host, port) in endpoints {
             self.learn_address(node, &host, port as u16);
         }
     }

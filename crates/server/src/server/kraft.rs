@@ -26,16 +26,16 @@ pub(super) struct KraftProcess {
     pub(super) broker: Option<Broker>,
     pub(super) controller: Option<QuorumController>,
     /// The current phase of a graceful shutdown.
-    stopping: Stopping,
-    snapshots: Snapshots,
+    shutdown_phase: ShutdownPhase,
+    snapshots: SnapshotSchedule,
     /// The cached Raft leader and Raft deadline. Most inputs only concern the broker and don't change either.
     leader: ActiveController,
     raft_deadline: Option<SimTime>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stopping {
-    No,
+enum ShutdownPhase {
+    NotStarted,
     /// The broker is handing off its leaderships.
     Broker,
     /// The Raft replica is waiting for a new leader.
@@ -46,14 +46,14 @@ enum Stopping {
 
 /// Tracks when the next metadata snapshot is due.
 #[derive(Clone, Copy, Debug)]
-struct Snapshots {
+struct SnapshotSchedule {
     /// `metadata.log.max.record.bytes.between.snapshots`.
     max_bytes: usize,
     /// `metadata.log.max.snapshot.interval.ms`. `None` disables time-based snapshots.
     max_interval: Option<SimDuration>,
-    seen_to: i64,
-    bytes: usize,
-    last: SimTime,
+    counted_to_offset: i64,
+    bytes_since_snapshot: usize,
+    last_snapshot_at: SimTime,
 }
 
 impl KraftProcess {
@@ -70,22 +70,22 @@ impl KraftProcess {
             log!(ctx, Info, RAFT_SERVER, "Kafka Server started");
         }
         let interval: u64 = layers.number("metadata.log.max.snapshot.interval.ms");
-        let snapshots = Snapshots {
+        let snapshots = SnapshotSchedule {
             max_bytes: layers.number("metadata.log.max.record.bytes.between.snapshots"),
             max_interval: (interval > 0).then(|| SimDuration::from_millis(interval)),
-            seen_to: 0,
-            bytes: 0,
-            last: ctx.now(),
+            counted_to_offset: 0,
+            bytes_since_snapshot: 0,
+            last_snapshot_at: ctx.now(),
         };
-        let (stopping, leader, raft_deadline) = (Stopping::No, None, None);
-        let mut process = Self { raft, broker, controller, stopping, snapshots, leader, raft_deadline };
-        process.raft_events(events, ctx, disk);
+        let (shutdown_phase, leader, raft_deadline) = (ShutdownPhase::NotStarted, None, None);
+        let mut process = Self { raft, broker, controller, shutdown_phase, snapshots, leader, raft_deadline };
+        process.dispatch_raft_events(events, ctx, disk);
         process
     }
 
     /// Returns how the process exited. Only meaningful after it has.
-    pub(super) fn ended(&self) -> ServerExit {
-        if self.stopping == Stopping::Halted { ServerExit::Halted } else { ServerExit::Stopped }
+    pub(super) fn exit_reason(&self) -> ServerExit {
+        if self.shutdown_phase == ShutdownPhase::Halted { ServerExit::Halted } else { ServerExit::Stopped }
     }
 
     /// Handles an input. Returns `true` if the process has stopped.
@@ -97,22 +97,22 @@ impl KraftProcess {
             let is_due = |at: Option<SimTime>| matches!(input, Input::Started) || at.is_some_and(|at| at <= ctx.now());
             let controller = self.controller.as_ref().and_then(|controller| controller.next_deadline(&self.leader));
             if !is_due(self.raft_deadline) && !is_due(controller) {
-                return self.broker_input(Input::Woken, ctx, disk) | (self.stopping == Stopping::Halted);
+                return self.handle_broker_input(Input::Woken, ctx, disk) | (self.shutdown_phase == ShutdownPhase::Halted);
             }
             self.raft.handle(Input::Woken, ctx, &mut events);
-            self.controller_input(Input::Woken, ctx, &mut events);
-            self.look_at_raft();
-            stopped |= self.broker_input(Input::Woken, ctx, disk);
+            self.handle_controller_input(Input::Woken, ctx, &mut events);
+            self.refresh_raft_cache();
+            stopped |= self.handle_broker_input(Input::Woken, ctx, disk);
         } else if conn.is_some_and(|conn| self.raft.owns(conn)) {
             self.raft.handle(input, ctx, &mut events);
         } else if self.is_for_controller(&input) {
-            self.controller_input(input, ctx, &mut events);
+            self.handle_controller_input(input, ctx, &mut events);
         } else {
             // Fast path: most inputs are for the broker. The Raft replica gets a separate wakeup when it has work due.
-            return self.broker_input(input, ctx, disk) | (self.stopping == Stopping::Halted);
+            return self.handle_broker_input(input, ctx, disk) | (self.shutdown_phase == ShutdownPhase::Halted);
         }
         // A fatal fault may have occurred during startup.
-        stopped | self.raft_events(events, ctx, disk) | (self.stopping == Stopping::Halted)
+        stopped | self.dispatch_raft_events(events, ctx, disk) | (self.shutdown_phase == ShutdownPhase::Halted)
     }
 
     /// Makes the active controller append records. Returns `true` if the process has stopped.
@@ -121,7 +121,7 @@ impl KraftProcess {
         if let Some(controller) = &mut self.controller {
             controller.append(records, &mut Node { ctx, raft: &mut self.raft, events: &mut events });
         }
-        self.raft_events(events, ctx, disk)
+        self.dispatch_raft_events(events, ctx, disk)
     }
 
     fn is_for_controller(&self, input: &Input) -> bool {
@@ -132,35 +132,35 @@ impl KraftProcess {
         }
     }
 
-    fn controller_input(&mut self, input: Input, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
+    fn handle_controller_input(&mut self, input: Input, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
         if let Some(controller) = &mut self.controller {
             controller.handle(input, &mut Node { ctx, raft: &mut self.raft, events });
         }
     }
 
     /// Passes an input to the broker. Returns `true` if the process has stopped.
-    fn broker_input(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+    fn handle_broker_input(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         let Some(broker) = &mut self.broker else { return false };
         let may_stop = broker.handle(input, &mut Serving { ctx, disk, leader: &self.leader });
-        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
+        may_stop && self.shutdown_phase == ShutdownPhase::Broker && self.stop_raft(ctx, disk)
     }
 
     /// Delivers Raft events to the broker and controller until none are left. Returns `true` if the process has
     /// stopped.
-    fn raft_events(&mut self, events: Vec<RaftEvent>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+    fn dispatch_raft_events(&mut self, events: Vec<RaftEvent>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         let mut stopped = false;
         let mut events = std::collections::VecDeque::from(events);
         loop {
-            let mut more = Vec::new();
+            let mut new_events = Vec::new();
             // A new append or request may need immediate work.
-            self.raft.poll(ctx, &mut more);
-            events.extend(more);
-            self.look_at_raft();
+            self.raft.poll(ctx, &mut new_events);
+            events.extend(new_events);
+            self.refresh_raft_cache();
             let Some(event) = events.pop_front() else { return stopped };
-            let mut more = Vec::new();
+            let mut new_events = Vec::new();
             match event {
                 RaftEvent::Respond(pending, body) => {
-                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
+                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut new_events };
                     if let Some(controller) = &mut self.controller {
                         controller.respond(&pending, body, &mut node);
                     }
@@ -169,44 +169,44 @@ impl KraftProcess {
                     self.raft.close(ctx);
                     stopped = true;
                 }
-                RaftEvent::Failed(why) => {
-                    ctx.fact(Fact::FatalFault { reason: why.into() });
-                    self.stopping = Stopping::Halted;
+                RaftEvent::Failed(reason) => {
+                    ctx.fact(Fact::FatalFault { reason: reason.into() });
+                    self.shutdown_phase = ShutdownPhase::Halted;
                     return true;
                 }
                 RaftEvent::Changed { .. } | RaftEvent::Committed => {
-                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
+                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut new_events };
                     if let Some(controller) = &mut self.controller {
                         controller.raft_event(&mut node);
                     }
-                    stopped |= self.tell_broker(ctx, disk);
+                    stopped |= self.notify_broker(ctx, disk);
                     self.maybe_snapshot(ctx.now(), ctx.wall_clock_ms());
                 }
             }
-            events.extend(more);
+            events.extend(new_events);
         }
     }
 
     /// Refreshes the cached Raft leader and deadline.
-    fn look_at_raft(&mut self) {
+    fn refresh_raft_cache(&mut self) {
         self.leader = self.raft.leader();
         self.raft_deadline = self.raft.next_deadline();
     }
 
-    fn tell_broker(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+    fn notify_broker(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         let leader = self.raft.leader();
         let Some(broker) = &mut self.broker else { return false };
         let may_stop = broker.metadata_event(self.raft.replica(), &mut Serving { ctx, disk, leader: &leader });
-        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
+        may_stop && self.shutdown_phase == ShutdownPhase::Broker && self.stop_raft(ctx, disk)
     }
 
     /// Starts a graceful shutdown: first the broker, then the controller. Returns `true` if it finishes immediately.
     pub(super) fn stop(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        if self.stopping != Stopping::No {
+        if self.shutdown_phase != ShutdownPhase::NotStarted {
             return false;
         }
         let leader = self.raft.leader();
-        self.stopping = Stopping::Broker;
+        self.shutdown_phase = ShutdownPhase::Broker;
         match &mut self.broker {
             Some(broker) => {
                 let serving = &mut Serving { ctx, disk, leader: &leader };
@@ -218,7 +218,7 @@ impl KraftProcess {
 
     /// Closes the broker after its controlled shutdown, then starts shutting down the Raft replica.
     fn stop_raft(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        self.stopping = Stopping::Raft;
+        self.shutdown_phase = ShutdownPhase::Raft;
         let leader = self.raft.leader();
         if let Some(broker) = &mut self.broker {
             broker.shut_down(&mut Serving { ctx, disk, leader: &leader });
@@ -226,19 +226,19 @@ impl KraftProcess {
         self.broker = None;
         let mut events = Vec::new();
         self.raft.act(ctx, &mut events, |replica, turn| replica.shutdown(RAFT_SHUTDOWN_TIMEOUT, turn));
-        self.raft_events(events, ctx, disk)
+        self.dispatch_raft_events(events, ctx, disk)
     }
 
     /// Takes a metadata snapshot if enough bytes or time have accumulated since the last one (KIP-630).
     fn maybe_snapshot(&mut self, now: SimTime, timestamp_ms: i64) {
         let Some(high_watermark) = self.raft.replica().high_watermark() else { return };
         let log = self.raft.replica().log();
-        let seen = log.batches_from(self.snapshots.seen_to.max(log.start_offset()));
-        let new = |batch: &&LogBatch| batch.header.last_offset() < high_watermark;
-        self.snapshots.bytes += seen.take_while(new).map(|batch| batch.bytes.len()).sum::<usize>();
-        self.snapshots.seen_to = self.snapshots.seen_to.max(high_watermark);
-        let by_time = self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last + interval <= now);
-        if self.snapshots.bytes < self.snapshots.max_bytes && !by_time {
+        let uncounted = log.batches_from(self.snapshots.counted_to_offset.max(log.start_offset()));
+        let is_committed = |batch: &&LogBatch| batch.header.last_offset() < high_watermark;
+        self.snapshots.bytes_since_snapshot += uncounted.take_while(is_committed).map(|batch| batch.bytes.len()).sum::<usize>();
+        self.snapshots.counted_to_offset = self.snapshots.counted_to_offset.max(high_watermark);
+        let is_interval_over = self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last_snapshot_at + interval <= now);
+        if self.snapshots.bytes_since_snapshot < self.snapshots.max_bytes && !is_interval_over {
             return;
         }
         let Some((metadata, offset)) = self.metadata() else { return };
@@ -248,8 +248,8 @@ impl KraftProcess {
         let voters = log.voters_record_before(offset);
         let content = metadata.to_snapshot(timestamp_ms, voters.as_ref());
         self.raft.keep_snapshot(offset, content);
-        self.snapshots.bytes = 0;
-        self.snapshots.last = now;
+        self.snapshots.bytes_since_snapshot = 0;
+        self.snapshots.last_snapshot_at = now;
     }
 
     /// Returns the committed metadata and its end offset.
@@ -274,9 +274,9 @@ impl KraftProcess {
 }
 
 fn quorum_config(setup: &ServerSetup, layers: &ConfigLayers<'_>) -> QuorumConfig {
-    let known = QuorumConfig::new(setup.id, setup.directory_id, setup.cluster_id.clone(), &setup.voters);
+    let base = QuorumConfig::new(setup.id, setup.directory_id, setup.cluster_id.clone(), &setup.voters);
     QuorumConfig {
-        voters: if setup.is_dynamic { Voters::new() } else { known.voters.clone() },
+        voters: if setup.is_dynamic { Voters::new() } else { base.voters.clone() },
         listener: setup.controller.clone(),
         election_timeout: layers.millis("controller.quorum.election.timeout.ms"),
         fetch_timeout: layers.millis("controller.quorum.fetch.timeout.ms"),
@@ -284,7 +284,7 @@ fn quorum_config(setup: &ServerSetup, layers: &ConfigLayers<'_>) -> QuorumConfig
         append_linger: layers.millis("controller.quorum.append.linger.ms"),
         request_timeout: layers.millis("controller.quorum.request.timeout.ms"),
         retry_backoff: layers.millis("controller.quorum.retry.backoff.ms"),
-        ..known
+        ..base
     }
 }
 
@@ -293,7 +293,7 @@ fn controller_config(layers: &ConfigLayers<'_>) -> ControllerConfig {
         broker_session_timeout: layers.millis("broker.session.timeout.ms"),
         metadata_max_idle_interval: layers.millis("metadata.max.idle.interval.ms"),
         leader_imbalance_check_interval: layers.seconds("leader.imbalance.check.interval.seconds"),
-        auto_leader_rebalance: layers.truth("auto.leader.rebalance.enable"),
+        auto_leader_rebalance: layers.boolean("auto.leader.rebalance.enable"),
         unclean_leader_election_interval: layers.millis("unclean.leader.election.interval.ms"),
         min_insync_replicas: layers.number("min.insync.replicas"),
         mutation_burst: layers.windows("controller.quota").all(),

@@ -3,7 +3,7 @@
 //! The durable state is stored outside the process. It consists of the metadata log and votes ([`DurableRaftState`]) and the
 //! broker's [`Disk`], which belongs to the host. No matter how a process exits, the node can be started again.
 
-mod disks;
+mod disk_faults;
 mod kraft;
 pub mod partition_state;
 
@@ -135,19 +135,19 @@ impl Server {
         Some(process)
     }
 
-    fn on_zookeeper(&self) -> Option<&KafkaServer> {
+    fn zookeeper_mode_server(&self) -> Option<&KafkaServer> {
         let Some(Process::ZooKeeper(server)) = &self.process else { return None };
         Some(server)
     }
 
     /// Returns the ZooKeeper-mode controller, if this broker believes it's the controller.
     pub fn zookeeper_controller(&self) -> Option<&KafkaController> {
-        self.on_zookeeper()?.controller()
+        self.zookeeper_mode_server()?.controller()
     }
 
     /// Returns the ZooKeeper session ID, if the process has a session.
     pub fn zookeeper_session(&self) -> Option<i64> {
-        self.on_zookeeper()?.session_id()
+        self.zookeeper_mode_server()?.session_id()
     }
 
     /// Returns the KRaft controller, if it's running.
@@ -167,8 +167,8 @@ impl Server {
 
     /// Returns `true` if the node is currently listening on `endpoint`.
     pub fn listens(&self, endpoint: &Endpoint) -> bool {
-        let broker = self.broker().is_some_and(|b| b.is_accepting() && b.has_address(endpoint));
-        broker || self.controller().is_some_and(|controller| controller.listener() == endpoint)
+        let is_broker_listening = self.broker().is_some_and(|b| b.is_accepting() && b.has_address(endpoint));
+        is_broker_listening || self.controller().is_some_and(|controller| controller.listener() == endpoint)
     }
 
     /// Handles an input. Returns `true` if the process has stopped, either after [`Server::stop`] or because of a fatal
@@ -176,27 +176,27 @@ impl Server {
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         if matches!(input, Input::Started) {
             disk.set_dirs(ConfigLayers::file(&self.setup.file).log_dirs());
-            if let Some(reason) = disks::prevents_start(disk, self.metadata_dir) {
-                disks::log_failed_start(disk, ctx);
+            if let Some(reason) = disk_faults::startup_failure(disk, self.metadata_dir) {
+                disk_faults::log_failed_start(disk, ctx);
                 ctx.fact(Fact::FatalFault { reason: reason.into() });
                 self.halted = true;
                 return true;
             }
             self.start(ctx, disk);
         }
-        let mut ended = match &mut self.process {
+        let mut exit = match &mut self.process {
             None => return false,
             Some(Process::ZooKeeper(server)) => server.handle(input, ctx, disk),
             Some(Process::Kraft(process)) => {
-                let end = process.raft.replica().log().end_offset();
+                let end_offset = process.raft.replica().log().end_offset();
                 let has_stopped = process.handle(input, ctx, disk);
-                if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end) {
+                if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end_offset) {
                     disk.try_write(dir, 1);
                 }
-                has_stopped.then(|| process.ended())
+                has_stopped.then(|| process.exit_reason())
             }
         };
-        if let Some(reason) = disks::ends_process(disk, self.metadata_dir).filter(|_| ended.is_none()) {
+        if let Some(reason) = disk_faults::fatal_fault(disk, self.metadata_dir).filter(|_| exit.is_none()) {
             match self.metadata_dir.filter(|dir| disk.is_offline(*dir)) {
                 Some(dir) => log!(
                     ctx,
@@ -208,9 +208,9 @@ impl Server {
                 None => log!(ctx, Error, LOG_MANAGER, "Shutdown broker because {}", reason),
             }
             ctx.fact(Fact::FatalFault { reason: reason.into() });
-            ended = Some(ServerExit::Halted);
+            exit = Some(ServerExit::Halted);
         }
-        self.keep_if_ended(ended, disk)
+        self.save_state_if_exited(exit, disk)
     }
 
     /// Returns the index in `log.dirs` of the directory that holds the metadata log.
@@ -229,9 +229,9 @@ impl Server {
     }
 
     /// Saves the durable state if the process has exited, and returns `true` if it has.
-    fn keep_if_ended(&mut self, ended: Option<ServerExit>, disk: &mut Disk) -> bool {
-        let Some(ended) = ended else { return false };
-        self.halted = ended == ServerExit::Halted;
+    fn save_state_if_exited(&mut self, exit: Option<ServerExit>, disk: &mut Disk) -> bool {
+        let Some(exit) = exit else { return false };
+        self.halted = exit == ServerExit::Halted;
         self.durable = self.durable();
         self.process = None;
         if self.halted {
@@ -250,24 +250,24 @@ impl Server {
 
     /// Starts a graceful shutdown. Returns `true` if it finishes immediately.
     pub fn stop(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let ended = match &mut self.process {
+        let exit = match &mut self.process {
             None => return true,
-            Some(Process::Kraft(process)) => process.stop(ctx, disk).then(|| process.ended()),
+            Some(Process::Kraft(process)) => process.stop(ctx, disk).then(|| process.exit_reason()),
             Some(Process::ZooKeeper(server)) => server.stop(ctx, disk),
         };
-        self.keep_if_ended(ended, disk)
+        self.save_state_if_exited(exit, disk)
     }
 
     /// Kills the process without a graceful shutdown.
-    pub fn end(&mut self, how: End, disk: &mut Disk, rng: &mut Rng) {
+    pub fn end(&mut self, kind: End, disk: &mut Disk, rng: &mut Rng) {
         let Some(process) = self.process.take() else { return };
         if let Process::Kraft(process) = process {
             let replica = process.raft.replica();
-            self.durable = if how == End::Crash { replica.durable() } else { replica.durable_after_power_loss() };
+            self.durable = if kind == End::Crash { replica.durable() } else { replica.durable_after_power_loss() };
         }
-        match how {
+        match kind {
             End::Crash => disk.crash(),
-            End::PowerLoss => disk.lose_power_by_chance(rng),
+            End::PowerLoss => disk.lose_power_randomly(rng),
         }
     }
 
@@ -285,11 +285,11 @@ impl Server {
 }
 
 fn broker_setup(setup: &ServerSetup) -> Option<BrokerSetup> {
-    let (listener, is_plain) = (setup.broker.as_ref()?, setup.listeners.is_empty());
+    let (listener, is_default_listener) = (setup.broker.as_ref()?, setup.listeners.is_empty());
     Some(BrokerSetup {
         id: setup.id,
         rack: setup.rack.clone(),
-        listeners: if is_plain { [Listener::plaintext(listener)].into() } else { setup.listeners[..].into() },
+        listeners: if is_default_listener { [Listener::plaintext(listener)].into() } else { setup.listeners[..].into() },
         cluster_id: setup.cluster_id.clone(),
         log_dir: setup.directory_id,
         file: setup.file.clone(),
@@ -302,7 +302,7 @@ fn controller_settings(setup: &ServerSetup) -> ControllerSettings {
     ControllerSettings {
         num_partitions: layers.number("num.partitions"),
         default_replication_factor: layers.number("default.replication.factor"),
-        delete_topic_enable: layers.truth("delete.topic.enable"),
+        delete_topic_enable: layers.boolean("delete.topic.enable"),
         static_configs: (*setup.file).clone(),
         ..ControllerSettings::new(setup.id, setup.cluster_id.clone())
     }

@@ -31,7 +31,7 @@ fn metadata(active: &Server) -> &Controller {
 /// Returns the reason that the partition can't get into this state.
 pub fn plan(active: &Server, tp: &TopicPartition, state: &PartitionState) -> Result<StateChange, String> {
     let (change, result) = metadata(active).change_to_state(tp, state)?;
-    Ok(StateChange { id: (change.topic_id, tp.partition), record: metadata(active).versioned_change(change), result })
+    Ok(StateChange { id: (change.topic_id, tp.partition), record: metadata(active).to_versioned_record(change), result })
 }
 
 /// Returns the records that bring a partition's offline replicas back.
@@ -42,8 +42,8 @@ pub fn plan_recovery(active: &Server, tp: &TopicPartition) -> Vec<VersionedRecor
 /// Appends planned records to the metadata log.
 pub fn append(active: &mut Server, records: Vec<VersionedRecord>, ctx: &mut Ctx<'_>, disk: &mut Disk) {
     let Some(Process::Kraft(process)) = &mut active.process else { panic!("expected the active controller") };
-    let ended = process.append(records, ctx, disk).then(|| process.ended());
-    if active.keep_if_ended(ended, disk) {
+    let exit = process.append(records, ctx, disk).then(|| process.exit_reason());
+    if active.save_state_if_exited(exit, disk) {
         ctx.exit();
     }
 }

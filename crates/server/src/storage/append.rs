@@ -95,12 +95,12 @@ impl Log {
         origin: Origin,
     ) -> Result<Option<AppendInfo>, ErrorCode> {
         let duplicate = self.producers.check(header, batch, origin)?;
-        Ok(duplicate.map(|known| AppendInfo {
-            base_offset: known.first_offset(),
-            last_offset: known.last_offset,
+        Ok(duplicate.map(|original| AppendInfo {
+            base_offset: original.first_offset(),
+            last_offset: original.last_offset,
             crc: header.crc,
             size: header.size,
-            append_time_ms: known.timestamp_ms,
+            append_time_ms: original.timestamp_ms,
             work: IoWork::default(),
         }))
     }
@@ -112,9 +112,9 @@ impl Log {
         let base_offset = self.log_end_offset;
         let bytes = records::stamp(batch, base_offset, leader_epoch);
         let header = BatchHeader { base_offset, leader_epoch, ..*header };
-        let mut work = self.make_room(bytes.len(), base_offset, header.last_offset(), header.max_timestamp_ms);
+        let mut work = self.maybe_roll(bytes.len(), base_offset, header.last_offset(), header.max_timestamp_ms);
         self.push(&header, bytes, &mut work);
-        work += self.flush_by_count();
+        work += self.maybe_flush_by_count();
         let (last_offset, append_time_ms) = (header.last_offset(), header.append_time_ms().unwrap_or(-1));
         AppendInfo { base_offset, last_offset, crc: header.crc, size: header.size, append_time_ms, work }
     }
@@ -130,23 +130,23 @@ impl Log {
         records: &Bytes,
         leader_epoch: i32,
     ) -> Result<Option<FollowerAppend>, AppendError> {
-        let batches = followers_batches(records, leader_epoch)?;
+        let batches = validate_follower_batches(records, leader_epoch)?;
         let (Some((first, _)), Some((last, _))) = (batches.first(), batches.last()) else { return Ok(None) };
         let (first_offset, last_offset) = (first.base_offset, last.last_offset());
         let mut work = IoWork::default();
         if first_offset < self.log_end_offset {
             // The leader's log start offset can be in the middle of a batch. An empty log that starts there accepts the
             // whole batch.
-            let empty = self.log_end_offset == self.log_start_offset;
-            if !empty || last_offset < self.log_end_offset {
+            let is_empty = self.log_end_offset == self.log_start_offset;
+            if !is_empty || last_offset < self.log_end_offset {
                 let log_end_offset = self.log_end_offset;
                 return Err(AppendError::Unexpected { first_offset, last_offset, log_end_offset });
             }
             work += self.truncate_fully_and_start_at(first_offset);
         }
         let bytes: usize = batches.iter().map(|(header, _)| header.size).sum();
-        let youngest = batches.iter().map(|(header, _)| header.max_timestamp_ms).max().unwrap_or(-1);
-        work += self.make_room(bytes, first_offset, last_offset, youngest);
+        let max_timestamp_ms = batches.iter().map(|(header, _)| header.max_timestamp_ms).max().unwrap_or(-1);
+        work += self.maybe_roll(bytes, first_offset, last_offset, max_timestamp_ms);
         let count = batches.len();
         for (header, batch) in batches {
             // A slice would keep the response's partial last batch in memory for as long as this one.
@@ -155,9 +155,9 @@ impl Log {
         }
         if count == 1 && bytes == records.len() {
             // `Log::read` only copies when it has to join batches.
-            self.active_mut().shared += bytes;
+            self.active_segment_mut().shared_bytes += bytes;
         }
-        work += self.flush_by_count();
+        work += self.maybe_flush_by_count();
         Ok(Some(FollowerAppend { first_offset, last_offset, batches: count, left_out: records.len() - bytes, work }))
     }
 
@@ -167,19 +167,19 @@ impl Log {
             work.syncs += 1;
         }
         work.written += bytes.len();
-        let aborted = self.producers.admit(header, &bytes, self.high_watermark);
+        let aborted = self.producers.apply_batch(header, &bytes, self.high_watermark);
         let active = self.segments.back_mut().expect("a log should have an active segment");
         Arc::make_mut(active).push(header, bytes, &self.config, self.clock);
         if let Some(aborted) = aborted {
-            work.written += self.active_mut().index_aborted(aborted);
+            work.written += self.active_segment_mut().update_txn_index(aborted);
         }
         self.log_end_offset = header.next_offset();
-        self.producers.set_end(self.log_end_offset);
+        self.producers.set_end_offset(self.log_end_offset);
     }
 
     /// Rolls a new segment if the incoming batches don't belong in the active one.
-    fn make_room(&mut self, bytes: usize, first_offset: i64, last_offset: i64, youngest_ms: i64) -> IoWork {
-        if self.active().should_roll(&self.config, bytes, last_offset, youngest_ms, self.clock) {
+    fn maybe_roll(&mut self, bytes: usize, first_offset: i64, last_offset: i64, max_timestamp_ms: i64) -> IoWork {
+        if self.active_segment().should_roll(&self.config, bytes, last_offset, max_timestamp_ms, self.clock) {
             self.roll(first_offset)
         } else {
             IoWork::default()
@@ -190,31 +190,31 @@ impl Log {
     /// starts that flush immediately, but in the background.)
     pub fn roll(&mut self, offset: i64) -> IoWork {
         let base_offset = offset.max(self.log_end_offset);
-        if self.active().size() == 0 && self.active().base_offset() == base_offset {
+        if self.active_segment().size() == 0 && self.active_segment().base_offset() == base_offset {
             return IoWork::default();
         }
-        self.active_mut().index_youngest();
+        self.active_segment_mut().index_max_timestamp();
         self.segments.push_back(Arc::new(Segment::new(base_offset, self.clock)));
-        self.producers.set_end(base_offset);
+        self.producers.set_end_offset(base_offset);
         let mut work = IoWork { written: self.producers.take_snapshot().unwrap_or(0), ..IoWork::default() };
-        work += self.flush_upto(base_offset);
+        work += self.flush_up_to(base_offset);
         work
     }
 
     /// Flushes the whole log and advances the recovery point to the log end offset.
     pub fn flush(&mut self) -> IoWork {
-        self.flush_upto(self.log_end_offset)
+        self.flush_up_to(self.log_end_offset)
     }
 
     /// Flushes the segments below `offset` and advances the recovery point to it.
-    pub(super) fn flush_upto(&mut self, offset: i64) -> IoWork {
+    pub(super) fn flush_up_to(&mut self, offset: i64) -> IoWork {
         let mut work = IoWork::default();
         if offset <= self.recovery_point {
             return work;
         }
-        for at in self.segment_index(self.recovery_point)..self.segments.len() {
-            if self.segments[at].base_offset() < offset {
-                work += Arc::make_mut(&mut self.segments[at]).flush();
+        for index in self.segment_index(self.recovery_point)..self.segments.len() {
+            if self.segments[index].base_offset() < offset {
+                work += Arc::make_mut(&mut self.segments[index]).flush();
             }
         }
         let (files, bytes) = self.producers.flush();
@@ -224,7 +224,7 @@ impl Log {
         work
     }
 
-    fn flush_by_count(&mut self) -> IoWork {
+    fn maybe_flush_by_count(&mut self) -> IoWork {
         if self.log_end_offset - self.recovery_point >= self.config.flush_messages {
             self.flush()
         } else {
@@ -234,17 +234,17 @@ impl Log {
 
     /// Returns `true` if there's unflushed data and `flush.ms` has passed since the last flush.
     pub(super) fn is_flush_due(&self, now: crate::base::SimTime) -> bool {
-        let waits = self.log_end_offset > self.recovery_point;
-        waits && self.config.flush_after.is_some_and(|after| self.last_flushed + after <= now)
+        let has_unflushed = self.log_end_offset > self.recovery_point;
+        has_unflushed && self.config.flush_after.is_some_and(|after| self.last_flushed + after <= now)
     }
 }
 
 /// Splits fetched records into complete batches and validates them. Stops at the first batch with a later epoch than
 /// the leader's, because it can't be that leader's.
-fn followers_batches(records: &Bytes, leader_epoch: i32) -> Result<Vec<(BatchHeader, Bytes)>, AppendError> {
+fn validate_follower_batches(records: &Bytes, leader_epoch: i32) -> Result<Vec<(BatchHeader, Bytes)>, AppendError> {
     let mut batches = records::split(records.clone()).map_err(AppendError::Corrupt)?;
-    let later = batches.iter().position(|(header, _)| header.leader_epoch > leader_epoch);
-    batches.truncate(later.unwrap_or(batches.len()));
+    let first_later_epoch = batches.iter().position(|(header, _)| header.leader_epoch > leader_epoch);
+    batches.truncate(first_later_epoch.unwrap_or(batches.len()));
     let mut after = -1;
     for (header, bytes) in &batches {
         records::check_crc(bytes).map_err(AppendError::Corrupt)?;

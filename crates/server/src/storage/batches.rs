@@ -8,9 +8,9 @@ use bytes::Bytes;
 use std::sync::Arc;
 
 /// The number of batches in a full block.
-const BLOCK: usize = 32;
+const BLOCK_SIZE: usize = 32;
 /// How many trailing batches to check before using binary search.
-const NEAR_END: usize = 4;
+const LINEAR_SEARCH_LEN: usize = 4;
 
 /// A batch in a segment.
 #[derive(Clone, Debug)]
@@ -36,13 +36,13 @@ impl StoredBatch {
 
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
-    full: Vector<Arc<[StoredBatch]>>,
-    rest: Vec<StoredBatch>,
+    full_blocks: Vector<Arc<[StoredBatch]>>,
+    tail: Vec<StoredBatch>,
 }
 
 impl Batches {
     pub fn len(&self) -> usize {
-        self.full.len() * BLOCK + self.rest.len()
+        self.full_blocks.len() * BLOCK_SIZE + self.tail.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -50,9 +50,9 @@ impl Batches {
     }
 
     pub fn get(&self, index: usize) -> Option<&StoredBatch> {
-        match index.checked_sub(self.full.len() * BLOCK) {
-            Some(index) => self.rest.get(index),
-            None => self.full[index / BLOCK].get(index % BLOCK),
+        match index.checked_sub(self.full_blocks.len() * BLOCK_SIZE) {
+            Some(index) => self.tail.get(index),
+            None => self.full_blocks[index / BLOCK_SIZE].get(index % BLOCK_SIZE),
         }
     }
 
@@ -73,26 +73,26 @@ impl Batches {
     /// Returns the index of the first batch for which `before` is false, like `slice::partition_point`.
     pub fn partition_point(&self, before: impl Fn(&StoredBatch) -> bool) -> usize {
         // Most searches are for one of the last batches.
-        let (len, blocks) = (self.len(), self.full.len());
-        if let Some(at) = (len.saturating_sub(NEAR_END)..len).rfind(|at| self.get(*at).is_some_and(&before)) {
-            return at + 1;
+        let (len, blocks) = (self.len(), self.full_blocks.len());
+        if let Some(index) = (len.saturating_sub(LINEAR_SEARCH_LEN)..len).rfind(|index| self.get(*index).is_some_and(&before)) {
+            return index + 1;
         }
         let (mut low, mut high) = (0, blocks);
         while low < high {
             let middle = (low + high) / 2;
-            if self.full[middle].last().is_some_and(&before) {
+            if self.full_blocks[middle].last().is_some_and(&before) {
                 low = middle + 1;
             } else {
                 high = middle;
             }
         }
-        low * BLOCK + self.full.get(low).map_or(&self.rest[..], |block| block).partition_point(before)
+        low * BLOCK_SIZE + self.full_blocks.get(low).map_or(&self.tail[..], |block| block).partition_point(before)
     }
 
     pub(super) fn push(&mut self, batch: StoredBatch) {
-        self.rest.push(batch);
-        if self.rest.len() == BLOCK {
-            self.full.push_back(self.rest.drain(..).collect());
+        self.tail.push(batch);
+        if self.tail.len() == BLOCK_SIZE {
+            self.full_blocks.push_back(self.tail.drain(..).collect());
         }
     }
 
@@ -100,12 +100,12 @@ impl Batches {
         if len >= self.len() {
             return;
         }
-        let blocks = len / BLOCK;
-        if blocks < self.full.len() {
-            self.rest = self.full[blocks].to_vec();
-            self.full.truncate(blocks);
+        let blocks = len / BLOCK_SIZE;
+        if blocks < self.full_blocks.len() {
+            self.tail = self.full_blocks[blocks].to_vec();
+            self.full_blocks.truncate(blocks);
         }
-        self.rest.truncate(len - blocks * BLOCK);
+        self.tail.truncate(len - blocks * BLOCK_SIZE);
     }
 }
 
@@ -127,21 +127,21 @@ mod tests {
 
     #[test]
     fn behaves_like_a_list_at_every_length() {
-        let mut all = Batches::default();
+        let mut batches = Batches::default();
         for n in 0..100 {
-            assert_eq!(all.len(), n as usize);
-            all.push(batch(n));
-            assert_eq!(all.last().unwrap().base_offset, n);
+            assert_eq!(batches.len(), n as usize);
+            batches.push(batch(n));
+            assert_eq!(batches.last().unwrap().base_offset, n);
         }
         for len in (0..=100).rev() {
-            let mut cut = all.clone();
-            cut.truncate(len);
-            assert_eq!(cut.iter().map(|b| b.base_offset).collect::<Vec<_>>(), (0..len as i64).collect::<Vec<_>>());
-            assert_eq!(all.partition_point(|b| b.base_offset < len as i64), len);
-            cut.push(batch(len as i64));
-            assert_eq!(cut.len(), len + 1);
+            let mut truncated = batches.clone();
+            truncated.truncate(len);
+            assert_eq!(truncated.iter().map(|b| b.base_offset).collect::<Vec<_>>(), (0..len as i64).collect::<Vec<_>>());
+            assert_eq!(batches.partition_point(|b| b.base_offset < len as i64), len);
+            truncated.push(batch(len as i64));
+            assert_eq!(truncated.len(), len + 1);
         }
-        assert_eq!(all.from(98).count(), 2);
-        assert!(all.get(100).is_none());
+        assert_eq!(batches.from(98).count(), 2);
+        assert!(batches.get(100).is_none());
     }
 }

@@ -48,7 +48,7 @@ impl Cleanable {
     pub fn dirty_ratio(&self) -> f64 {
         match self.clean_bytes + self.dirty_bytes {
             0 => 0.0,
-            all => self.dirty_bytes as f64 / all as f64,
+            total => self.dirty_bytes as f64 / total as f64,
         }
     }
 
@@ -60,9 +60,9 @@ impl Cleanable {
 impl Log {
     /// Returns the first dirty offset, and whether the checkpointed offset is outside the log.
     pub fn first_dirty_offset(&self, checkpointed: Option<i64>) -> (i64, bool) {
-        let known = checkpointed.unwrap_or(self.log_start_offset);
-        match (self.log_start_offset..=self.log_end_offset).contains(&known) {
-            true => (known, false),
+        let offset = checkpointed.unwrap_or(self.log_start_offset);
+        match (self.log_start_offset..=self.log_end_offset).contains(&offset) {
+            true => (offset, false),
             false => (self.log_start_offset, true),
         }
     }
@@ -70,17 +70,17 @@ impl Log {
     /// Returns the range that the cleaner would process now.
     pub fn cleanable(&self, config: &CompactionConfig, now_ms: i64) -> Cleanable {
         let (first_dirty, is_checkpoint_wrong) = self.first_dirty_offset(self.checkpointed.first_dirty);
-        let active = self.active().base_offset();
+        let active = self.active_segment().base_offset();
         let dirty = || self.segments().skip(self.segment_index(first_dirty)).take_while(|s| s.base_offset() < active);
-        let is_young = |segment: &&Segment| {
+        let is_too_recent = |segment: &&Segment| {
             config.min_lag_ms > 0 && segment.max_timestamp_ms() > now_ms.saturating_sub(config.min_lag_ms)
         };
-        let young = dirty().find(is_young).map_or(active, Segment::base_offset);
-        let upto = self.last_stable_offset().min(active).min(young).max(first_dirty);
-        let end = self.segments[self.segment_index(upto)].base_offset();
+        let first_too_recent = dirty().find(is_too_recent).map_or(active, Segment::base_offset);
+        let first_uncleanable = self.last_stable_offset().min(active).min(first_too_recent).max(first_dirty);
+        let end = self.segments[self.segment_index(first_uncleanable)].base_offset();
         let size = |from: i64, to: i64| {
-            let inside = self.segments().filter(|s| (from..to).contains(&s.base_offset()));
-            inside.map(Segment::size).sum()
+            let in_range = self.segments().filter(|s| (from..to).contains(&s.base_offset()));
+            in_range.map(Segment::size).sum()
         };
         let first = self.segments[self.segment_index(first_dirty)].base_offset().min(end);
         let oldest = dirty().filter_map(|segment| segment.batches().get(0)).map(|batch| batch.max_timestamp_ms);

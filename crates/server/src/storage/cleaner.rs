@@ -70,22 +70,22 @@ impl Log {
     ///
     /// # Errors
     /// Fails if a batch can't be decoded, leaving the log unchanged.
-    pub fn clean(&mut self, cleaning: &CleanerParams) -> Result<CleanerResult, BatchError> {
-        let newest = self.newest_offsets(cleaning)?;
-        let first_dirty = newest.latest_offset + 1;
-        let segments = self.segments().take_while(|segment| segment.base_offset() < first_dirty).count();
-        let mut pass = Pass {
+    pub fn clean(&mut self, params: &CleanerParams) -> Result<CleanerResult, BatchError> {
+        let offset_map = self.build_offset_map(params)?;
+        let first_dirty = offset_map.latest_offset + 1;
+        let segment_count = self.segments().take_while(|segment| segment.base_offset() < first_dirty).count();
+        let mut pass = CopyPass {
             log: self,
             config: self.config.compaction.unwrap_or_default(),
-            cleaning,
-            newest,
+            params,
+            offset_map,
             transactions: CleanedTransactions::default(),
             last_batches: self
                 .producers
                 .iter()
                 .map(|(id, p)| (id, (p.batches.last().map(|b| b.last_offset), p.epoch)))
                 .collect(),
-            done: CleanerResult {
+            result: CleanerResult {
                 first_dirty,
                 before: LogSectionSize::default(),
                 after: LogSectionSize::default(),
@@ -93,174 +93,174 @@ impl Log {
             },
         };
         let mut cleaned = Vector::new();
-        for group in self.groups(segments, cleaning.end) {
-            cleaned.push_back(Arc::new(pass.copy(group)?));
+        for group in self.group_segments_by_size(segment_count, params.end) {
+            cleaned.push_back(Arc::new(pass.clean_segments(group)?));
         }
-        let done = pass.done;
-        self.replace(segments, cleaned);
+        let result = pass.result;
+        self.replace_segments(segment_count, cleaned);
         self.checkpointed.first_dirty = Some(first_dirty);
-        Ok(done)
+        Ok(result)
     }
 
     /// Maps each key in the dirty section to its latest offset.
-    fn newest_offsets(&self, cleaning: &CleanerParams) -> Result<OffsetMap, BatchError> {
-        let CleanerParams { first_dirty, end, room, .. } = *cleaning;
-        let mut newest = OffsetMap::new(room);
-        newest.latest_offset = first_dirty - 1;
+    fn build_offset_map(&self, params: &CleanerParams) -> Result<OffsetMap, BatchError> {
+        let CleanerParams { first_dirty, end, room: capacity, .. } = *params;
+        let mut offset_map = OffsetMap::new(capacity);
+        offset_map.latest_offset = first_dirty - 1;
         let mut transactions = CleanedTransactions::default();
-        transactions.expect(self.aborted_between(first_dirty, end));
+        transactions.add_aborted_transactions(self.aborted_between(first_dirty, end));
         for batch in self.batches_from(first_dirty).take_while(|batch| batch.base_offset < end) {
             let header = records::header(&batch.bytes)?;
             if header.is_control() {
-                transactions.marker(&header, &batch.bytes);
-            } else if !transactions.batch(&header) {
+                transactions.on_control_batch_read(&header, &batch.bytes);
+            } else if !transactions.on_batch_read(&header) {
                 let mut is_full = false;
-                records::look_at_records(&batch.bytes, |offset, record| {
+                records::for_each_record(&batch.bytes, |offset, record| {
                     if let Some(key) = record.key.filter(|_| offset >= first_dirty && !is_full) {
-                        is_full = newest.is_full();
+                        is_full = offset_map.is_full();
                         if !is_full {
-                            newest.put(key, offset);
+                            offset_map.put(key, offset);
                         }
                     }
                 })?;
                 if is_full {
-                    return Ok(newest);
+                    return Ok(offset_map);
                 }
             }
-            newest.latest_offset = batch.last_offset;
+            offset_map.latest_offset = batch.last_offset;
         }
         // An earlier run may have removed the section's last offsets.
-        newest.latest_offset = end.max(first_dirty) - 1;
-        Ok(newest)
+        offset_map.latest_offset = end.max(first_dirty) - 1;
+        Ok(offset_map)
     }
 
-    /// Groups the first `segments` segments into runs of adjacent ones that are small enough to merge.
-    fn groups(&self, segments: usize, end: i64) -> Vec<Range<usize>> {
+    /// Groups the first `segment_count` segments into runs of adjacent ones that are small enough to merge.
+    fn group_segments_by_size(&self, segment_count: usize, end: i64) -> Vec<Range<usize>> {
         let sizes = |segment: &Segment| {
             let (offsets, times) = (segment.offset_index().entries().len(), segment.time_index().entries().len());
             [segment.size(), offsets * OffsetEntry::LEN, times * TimeEntry::LEN]
         };
-        let most = [self.config.segment_bytes, self.config.segment_index_bytes, self.config.segment_index_bytes];
-        let (mut groups, mut sum) = (Vec::<Range<usize>>::new(), [0; 3]);
-        for at in 0..segments {
-            let (segment, next) = (&self.segments[at], self.segments.get(at + 1).filter(|_| at + 1 < segments));
-            let own = sizes(segment);
-            let both = [0, 1, 2].map(|n| sum[n] + own[n]);
+        let limits = [self.config.segment_bytes, self.config.segment_index_bytes, self.config.segment_index_bytes];
+        let (mut groups, mut group_sizes) = (Vec::<Range<usize>>::new(), [0; 3]);
+        for index in 0..segment_count {
+            let (segment, next) = (&self.segments[index], self.segments.get(index + 1).filter(|_| index + 1 < segment_count));
+            let segment_sizes = sizes(segment);
+            let merged_sizes = [0, 1, 2].map(|n| group_sizes[n] + segment_sizes[n]);
             let last_offset = next.map_or(end, |next| next.base_offset()) - 1;
             match groups.last_mut() {
                 Some(group)
-                    if both.iter().zip(most).all(|(size, most)| *size <= most)
-                        && (own[0] == 0
+                    if merged_sizes.iter().zip(limits).all(|(size, limit)| *size <= limit)
+                        && (segment_sizes[0] == 0
                             || last_offset - self.segments[group.start].base_offset() <= i64::from(i32::MAX)) =>
                 {
-                    group.end = at + 1;
-                    sum = both;
+                    group.end = index + 1;
+                    group_sizes = merged_sizes;
                 }
                 _ => {
-                    groups.push(at..at + 1);
-                    sum = own;
+                    groups.push(index..index + 1);
+                    group_sizes = segment_sizes;
                 }
             }
         }
         groups
     }
 
-    /// Replaces the first `segments` segments with cleaned ones. The old files are renamed and deleted after a delay.
-    fn replace(&mut self, segments: usize, cleaned: Vector<Arc<Segment>>) {
-        let rest = self.segments.split_off(segments);
-        let bases: SortedSet<i64> = cleaned.iter().map(|segment| segment.base_offset()).collect();
+    /// Replaces the first `segment_count` segments with cleaned ones. The old files are renamed and deleted after a delay.
+    fn replace_segments(&mut self, segment_count: usize, cleaned: Vector<Arc<Segment>>) {
+        let rest = self.segments.split_off(segment_count);
+        let base_offsets: SortedSet<i64> = cleaned.iter().map(|segment| segment.base_offset()).collect();
         let old = std::mem::replace(&mut self.segments, cleaned);
         self.segments.append(rest);
-        let until = self.clock + self.config.file_delete_delay;
+        let remove_at = self.clock + self.config.file_delete_delay;
         for segment in old.iter() {
             let base = segment.base_offset();
             // A segment that was merged into the previous one no longer needs its producer snapshot.
-            let snapshot = if bases.contains(&base) { None } else { self.producers.take_out_snapshot(base) };
+            let snapshot_size = if base_offsets.contains(&base) { None } else { self.producers.remove_snapshot_at(base) };
             self.deleted.retain(|deleted| deleted.segment.base_offset() != base);
-            self.deleted.push(DeletedSegment { segment: segment.clone(), snapshot, until });
+            self.deleted.push(DeletedSegment { segment: segment.clone(), snapshot_size, remove_at });
         }
     }
 }
 
 /// The cleaner's second pass.
-struct Pass<'a> {
+struct CopyPass<'a> {
     log: &'a Log,
     config: CompactionConfig,
-    cleaning: &'a CleanerParams,
-    newest: OffsetMap,
+    params: &'a CleanerParams,
+    offset_map: OffsetMap,
     transactions: CleanedTransactions,
     /// Maps each producer ID to the last offset of its last data batch (if known) and its epoch.
     last_batches: SortedMap<i64, (Option<i64>, i16)>,
-    done: CleanerResult,
+    result: CleanerResult,
 }
 
-impl Pass<'_> {
+impl CopyPass<'_> {
     /// Copies the retained records from a group of segments into one new segment.
-    fn copy(&mut self, group: Range<usize>) -> Result<Segment, BatchError> {
+    fn clean_segments(&mut self, group: Range<usize>) -> Result<Segment, BatchError> {
         let log = self.log;
-        let written = log.segments[group.end - 1].written();
-        let mut copy = Segment::new(log.segments[group.start].base_offset(), written);
-        for at in group {
-            let segment = &log.segments[at];
-            let next = log.segments.get(at + 1).map_or(log.log_end_offset, |next| next.base_offset());
-            self.transactions.expect(log.aborted_between(segment.base_offset(), next));
-            self.done.work.read += segment.size();
-            self.done.before.bytes += segment.size() as u64;
+        let last_written = log.segments[group.end - 1].last_written_at();
+        let mut cleaned = Segment::new(log.segments[group.start].base_offset(), last_written);
+        for index in group {
+            let segment = &log.segments[index];
+            let next = log.segments.get(index + 1).map_or(log.log_end_offset, |next| next.base_offset());
+            self.transactions.add_aborted_transactions(log.aborted_between(segment.base_offset(), next));
+            self.result.work.read += segment.size();
+            self.result.before.bytes += segment.size() as u64;
             for batch in segment.batches().iter() {
                 let header = records::header(&batch.bytes)?;
-                if let Some((header, bytes)) = self.clean(batch, &header, &mut copy)? {
-                    self.done.after.records += data_records(&header);
-                    copy.admit(&header, bytes, &log.config);
+                if let Some((header, bytes)) = self.clean_batch(batch, &header, &mut cleaned)? {
+                    self.result.after.records += data_record_count(&header);
+                    cleaned.add_batch(&header, bytes, &log.config);
                 }
-                self.done.before.records += data_records(&header);
+                self.result.before.records += data_record_count(&header);
             }
         }
-        copy.index_youngest();
-        self.done.work.written += copy.size();
-        self.done.after.bytes += copy.size() as u64;
-        self.done.work += copy.flush();
-        Ok(copy)
+        cleaned.index_max_timestamp();
+        self.result.work.written += cleaned.size();
+        self.result.after.bytes += cleaned.size() as u64;
+        self.result.work += cleaned.flush();
+        Ok(cleaned)
     }
 
     /// Returns the retained part of a batch, if any.
-    fn clean(
+    fn clean_batch(
         &mut self,
         batch: &StoredBatch,
         header: &BatchHeader,
-        copy: &mut Segment,
+        cleaned: &mut Segment,
     ) -> Result<Option<(BatchHeader, Bytes)>, BatchError> {
-        let now_ms = self.cleaning.now_ms;
+        let now_ms = self.params.now_ms;
         let horizon = header.delete_horizon_ms();
-        let is_over = horizon.is_some_and(|horizon| horizon <= now_ms);
-        let (is_needless, aborted) = match header.is_control() {
-            true => self.transactions.marker(header, &batch.bytes),
-            false => (self.transactions.batch(header), None),
+        let is_past_horizon = horizon.is_some_and(|horizon| horizon <= now_ms);
+        let (is_discardable, aborted) = match header.is_control() {
+            true => self.transactions.on_control_batch_read(header, &batch.bytes),
+            false => (self.transactions.on_batch_read(header), None),
         };
         if let Some(aborted) = aborted {
-            self.done.work.written += copy.index_aborted(aborted);
+            self.result.work.written += cleaned.update_txn_index(aborted);
         }
-        let goes_whole = is_needless && (!header.is_control() || is_over);
+        let should_discard_batch = is_discardable && (!header.is_control() || is_past_horizon);
         let (mut kept, mut has_tombstones) = (0, false);
-        if !goes_whole {
-            records::look_at_records(&batch.bytes, |offset, record| {
-                if header.is_control() || self.stays(offset, record.key, record.value.is_some() || !is_over) {
+        if !should_discard_batch {
+            records::for_each_record(&batch.bytes, |offset, record| {
+                if header.is_control() || self.should_retain_record(offset, record.key, record.value.is_some() || !is_past_horizon) {
                     kept += 1;
                     has_tombstones |= record.value.is_none();
                 }
             })?;
         }
         let bytes = if kept > 0 {
-            let begins = horizon.is_none() && (has_tombstones || is_needless && header.is_control());
-            if kept == header.record_count && !begins {
+            let needs_horizon = horizon.is_none() && (has_tombstones || is_discardable && header.is_control());
+            if kept == header.record_count && !needs_horizon {
                 return Ok(Some((*header, batch.bytes.clone())));
             }
-            let horizon = if begins { Some(now_ms.saturating_add(self.config.delete_retention_ms)) } else { horizon };
-            let mut all = records::decode(&batch.bytes)?;
-            all.retain(|(offset, record)| {
-                header.is_control() || self.stays(*offset, record.key.as_deref(), record.value.is_some() || !is_over)
+            let horizon = if needs_horizon { Some(now_ms.saturating_add(self.config.delete_retention_ms)) } else { horizon };
+            let mut retained = records::decode(&batch.bytes)?;
+            retained.retain(|(offset, record)| {
+                header.is_control() || self.should_retain_record(*offset, record.key.as_deref(), record.value.is_some() || !is_past_horizon)
             });
-            cleaned_batch::with_records(&batch.bytes, &all, horizon)?
-        } else if self.is_last_of_producer(header) || header.next_offset() == self.cleaning.end {
+            cleaned_batch::with_records(&batch.bytes, &retained, horizon)?
+        } else if self.is_last_of_producer(header) || header.next_offset() == self.params.end {
             cleaned_batch::without_records(&batch.bytes)
         } else {
             return Ok(None);
@@ -269,11 +269,11 @@ impl Pass<'_> {
     }
 
     /// Returns `true` if the record is retained. `may_stay` is `false` for an expired tombstone.
-    fn stays(&self, offset: i64, key: Option<&[u8]>, may_stay: bool) -> bool {
-        if offset > self.newest.latest_offset {
+    fn should_retain_record(&self, offset: i64, key: Option<&[u8]>, may_stay: bool) -> bool {
+        if offset > self.offset_map.latest_offset {
             return true;
         }
-        key.is_some_and(|key| may_stay && self.newest.get(key).is_none_or(|newest| offset >= newest))
+        key.is_some_and(|key| may_stay && self.offset_map.get(key).is_none_or(|latest| offset >= latest))
     }
 
     /// Returns `true` if the batch is needed to preserve its producer's last sequence number or epoch.
@@ -286,6 +286,6 @@ impl Pass<'_> {
     }
 }
 
-fn data_records(header: &BatchHeader) -> u64 {
+fn data_record_count(header: &BatchHeader) -> u64 {
     if header.is_control() { 0 } else { header.record_count.max(0) as u64 }
 }

@@ -84,11 +84,11 @@ pub struct IoWork {
 }
 
 impl std::ops::AddAssign for IoWork {
-    fn add_assign(&mut self, more: Self) {
-        self.written += more.written;
-        self.read += more.read;
-        self.syncs += more.syncs;
-        self.synced += more.synced;
+    fn add_assign(&mut self, other: Self) {
+        self.written += other.written;
+        self.read += other.read;
+        self.syncs += other.syncs;
+        self.synced += other.synced;
     }
 }
 
@@ -118,12 +118,12 @@ impl DiskSpeed {
 
     /// Returns how long `work` takes. This is the hook for simulating a slow or failing disk.
     pub fn cost(&self, work: &IoWork) -> SimDuration {
-        let share = |per_mib: SimDuration, bytes: usize| {
+        let transfer_time = |per_mib: SimDuration, bytes: usize| {
             SimDuration::from_micros(((u128::from(per_mib.as_micros()) * bytes as u128) >> 20) as u64)
         };
-        share(self.cache_per_mib, work.written + work.read)
+        transfer_time(self.cache_per_mib, work.written + work.read)
             + self.sync * u64::from(work.syncs)
-            + share(self.sync_per_mib, work.synced)
+            + transfer_time(self.sync_per_mib, work.synced)
     }
 }
 

@@ -13,7 +13,7 @@ use std::sync::Arc;
 pub(super) struct Dirs {
     paths: Vec<Arc<str>>,
     /// The directory index of each log that isn't in the first directory.
-    elsewhere: OrdMap<TopicPartition, usize>,
+    dir_by_log: OrdMap<TopicPartition, usize>,
     moves: OrdMap<TopicPartition, DirMove>,
     pub(super) volumes: Vec<Volume>,
     /// Directories that went offline and haven't been reported to the broker yet.
@@ -38,8 +38,8 @@ impl DirMove {
 
 impl Dirs {
     /// Drops a log's directory assignment and any move in progress.
-    pub(super) fn forget(&mut self, partition: &TopicPartition) {
-        self.elsewhere.remove(partition);
+    pub(super) fn remove_log(&mut self, partition: &TopicPartition) {
+        self.dir_by_log.remove(partition);
         self.moves.remove(partition);
     }
 }
@@ -57,21 +57,21 @@ impl Disk {
 
     /// Returns the index in `log.dirs` of the directory that contains a log.
     pub fn dir_of(&self, partition: &TopicPartition) -> usize {
-        self.dirs.elsewhere.get(partition).copied().unwrap_or(0)
+        self.dirs.dir_by_log.get(partition).copied().unwrap_or(0)
     }
 
     /// Assigns a new or fully copied log to a directory.
-    pub fn put_into(&mut self, partition: &TopicPartition, dir: usize) {
-        self.dirs.forget(partition);
+    pub fn assign_dir(&mut self, partition: &TopicPartition, dir: usize) {
+        self.dirs.remove_log(partition);
         if dir > 0 {
-            self.dirs.elsewhere.insert(partition.clone(), dir);
+            self.dirs.dir_by_log.insert(partition.clone(), dir);
         }
     }
 
     /// Picks the online directory with the fewest logs for a new log (`LogManager.nextLogDirs`).
-    pub fn emptiest_dir_for(&self, new: &TopicPartition) -> usize {
+    pub fn emptiest_dir_for(&self, new_partition: &TopicPartition) -> usize {
         let mut counts = vec![0; self.dirs.paths.len().max(1)];
-        let others = self.logs().filter(|(partition, _)| *partition != new);
+        let others = self.logs().filter(|(partition, _)| *partition != new_partition);
         others.for_each(|(partition, _)| counts[self.dir_of(partition)] += 1);
         self.online_dirs().min_by_key(|dir| (counts[*dir], *dir)).unwrap_or(0)
     }
@@ -89,9 +89,9 @@ impl Disk {
     }
 
     /// Cancels all moves to or from a directory.
-    pub(super) fn end_moves(&mut self, dir: usize) {
-        let touched = self.moves().filter(|(tp, copy)| copy.to == dir || self.dir_of(tp) == dir);
-        for tp in touched.map(|(tp, _)| tp.clone()).collect::<Vec<_>>() {
+    pub(super) fn cancel_moves(&mut self, dir: usize) {
+        let affected = self.moves().filter(|(tp, copy)| copy.to == dir || self.dir_of(tp) == dir);
+        for tp in affected.map(|(tp, _)| tp.clone()).collect::<Vec<_>>() {
             self.dirs.moves.remove(&tp);
         }
     }
@@ -101,28 +101,34 @@ impl Disk {
         self.dirs.moves.iter()
     }
 
-    /// Copies about `at_most` more bytes of a moving log. Returns the number of bytes copied, or `None` if the copy has
+    /// Copies about `max_bytes` more bytes of a moving log. Returns the number of bytes copied, or `None` if the copy has
     /// caught up.
-    pub fn copy_on(&mut self, partition: &TopicPartition, at_most: usize) -> Option<usize> {
-        let known = *self.dirs.moves.get(partition)?;
+    pub fn advance_move(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> {
+        let dir_move = *self.dirs.moves.get(partition)?;
         let log = self.log(partition)?;
         let (start, end) = (log.log_start_offset(), log.log_end_offset());
         // Truncation and deletion since the last call also apply to the copy.
-        let from = known.copied.clamp(start, end);
+        let from = dir_move.copied.clamp(start, end);
         if from == end {
             return None;
         }
         let (mut size, mut to) = (0, from);
         for batch in log.batches_from(from) {
-            if size > 0 && size + batch.bytes.len() > at_most {
+            if size > 0 && size + batch.bytes.len() > max_bytes {
                 break;
             }
             size += batch.bytes.len();
             to = batch.last_offset + 1;
         }
-        self.dirs.moves.insert(partition.clone(), DirMove { copied: to, ..known });
+        self.dirs.moves.insert(partition.clone(), DirMove { copied: to, ..dir_move });
         Some(size)
     }
+
+    #[deprecated(note = "renamed to `assign_dir`")]
+    pub fn put_into(&mut self, partition: &TopicPartition, dir: usize) { self.assign_dir(partition, dir) }
+
+    #[deprecated(note = "renamed to `advance_move`")]
+    pub fn copy_on(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> { self.advance_move(partition, max_bytes) }
 }
 
 #[cfg(test)]
@@ -142,7 +148,7 @@ mod tests {
             let tp = TopicPartition::new("t", index as i32);
             disk.create(tp.clone(), 1 << 20);
             assert_eq!(disk.emptiest_dir_for(&tp), dir);
-            disk.put_into(&tp, dir);
+            disk.assign_dir(&tp, dir);
         }
         disk.delete(&TopicPartition::new("t", 1));
         assert_eq!(disk.emptiest_dir_for(&TopicPartition::new("t", 4)), 1);
@@ -154,11 +160,11 @@ mod tests {
         disk.create(tp.clone(), 1 << 20);
         disk.begin_move(&tp, 1);
         assert_eq!(disk.moves().map(|(_, known)| known.to).collect::<Vec<_>>(), [1]);
-        assert_eq!(disk.copy_on(&tp, 100), None, "the log is empty, so the copy has caught up");
+        assert_eq!(disk.advance_move(&tp, 100), None, "the log is empty, so the copy has caught up");
         disk.begin_move(&tp, 0);
         assert_eq!((disk.moves().count(), disk.dir_of(&tp)), (0, 0));
         disk.begin_move(&tp, 1);
-        disk.put_into(&tp, 1);
+        disk.assign_dir(&tp, 1);
         assert_eq!((disk.moves().count(), disk.dir_of(&tp)), (0, 1));
     }
 }

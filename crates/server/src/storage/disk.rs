@@ -25,16 +25,16 @@ pub struct Disk {
     logs: Slots<Arc<Log>>,
     ids: OrdMap<TopicPartition, LogId>,
     /// The ID for the next new log.
-    next: LogId,
+    next_id: LogId,
     /// The broker epoch in the `.kafka_cleanshutdown` file, if the file exists.
     pub(super) clean_shutdown: Option<i64>,
     speed: DiskSpeed,
     now: SimTime,
     /// Blocking I/O that hasn't been converted to a delay yet.
-    work: IoWork,
+    pending_work: IoWork,
     /// The most recently created log, in its initial state. Logs created at the same time with the same config share it
     /// until they change.
-    newest: Option<Arc<Log>>,
+    empty_log_template: Option<Arc<Log>>,
     pub(super) dirs: Dirs,
     /// The replicas that the simulation keeps from fetching, by topic ID and index, with the leader epoch at the time.
     pub(crate) stalled: OrdMap<(uuid::Uuid, i32), i32>,
@@ -77,17 +77,17 @@ impl Checkpoint {
         }
     }
 
-    fn line(self, lines: &mut Checkpointed) -> &mut Option<i64> {
+    fn entry_mut(self, checkpointed: &mut Checkpointed) -> &mut Option<i64> {
         match self {
-            Self::RecoveryPoint => &mut lines.recovery_point,
-            Self::HighWatermark => &mut lines.high_watermark,
-            Self::LogStart => &mut lines.log_start_offset,
-            Self::Cleaner => &mut lines.first_dirty,
+            Self::RecoveryPoint => &mut checkpointed.recovery_point,
+            Self::HighWatermark => &mut checkpointed.high_watermark,
+            Self::LogStart => &mut checkpointed.log_start_offset,
+            Self::Cleaner => &mut checkpointed.first_dirty,
         }
     }
 
     /// Returns the value that would be written for `log` now.
-    fn value(self, log: &Log) -> Option<i64> {
+    fn current_value(self, log: &Log) -> Option<i64> {
         match self {
             Self::RecoveryPoint => Some(log.recovery_point()),
             Self::HighWatermark => Some(log.high_watermark()),
@@ -122,13 +122,13 @@ impl Disk {
     }
 
     /// Records blocking I/O.
-    pub fn did(&mut self, work: &IoWork) {
-        self.work += *work;
+    pub fn record_work(&mut self, work: &IoWork) {
+        self.pending_work += *work;
     }
 
     /// Returns the duration of the I/O recorded since the last call, and resets the count.
     pub fn take_work(&mut self) -> SimDuration {
-        let work = std::mem::take(&mut self.work);
+        let work = std::mem::take(&mut self.pending_work);
         if work == IoWork::default() { SimDuration::ZERO } else { self.speed.cost(&work) }
     }
 
@@ -165,13 +165,13 @@ impl Disk {
     /// Creates an empty log with `config` if the partition doesn't have one, and returns the ID of the partition's log.
     /// The config is shared, not copied.
     pub fn create_with(&mut self, partition: TopicPartition, config: &Arc<LogConfig>) -> LogId {
-        let (now, next) = (self.now, self.next);
-        let id = *self.ids.entry(partition).or_insert(next);
-        if id == next {
-            self.next = LogId(next.0 + 1);
-            let alike = self.newest.take_if(|log| log.is_made_at(now, config));
-            let log = alike.unwrap_or_else(|| Arc::new(Log::with_config(config.clone(), now)));
-            self.logs.insert(id.index(), self.newest.insert(log).clone());
+        let (now, next_id) = (self.now, self.next_id);
+        let id = *self.ids.entry(partition).or_insert(next_id);
+        if id == next_id {
+            self.next_id = LogId(next_id.0 + 1);
+            let template = self.empty_log_template.take_if(|log| log.matches_clock_and_config(now, config));
+            let log = template.unwrap_or_else(|| Arc::new(Log::with_config(config.clone(), now)));
+            self.logs.insert(id.index(), self.empty_log_template.insert(log).clone());
         }
         id
     }
@@ -180,7 +180,7 @@ impl Disk {
     /// it after `file.delete.delay.ms`, but the difference isn't observable.)
     pub fn delete(&mut self, partition: &TopicPartition) -> bool {
         let id = self.ids.remove(partition);
-        self.dirs.forget(partition);
+        self.dirs.remove_log(partition);
         id.and_then(|id| self.logs.remove(id.index())).is_some()
     }
 
@@ -191,11 +191,11 @@ impl Disk {
 
     /// Truncates a log and checkpoints the recovery points. Returns `false` if nothing was truncated.
     pub fn truncate_to(&mut self, partition: &TopicPartition, offset: i64) -> bool {
-        let cut = self.log_mut(partition).is_some_and(|log| log.truncate_to(offset));
-        if cut {
+        let was_truncated = self.log_mut(partition).is_some_and(|log| log.truncate_to(offset));
+        if was_truncated {
             self.write_checkpoint(Checkpoint::RecoveryPoint);
         }
-        cut
+        was_truncated
     }
 
     /// Writes the current values to a checkpoint file, which is what recovery will find after a crash.
@@ -208,9 +208,9 @@ impl Disk {
         for dir in 0..self.dirs().len() {
             self.try_write(dir, 1);
         }
-        self.change_logs(
-            |log| *file.line(&mut log.checkpointed()) != file.value(log),
-            |log| *file.line(&mut log.checkpointed) = file.value(log),
+        self.update_logs(
+            |log| *file.entry_mut(&mut log.checkpointed()) != file.current_value(log),
+            |log| *file.entry_mut(&mut log.checkpointed) = file.current_value(log),
         );
     }
 
@@ -222,7 +222,7 @@ impl Disk {
     /// Returns a checkpoint file's contents as last written.
     pub fn checkpoint(&self, file: Checkpoint) -> String {
         let line = |(tp, log): (&TopicPartition, &Log)| {
-            let value = (*file.line(&mut log.checkpointed()))?;
+            let value = (*file.entry_mut(&mut log.checkpointed()))?;
             Some(format!("{} {} {value}\n", tp.topic, tp.partition))
         };
         let lines: Vec<String> = self.logs().filter_map(line).collect();
@@ -234,7 +234,7 @@ impl Disk {
     pub fn flush_due(&mut self) -> IoWork {
         let now = self.now;
         let mut work = IoWork::default();
-        self.change_logs(|log| log.is_flush_due(now), |log| work += log.flush());
+        self.update_logs(|log| log.is_flush_due(now), |log| work += log.flush());
         work
     }
 
@@ -248,19 +248,19 @@ impl Disk {
         let now = self.now;
         let has_old = |(_, log): &(&TopicPartition, &Log)| wanted(log.config()) && log.has_old_segments(now, now_ms);
         let partitions: Vec<TopicPartition> = self.online_logs().filter(has_old).map(|(tp, _)| tp.clone()).collect();
-        let mut all = Vec::new();
+        let mut deletions = Vec::new();
         for tp in partitions {
             let deleted = self.log_mut(&tp).expect("a listed partition should have a log").delete_old_segments(now_ms);
-            all.extend(deleted.into_iter().map(|deleted| (tp.clone(), deleted)));
+            deletions.extend(deleted.into_iter().map(|deleted| (tp.clone(), deleted)));
         }
-        all
+        deletions
     }
 
     /// Shuts down cleanly: flushes and closes every log, writes the checkpoints, and writes the marker last.
     pub fn shut_down(&mut self, broker_epoch: i64) -> IoWork {
         let mut work = IoWork::default();
         self.write_checkpoint(Checkpoint::HighWatermark);
-        self.change_logs(|_| true, |log| work += log.close());
+        self.update_logs(|_| true, |log| work += log.close());
         self.write_checkpoint(Checkpoint::RecoveryPoint);
         self.write_checkpoint(Checkpoint::LogStart);
         Checkpoint::ALL.into_iter().for_each(|file| work += self.checkpoint_work(file));
@@ -277,7 +277,7 @@ impl Disk {
     /// lost.
     pub fn crash(&mut self) {
         for id in self.ids.values().copied().collect::<Vec<_>>() {
-            self.get_mut(id).expect("a listed partition should have a log").forget();
+            self.get_mut(id).expect("a listed partition should have a log").reset_in_memory_state();
         }
     }
 
@@ -292,7 +292,7 @@ impl Disk {
     }
 
     /// Simulates a power loss in which a random prefix of each file's unflushed data survives.
-    pub fn lose_power_by_chance(&mut self, rng: &mut Rng) {
+    pub fn lose_power_randomly(&mut self, rng: &mut Rng) {
         self.lose_power(|_, _, bytes| SurvivingBytes {
             bytes: rng.below(bytes as u64 + 1) as usize,
             zeros: rng.below(2) == 1,
@@ -312,19 +312,25 @@ impl Disk {
         let partitions: Vec<TopicPartition> = self.online_logs().map(|(tp, _)| tp.clone()).collect();
         for tp in partitions {
             let log = self.log_mut(&tp).expect("a listed partition should have a log");
-            let found = log.recover(clean_shutdown.is_some());
-            work += found.work;
-            logs.push((tp, found));
+            let recovery = log.recover(clean_shutdown.is_some());
+            work += recovery.work;
+            logs.push((tp, recovery));
         }
         Recovery { clean_shutdown, logs, time: self.cost(&work) }
     }
 
     /// Applies `change` to the online logs that need it. The others are left untouched so that they stay shared with
     /// clones.
-    fn change_logs(&mut self, needs: impl Fn(&Log) -> bool, mut change: impl FnMut(&mut Log)) {
-        let partitions = self.online_logs().filter(|(_, log)| needs(log)).map(|(tp, _)| tp.clone());
+    fn update_logs(&mut self, needs_update: impl Fn(&Log) -> bool, mut change: impl FnMut(&mut Log)) {
+        let partitions = self.online_logs().filter(|(_, log)| needs_update(log)).map(|(tp, _)| tp.clone());
         for tp in partitions.collect::<Vec<_>>() {
             change(self.log_mut(&tp).expect("a listed partition should have a log"));
         }
     }
+
+    #[deprecated(note = "renamed to `record_work`")]
+    pub fn did(&mut self, work: &IoWork) { self.record_work(work) }
+
+    #[deprecated(note = "renamed to `lose_power_randomly`")]
+    pub fn lose_power_by_chance(&mut self, rng: &mut Rng) { self.lose_power_randomly(rng) }
 }

@@ -92,30 +92,30 @@ impl LeaderEpochs {
         if self.latest() == Some(epoch) {
             return EpochEnd { epoch, end_offset: log_end_offset };
         }
-        let after = self.entries.partition_point(|entry| entry.epoch <= epoch);
-        let Some(next) = self.entries.get(after) else { return EpochEnd::UNDEFINED };
-        let floor = after.checked_sub(1).map_or(epoch, |at| self.entries[at].epoch);
+        let next_index = self.entries.partition_point(|entry| entry.epoch <= epoch);
+        let Some(next) = self.entries.get(next_index) else { return EpochEnd::UNDEFINED };
+        let floor = next_index.checked_sub(1).map_or(epoch, |at| self.entries[at].epoch);
         EpochEnd { epoch: floor, end_offset: next.start_offset }
     }
 
     /// Removes the epochs that start at or after `end_offset`. Returns `true` if anything changed.
     pub fn truncate_from_end(&mut self, end_offset: i64) -> bool {
-        let keep = self.entries.partition_point(|entry| entry.start_offset < end_offset);
-        let changes = end_offset >= 0 && keep < self.entries.len();
-        if changes {
-            self.entries.truncate(keep);
+        let retained_len = self.entries.partition_point(|entry| entry.start_offset < end_offset);
+        let is_changed = end_offset >= 0 && retained_len < self.entries.len();
+        if is_changed {
+            self.entries.truncate(retained_len);
         }
-        changes
+        is_changed
     }
 
     /// Removes the epochs that end before `start_offset`, and makes the epoch containing that offset start there.
     /// Returns `true` if anything changed.
     pub fn truncate_from_start(&mut self, start_offset: i64) -> bool {
-        let gone = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
-        if gone == 0 || (gone == 1 && self.entries[0].start_offset == start_offset) {
+        let prefix_len = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
+        if prefix_len == 0 || (prefix_len == 1 && self.entries[0].start_offset == start_offset) {
             return false;
         }
-        self.entries.drain(..gone - 1);
+        self.entries.drain(..prefix_len - 1);
         self.entries[0].start_offset = start_offset;
         true
     }

@@ -20,15 +20,15 @@ impl Log {
         let last = self.segments.len() - 1;
         let segments = self.segments().enumerate();
         let mut files: Vec<FileInfo> =
-            segments.flat_map(|(n, segment)| self.segment_files(segment, n == last && !self.closed, now)).collect();
-        for deleted in self.deleted.iter().filter(|deleted| deleted.until > now) {
-            let snapshot = deleted.snapshot.iter().map(|len| FileInfo {
+            segments.flat_map(|(n, segment)| self.segment_files(segment, n == last && !self.is_closed, now)).collect();
+        for deleted in self.deleted.iter().filter(|deleted| deleted.remove_at > now) {
+            let snapshot = deleted.snapshot_size.iter().map(|len| FileInfo {
                 name: format!("{:020}.snapshot", deleted.segment.base_offset()),
                 len: *len,
                 unflushed: 0,
             });
-            let old = self.segment_files(&deleted.segment, false, now).chain(snapshot);
-            files.extend(old.map(|file| FileInfo { name: format!("{}.deleted", file.name), ..file }));
+            let deleted_files = self.segment_files(&deleted.segment, false, now).chain(snapshot);
+            files.extend(deleted_files.map(|file| FileInfo { name: format!("{}.deleted", file.name), ..file }));
         }
         files.extend(self.producers.snapshots().iter().map(|snapshot| FileInfo {
             name: format!("{:020}.snapshot", snapshot.offset()),
@@ -43,22 +43,22 @@ impl Log {
         files
     }
 
-    fn segment_files(&self, segment: &Segment, active: bool, now: SimTime) -> impl Iterator<Item = FileInfo> {
-        let file = |ending, len, unflushed| FileInfo {
-            name: format!("{:020}.{ending}", segment.base_offset()),
+    fn segment_files(&self, segment: &Segment, is_active: bool, now: SimTime) -> impl Iterator<Item = FileInfo> {
+        let file = |extension, len, unflushed| FileInfo {
+            name: format!("{:020}.{extension}", segment.base_offset()),
             len,
             unflushed: if segment.is_dirty(now, &self.config) { unflushed } else { 0 },
         };
-        let room = self.config.segment_index_bytes;
+        let max_index_bytes = self.config.segment_index_bytes;
         let (offsets, times) = (segment.offset_index(), segment.time_index());
         let aborted = segment.transaction_index();
-        let always = [
+        let required_files = [
             file("log", segment.size(), segment.unflushed(now, &self.config)),
-            file("index", offsets.file_len(room, active), offsets.unflushed_bytes()),
-            file("timeindex", times.file_len(room, active), times.unflushed_bytes()),
+            file("index", offsets.file_len(max_index_bytes, is_active), offsets.unflushed_bytes()),
+            file("timeindex", times.file_len(max_index_bytes, is_active), times.unflushed_bytes()),
         ];
         // The transaction index isn't preallocated.
-        always
+        required_files
             .into_iter()
             .chain(aborted.map(|aborted| file("txnindex", aborted.bytes().len(), aborted.unflushed_bytes())))
     }

@@ -84,14 +84,14 @@ impl<E: Entry> Index<E> {
     }
 
     /// Returns the maximum number of entries.
-    pub fn room(segment_index_bytes: usize) -> usize {
+    pub fn max_entries(segment_index_bytes: usize) -> usize {
         segment_index_bytes / E::LEN
     }
 
     /// Returns the file size. An active segment's index is preallocated to its maximum size, and the others are
     /// trimmed.
-    pub fn file_len(&self, segment_index_bytes: usize, active: bool) -> usize {
-        E::LEN * if active { Self::room(segment_index_bytes) } else { self.entries.len() }
+    pub fn file_len(&self, segment_index_bytes: usize, is_active: bool) -> usize {
+        E::LEN * if is_active { Self::max_entries(segment_index_bytes) } else { self.entries.len() }
     }
 
     pub fn unflushed_bytes(&self) -> usize {
@@ -122,10 +122,13 @@ impl<E: Entry> Index<E> {
     }
 
     /// Returns the index of the first entry for which `before` is false.
-    pub(super) fn point(&self, before: impl Fn(&E) -> bool) -> usize {
+    pub(super) fn partition_point(&self, before: impl Fn(&E) -> bool) -> usize {
         let order = |entry: &E| if before(entry) { std::cmp::Ordering::Less } else { std::cmp::Ordering::Greater };
         self.entries.binary_search_by(order).unwrap_or_else(|at| at)
     }
+
+    #[deprecated(note = "renamed to `max_entries`")]
+    pub fn room(segment_index_bytes: usize) -> usize { Self::max_entries(segment_index_bytes) }
 }
 
 /// The offset index (`.index`).
@@ -136,35 +139,35 @@ pub type TimeIndex = Index<TimeEntry>;
 impl Index<OffsetEntry> {
     /// Returns the last entry at or before `relative_offset`, which is where a scan for that offset starts.
     pub fn lookup(&self, relative_offset: u32) -> Option<OffsetEntry> {
-        let found = self.point(|entry| entry.relative_offset <= relative_offset).checked_sub(1)?;
-        self.entries.get(found).copied()
+        let index = self.partition_point(|entry| entry.relative_offset <= relative_offset).checked_sub(1)?;
+        self.entries.get(index).copied()
     }
 
     pub(super) fn is_full(&self, segment_index_bytes: usize) -> bool {
-        self.entries.len() >= Self::room(segment_index_bytes)
+        self.entries.len() >= Self::max_entries(segment_index_bytes)
     }
 
     pub(super) fn append(&mut self, relative_offset: u32, position: u32) {
-        let grows = self.entries.last().is_none_or(|last| last.relative_offset < relative_offset);
-        assert!(grows, "offset index entries must increase: got {relative_offset} after {:?}", self.entries.last());
+        let is_increasing = self.entries.last().is_none_or(|last| last.relative_offset < relative_offset);
+        assert!(is_increasing, "offset index entries must increase: got {relative_offset} after {:?}", self.entries.last());
         self.entries.push_back(OffsetEntry { relative_offset, position });
     }
 
     /// Removes the entries at or after `relative_offset`.
     pub(super) fn truncate_to(&mut self, relative_offset: u32) {
-        self.truncate(self.point(|entry| entry.relative_offset < relative_offset));
+        self.truncate(self.partition_point(|entry| entry.relative_offset < relative_offset));
     }
 }
 
 impl Index<TimeEntry> {
     /// Returns the last entry at or before `timestamp_ms`. All newer records are after that entry's offset.
     pub fn lookup(&self, timestamp_ms: i64) -> Option<TimeEntry> {
-        let found = self.point(|entry| entry.timestamp_ms <= timestamp_ms).checked_sub(1)?;
-        self.entries.get(found).copied()
+        let index = self.partition_point(|entry| entry.timestamp_ms <= timestamp_ms).checked_sub(1)?;
+        self.entries.get(index).copied()
     }
 
     pub(super) fn is_full(&self, segment_index_bytes: usize) -> bool {
-        self.entries.len() + 1 >= Self::room(segment_index_bytes)
+        self.entries.len() + 1 >= Self::max_entries(segment_index_bytes)
     }
 
     /// Adds an entry if its timestamp is larger than the last one's.
@@ -176,7 +179,7 @@ impl Index<TimeEntry> {
 
     /// Removes the entries at or after `relative_offset`.
     pub(super) fn truncate_to(&mut self, relative_offset: u32) {
-        self.truncate(self.point(|entry| entry.relative_offset < relative_offset));
+        self.truncate(self.partition_point(|entry| entry.relative_offset < relative_offset));
     }
 }
 

@@ -13,7 +13,7 @@
 use super::batches::StoredBatch;
 use super::config::LogConfig;
 use super::epochs::{EpochEnd, LeaderEpochs};
-use super::producer_log::Producers;
+use super::producer_state_manager::Producers;
 use super::retention::DeletedSegment;
 use super::segment::Segment;
 use crate::base::{SimTime, Vector};
@@ -40,7 +40,7 @@ pub struct Log {
     pub(super) last_flushed: SimTime,
     pub(super) checkpointed: Checkpointed,
     /// Whether the log was closed by a clean shutdown and hasn't been reopened.
-    pub(super) closed: bool,
+    pub(super) is_closed: bool,
     topic_id: Option<Uuid>,
 }
 
@@ -110,13 +110,13 @@ impl Log {
             recovery_point: 0,
             last_flushed: now,
             checkpointed: Checkpointed::default(),
-            closed: false,
+            is_closed: false,
             topic_id: None,
         }
     }
 
     /// Returns `true` if the log was last modified at `now` and uses this same config allocation.
-    pub(super) fn is_made_at(&self, now: SimTime, config: &Arc<LogConfig>) -> bool {
+    pub(super) fn matches_clock_and_config(&self, now: SimTime, config: &Arc<LogConfig>) -> bool {
         self.clock == now && Arc::ptr_eq(&self.config, config)
     }
 
@@ -220,8 +220,8 @@ impl Log {
         }
         let order = |segment: &Arc<Segment>| segment.base_offset().cmp(&offset);
         match self.segments.binary_search_by(order) {
-            Ok(at) => at,
-            Err(after) => after.saturating_sub(1),
+            Ok(index) => index,
+            Err(next_index) => next_index.saturating_sub(1),
         }
     }
 
@@ -280,7 +280,7 @@ impl Log {
             // Recovery doesn't need to read anything before the log start offset.
             self.recovery_point = self.recovery_point.max(offset);
             self.epochs.truncate_from_start(offset);
-            self.producers.start_at(offset);
+            self.producers.on_log_start_offset_changed(offset);
         }
         true
     }
@@ -317,85 +317,85 @@ impl Log {
         if offset >= limit.upto_offset {
             return Some(Bytes::new());
         }
-        let mut parts = self.parts(offset, limit);
+        let mut parts = self.batches_to_read(offset, limit);
         let Some((first, size)) = parts.next() else { return Some(Bytes::new()) };
         let others: Vec<&[u8]> = parts.map(|(batch, size)| &batch.bytes[..size]).collect();
         if others.is_empty() {
             return Some(first.bytes.slice(..size));
         }
-        let mut all = BytesMut::with_capacity(size + others.iter().map(|part| part.len()).sum::<usize>());
-        all.extend_from_slice(&first.bytes[..size]);
-        others.iter().for_each(|part| all.extend_from_slice(part));
-        Some(all.freeze())
+        let mut joined = BytesMut::with_capacity(size + others.iter().map(|part| part.len()).sum::<usize>());
+        joined.extend_from_slice(&first.bytes[..size]);
+        others.iter().for_each(|part| joined.extend_from_slice(part));
+        Some(joined.freeze())
     }
 
     /// Returns the number of bytes that [`Log::read`] would return.
     pub fn readable(&self, offset: i64, limit: ReadLimit) -> usize {
-        if offset >= limit.upto_offset { 0 } else { self.parts(offset, limit).map(|(_, size)| size).sum() }
+        if offset >= limit.upto_offset { 0 } else { self.batches_to_read(offset, limit).map(|(_, size)| size).sum() }
     }
 
     /// Returns the batches in a read, and the number of bytes to take from each.
-    fn parts(&self, offset: i64, limit: ReadLimit) -> impl Iterator<Item = (&StoredBatch, usize)> {
+    fn batches_to_read(&self, offset: i64, limit: ReadLimit) -> impl Iterator<Item = (&StoredBatch, usize)> {
         let mut batches = self.batches_from(offset).take_while(move |batch| batch.last_offset < limit.upto_offset);
         let first = batches.next();
-        let mut room = match first.map_or(0, |batch| batch.bytes.len()) {
-            whole if limit.at_least_one => whole.max(limit.max_bytes),
-            whole if whole > limit.max_bytes => 0,
+        let mut remaining_bytes = match first.map_or(0, |batch| batch.bytes.len()) {
+            first_size if limit.at_least_one => first_size.max(limit.max_bytes),
+            first_size if first_size > limit.max_bytes => 0,
             _ => limit.max_bytes,
         };
         // A batch at position 0 is the start of the next segment.
         let others = batches.take_while(|batch| batch.position > 0);
         first.into_iter().chain(others).map_while(move |batch| {
-            let size = room.min(batch.bytes.len());
-            room -= size;
+            let size = remaining_bytes.min(batch.bytes.len());
+            remaining_bytes -= size;
             (size > 0).then_some((batch, size))
         })
     }
 
-    /// Counts the bytes between `offset` and `upto_offset`, stopping once it reaches `enough`.
-    pub fn bytes_between(&self, offset: i64, upto_offset: i64, enough: usize) -> usize {
+    /// Counts the bytes between `offset` and `end_offset`, stopping once it reaches `stop_at_bytes`.
+    pub fn bytes_between(&self, offset: i64, end_offset: i64, stop_at_bytes: usize) -> usize {
         let mut bytes = 0;
-        if offset >= upto_offset {
+        if offset >= end_offset {
             return bytes;
         }
-        for batch in self.batches_from(offset).take_while(|batch| batch.last_offset < upto_offset) {
+        for batch in self.batches_from(offset).take_while(|batch| batch.last_offset < end_offset) {
             bytes += batch.bytes.len();
-            if bytes >= enough {
+            if bytes >= stop_at_bytes {
                 break;
             }
         }
         bytes
     }
 
-    /// Returns `true` if `offset` is in an older segment than the last record before `upto_offset`
+    /// Returns `true` if `offset` is in an older segment than the last record before `end_offset`
     /// (`LogOffsetMetadata.onOlderSegment`).
-    pub fn ends_segment_between(&self, offset: i64, upto_offset: i64) -> bool {
-        offset < upto_offset && self.segment_index(offset) < self.segment_index(upto_offset - 1)
+    pub fn ends_segment_between(&self, offset: i64, end_offset: i64) -> bool {
+        offset < end_offset && self.segment_index(offset) < self.segment_index(end_offset - 1)
     }
 
     /// Returns the offset, timestamp, and leader epoch of the first record at or after `timestamp_ms` (ms since the
     /// Unix epoch).
-    pub fn offset_for_timestamp(&self, timestamp_ms: i64, upto_offset: i64) -> Option<(i64, i64, i32)> {
+    pub fn offset_for_timestamp(&self, timestamp_ms: i64, end_offset: i64) -> Option<(i64, i64, i32)> {
         let segment = self.segments.iter().find(|s| s.max_timestamp_ms() >= timestamp_ms)?;
         let first = segment.base_offset().max(self.log_start_offset);
-        let batches = self.batches_from(first).take_while(|batch| batch.last_offset < upto_offset);
+        let batches = self.batches_from(first).take_while(|batch| batch.last_offset < end_offset);
         for batch in batches.filter(|batch| batch.max_timestamp_ms >= timestamp_ms) {
             let records = records::decode(&batch.bytes).expect("batches should have been validated on append");
-            let found = |(offset, record): &(i64, records::Record)| {
+            let is_match = |(offset, record): &(i64, records::Record)| {
                 record.timestamp_ms >= timestamp_ms && *offset >= self.log_start_offset
             };
-            if let Some((offset, record)) = records.into_iter().find(found) {
+            if let Some((offset, record)) = records.into_iter().find(is_match) {
                 return Some((offset, record.timestamp_ms, batch.leader_epoch));
             }
         }
         None
     }
 
-    pub(super) fn active(&self) -> &Segment {
+    pub(super) fn active_segment(&self) -> &Segment {
         self.segments.back().expect("a log should have an active segment")
     }
 
-    pub(super) fn active_mut(&mut self) -> &mut Segment {
+    pub(super) fn active_segment_mut(&mut self) -> &mut Segment {
         Arc::make_mut(self.segments.back_mut().expect("a log should have an active segment"))
     }
 }

@@ -30,7 +30,7 @@
 //! | Recovery and power loss | `recover` |
 //! | Segments, batches, and indexes | `segment`, `batches`, `index` |
 //! | Leader epochs | `epochs` |
-//! | Idempotent producers and their snapshots | `producers`, `producer_log` |
+//! | Idempotent producers and their snapshots | `producers`, `producer_state_manager` |
 //! | The last stable offset and aborted transactions | `transactions` |
 //! | Compaction | `cleanable`, `cleaner`, `cleaned_transactions`, `offset_map` |
 //! | Checkpoint files and clean shutdown | `disk` |
@@ -54,7 +54,7 @@ mod index;
 mod log;
 mod memory;
 mod offset_map;
-mod producer_log;
+mod producer_state_manager;
 mod producers;
 mod recover;
 mod retention;
@@ -67,12 +67,6 @@ pub use append::{AppendError, AppendInfo, FollowerAppend};
 pub use batches::{Batches, StoredBatch};
 pub use cleanable::{Cleanable, CompactionConfig};
 pub use cleaner::{CleanerParams, CleanerResult, LogSectionSize};
-#[deprecated(note = "renamed to `LogSectionSize`")]
-pub type Amount = LogSectionSize;
-#[deprecated(note = "renamed to `CleanerParams`")]
-pub type Cleaning = CleanerParams;
-#[deprecated(note = "renamed to `CleanerResult`")]
-pub type Cleaned = CleanerResult;
 pub use config::{DiskSpeed, IoWork, LogConfig};
 pub use dirs::DirMove;
 pub use disk::{Checkpoint, Disk, LogId, Recovery};
@@ -81,18 +75,14 @@ pub use files::FileInfo;
 pub use index::{Entry, Index, OffsetEntry, OffsetIndex, TimeEntry, TimeIndex};
 pub use log::{Checkpointed, FetchPosition, Log, OffsetPosition, ReadLimit};
 pub use memory::disk_memory;
-pub use producer_log::{Producers, Snapshot};
+pub use producer_state_manager::{Producers, Snapshot};
 pub use producers::{
     CompletedTransaction, EndMarker, Origin, ProducerAppend, ProducerEntry, RememberedBatch, SequencedBatch,
     Verification, sequence_after, sequence_before,
 };
 pub use recover::LogRecovery;
 pub use retention::{SegmentExpiry, SegmentsDeleted};
-#[deprecated(note = "renamed to `SegmentExpiry`")]
-pub type Departure = SegmentExpiry;
 pub use segment::{Segment, SurvivingBytes};
-#[deprecated(note = "renamed to `SurvivingBytes`")]
-pub type Survives = SurvivingBytes;
 pub use transactions::{AbortedTransaction, TransactionIndex};
 pub use truncate::Truncation;
 pub use volumes::{DirInfo, DiskFault};

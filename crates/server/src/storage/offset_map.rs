@@ -5,72 +5,70 @@
 
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Marks an empty slot.
-const FREE: u32 = u32::MAX;
+const EMPTY_SLOT: u32 = u32::MAX;
 
 #[derive(Clone, Debug)]
 pub(super) struct OffsetMap {
     /// Indexes into `keys`, using linear probing. The length is a power of two, and at most half of the slots are used.
-    places: Vec<u32>,
+    slots: Vec<u32>,
     keys: Vec<(u64, Box<[u8]>, i64)>,
-    /// The maximum number of keys.
-    room: usize,
+    max_keys: usize,
     /// The map includes every key up to this offset.
     pub(super) latest_offset: i64,
 }
 
 impl OffsetMap {
-    pub(super) fn new(room: usize) -> Self {
-        Self { places: vec![FREE; 16], keys: Vec::new(), room, latest_offset: -1 }
+    pub(super) fn new(max_keys: usize) -> Self {
+        Self { slots: vec![EMPTY_SLOT; 16], keys: Vec::new(), max_keys, latest_offset: -1 }
     }
 
     /// Returns `true` if the map accepts no more entries, even for existing keys.
     pub(super) fn is_full(&self) -> bool {
-        self.keys.len() >= self.room
+        self.keys.len() >= self.max_keys
     }
 
     pub(super) fn put(&mut self, key: &[u8], offset: i64) {
         let hash = xxh3_64(key);
-        let place = self.place(hash, key);
-        match self.places[place] {
-            FREE => {
-                self.places[place] = self.keys.len() as u32;
+        let slot = self.find_slot(hash, key);
+        match self.slots[slot] {
+            EMPTY_SLOT => {
+                self.slots[slot] = self.keys.len() as u32;
                 self.keys.push((hash, key.into(), offset));
-                if self.keys.len() * 2 > self.places.len() {
+                if self.keys.len() * 2 > self.slots.len() {
                     self.grow();
                 }
             }
-            known => self.keys[known as usize].2 = offset,
+            key_index => self.keys[key_index as usize].2 = offset,
         }
         self.latest_offset = offset;
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<i64> {
-        let known = self.places[self.place(xxh3_64(key), key)];
-        self.keys.get(known as usize).map(|(.., offset)| *offset)
+        let key_index = self.slots[self.find_slot(xxh3_64(key), key)];
+        self.keys.get(key_index as usize).map(|(.., offset)| *offset)
     }
 
     /// Returns the slot that contains `key`, or the empty slot where it belongs.
-    fn place(&self, hash: u64, key: &[u8]) -> usize {
-        let mut place = hash as usize & (self.places.len() - 1);
-        while let Some((other, known, _)) = self.keys.get(self.places[place] as usize) {
-            if *other == hash && **known == *key {
+    fn find_slot(&self, hash: u64, key: &[u8]) -> usize {
+        let mut slot = hash as usize & (self.slots.len() - 1);
+        while let Some((stored_hash, stored_key, _)) = self.keys.get(self.slots[slot] as usize) {
+            if *stored_hash == hash && **stored_key == *key {
                 break;
             }
-            place = (place + 1) & (self.places.len() - 1);
+            slot = (slot + 1) & (self.slots.len() - 1);
         }
-        place
+        slot
     }
 
     fn grow(&mut self) {
-        let len = self.places.len() * 2;
-        self.places = vec![FREE; len];
-        for (number, (hash, ..)) in self.keys.iter().enumerate() {
-            let mut place = *hash as usize & (len - 1);
-            while self.places[place] != FREE {
-                place = (place + 1) & (len - 1);
+        let len = self.slots.len() * 2;
+        self.slots = vec![EMPTY_SLOT; len];
+        for (key_index, (hash, ..)) in self.keys.iter().enumerate() {
+            let mut slot = *hash as usize & (len - 1);
+            while self.slots[slot] != EMPTY_SLOT {
+                slot = (slot + 1) & (len - 1);
             }
-            self.places[place] = number as u32;
+            self.slots[slot] = key_index as u32;
         }
     }
 }

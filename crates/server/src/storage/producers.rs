@@ -13,7 +13,7 @@ use crate::wire::records::{self, BatchHeader};
 use bytes::Bytes;
 
 /// The number of batches remembered per producer (`ProducerStateEntry.NUM_BATCHES_TO_RETAIN`).
-const REMEMBERED: usize = 5;
+const NUM_BATCHES_TO_RETAIN: usize = 5;
 const NO_SEQUENCE: i32 = -1;
 /// The epoch of an unknown producer.
 const NO_EPOCH: i16 = -1;
@@ -96,21 +96,21 @@ impl ProducerEntry {
     /// Returns the remembered batch that `header` duplicates, if any.
     pub fn duplicate_of(&self, header: &BatchHeader) -> Option<RememberedBatch> {
         let last_sequence = last_sequence_of(header);
-        let same =
+        let has_same_sequences =
             |b: &&RememberedBatch| b.first_sequence() == header.base_sequence && b.last_sequence == last_sequence;
-        if header.producer_epoch == self.epoch { self.batches.iter().find(same).copied() } else { None }
+        if header.producer_epoch == self.epoch { self.batches.iter().find(has_same_sequences).copied() } else { None }
     }
 
     /// Switches to `epoch`, clearing the remembered batches if it's a new one.
-    fn enter(&mut self, epoch: i16) {
+    fn maybe_update_epoch(&mut self, epoch: i16) {
         if self.epoch != epoch {
             self.batches.clear();
             self.epoch = epoch;
         }
     }
 
-    fn remember(&mut self, batch: RememberedBatch) {
-        if self.batches.len() == REMEMBERED {
+    fn add_batch(&mut self, batch: RememberedBatch) {
+        if self.batches.len() == NUM_BATCHES_TO_RETAIN {
             self.batches.remove(0);
         }
         self.batches.push(batch);
@@ -118,8 +118,8 @@ impl ProducerEntry {
 
     /// Applies the result of an append.
     pub(super) fn update(&mut self, appended: ProducerEntry) {
-        self.enter(appended.epoch);
-        appended.batches.into_iter().for_each(|batch| self.remember(batch));
+        self.maybe_update_epoch(appended.epoch);
+        appended.batches.into_iter().for_each(|batch| self.add_batch(batch));
         self.coordinator_epoch = appended.coordinator_epoch;
         self.transaction_start = appended.transaction_start;
         self.last_timestamp_ms = appended.last_timestamp_ms;
@@ -168,10 +168,10 @@ pub struct Verification {
 }
 
 impl Verification {
-    /// Returns `true` if a transaction can start at sequence number `first`, given the producer's state in the log.
-    pub fn admits(&self, first: i32, known: Option<&ProducerEntry>) -> bool {
-        let must_be_zero = self.epoch_bump && known.is_none_or(|known| known.batches.is_empty());
-        first <= self.lowest_sequence && (first == 0 || !must_be_zero)
+    /// Returns `true` if a transaction can start at sequence number `first_sequence`, given the producer's state in the log.
+    pub fn admits(&self, first_sequence: i32, entry: Option<&ProducerEntry>) -> bool {
+        let must_be_zero = self.epoch_bump && entry.is_none_or(|known| known.batches.is_empty());
+        first_sequence <= self.lowest_sequence && (first_sequence == 0 || !must_be_zero)
     }
 }
 
@@ -188,10 +188,10 @@ pub struct ProducerAppend {
 }
 
 impl ProducerAppend {
-    /// Starts an append for a producer whose current state is `known`.
-    pub fn new(known: &ProducerEntry, origin: Origin) -> Self {
-        let new = ProducerEntry { batches: Vec::new(), ..*known };
-        Self { known: known.clone(), new, origin, verification: None }
+    /// Starts an append for a producer whose current state is `current`.
+    pub fn new(current: &ProducerEntry, origin: Origin) -> Self {
+        let new = ProducerEntry { batches: Vec::new(), ..*current };
+        Self { known: current.clone(), new, origin, verification: None }
     }
 
     /// Validates and applies a data batch.
@@ -204,8 +204,8 @@ impl ProducerAppend {
         if self.origin == Origin::Client {
             self.check_sequence(batch.epoch, batch.first_sequence)?;
         }
-        self.new.enter(batch.epoch);
-        self.new.remember(RememberedBatch {
+        self.new.maybe_update_epoch(batch.epoch);
+        self.new.add_batch(RememberedBatch {
             last_sequence: batch.last_sequence,
             last_offset: batch.last_offset,
             offset_delta: (batch.last_offset - batch.first_offset) as i32,
@@ -235,9 +235,9 @@ impl ProducerAppend {
         if self.new.coordinator_epoch > marker.coordinator_epoch && self.origin != Origin::Replication {
             return Err(ErrorCode::TRANSACTION_COORDINATOR_FENCED);
         }
-        let ended = |first_offset| CompletedTransaction { first_offset, last_offset: offset, aborted: !marker.commit };
-        let completed = self.new.transaction_start.take().map(ended);
-        self.new.enter(epoch);
+        let to_completed = |first_offset| CompletedTransaction { first_offset, last_offset: offset, aborted: !marker.commit };
+        let completed = self.new.transaction_start.take().map(to_completed);
+        self.new.maybe_update_epoch(epoch);
         self.new.coordinator_epoch = marker.coordinator_epoch;
         self.new.last_timestamp_ms = timestamp_ms;
         Ok(completed)
@@ -249,9 +249,9 @@ impl ProducerAppend {
     /// See [`Self::batch`] and [`Self::marker`].
     pub fn stored(&mut self, header: &BatchHeader, bytes: &Bytes) -> Result<Option<CompletedTransaction>, ErrorCode> {
         if !header.is_control() {
-            return self.batch(&sequenced(header)).map(|()| None);
+            return self.batch(&to_sequenced_batch(header)).map(|()| None);
         }
-        match end_marker(bytes) {
+        match decode_end_marker(bytes) {
             Some((marker, timestamp_ms)) => {
                 self.marker(marker, header.producer_epoch, header.base_offset, timestamp_ms)
             }
@@ -260,25 +260,25 @@ impl ProducerAppend {
     }
 
     fn check_epoch(&self, epoch: i16) -> Result<(), ErrorCode> {
-        let old = epoch < self.new.epoch && self.origin != Origin::Replication;
-        if old { Err(ErrorCode::INVALID_PRODUCER_EPOCH) } else { Ok(()) }
+        let is_fenced = epoch < self.new.epoch && self.origin != Origin::Replication;
+        if is_fenced { Err(ErrorCode::INVALID_PRODUCER_EPOCH) } else { Ok(()) }
     }
 
-    fn check_sequence(&self, epoch: i16, first: i32) -> Result<(), ErrorCode> {
-        let in_order = match self.verification {
-            Some(verification) if !verification.admits(first, Some(&self.known)) => false,
-            _ if epoch != self.new.epoch => first == 0 || self.new.epoch == NO_EPOCH,
+    fn check_sequence(&self, epoch: i16, first_sequence: i32) -> Result<(), ErrorCode> {
+        let is_in_order = match self.verification {
+            Some(verification) if !verification.admits(first_sequence, Some(&self.known)) => false,
+            _ if epoch != self.new.epoch => first_sequence == 0 || self.new.epoch == NO_EPOCH,
             _ => {
                 let last = match self.new.batches.last() {
                     Some(batch) => batch.last_sequence,
                     None if epoch == self.known.epoch => self.known.last_sequence(),
                     None => NO_SEQUENCE,
                 };
-                let follows = i64::from(first) == i64::from(last) + 1 || (first == 0 && last == i32::MAX);
-                self.known.epoch == NO_EPOCH || follows
+                let is_next = i64::from(first_sequence) == i64::from(last) + 1 || (first_sequence == 0 && last == i32::MAX);
+                self.known.epoch == NO_EPOCH || is_next
             }
         };
-        if in_order { Ok(()) } else { Err(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) }
+        if is_in_order { Ok(()) } else { Err(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) }
     }
 }
 
@@ -289,7 +289,7 @@ fn last_sequence_of(header: &BatchHeader) -> i32 {
     }
 }
 
-fn sequenced(header: &BatchHeader) -> SequencedBatch {
+fn to_sequenced_batch(header: &BatchHeader) -> SequencedBatch {
     SequencedBatch {
         epoch: header.producer_epoch,
         first_sequence: header.base_sequence,
@@ -302,7 +302,7 @@ fn sequenced(header: &BatchHeader) -> SequencedBatch {
 }
 
 /// Decodes a transaction marker and its timestamp. Returns `None` for other control batches.
-fn end_marker(batch: &Bytes) -> Option<(EndMarker, i64)> {
+fn decode_end_marker(batch: &Bytes) -> Option<(EndMarker, i64)> {
     let (_, record) = records::decode(batch).ok()?.into_iter().next()?;
     match control::read(&record).ok()? {
         Control::EndTransaction { is_commit, coordinator_epoch } => {

@@ -19,9 +19,9 @@ use std::sync::Arc;
 pub(super) struct DeletedSegment {
     pub(super) segment: Arc<Segment>,
     /// The size of the segment's producer snapshot, if it had one.
-    pub(super) snapshot: Option<usize>,
+    pub(super) snapshot_size: Option<usize>,
     /// When the files are removed.
-    pub(super) until: SimTime,
+    pub(super) remove_at: SimTime,
 }
 
 /// The segments that one retention rule deleted in one pass.
@@ -46,49 +46,49 @@ pub struct SegmentExpiry {
 
 impl Log {
     /// Returns when each segment can be deleted, oldest first. Stops at the first segment that no rule would delete.
-    pub fn departures(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> {
-        let rules: Vec<SegmentDeletion> = self.rules().collect();
-        let old: Vec<(usize, SegmentDeletion)> =
-            rules.iter().map(|rule| (self.count_old(*rule, now, now_ms), *rule)).collect();
+    pub fn segment_expiries(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> {
+        let rules: Vec<SegmentDeletion> = self.deletion_rules().collect();
+        let deletable_counts: Vec<(usize, SegmentDeletion)> =
+            rules.iter().map(|rule| (self.count_deletable(*rule, now, now_ms), *rule)).collect();
         let mut newest_ms = i64::MIN;
-        let departs = |(n, segment): (usize, &Arc<Segment>)| {
+        let expiry = |(n, segment): (usize, &Arc<Segment>)| {
             newest_ms = newest_ms.max(segment.newest_ms(now, now_ms));
-            if let Some((_, cause)) = old.iter().find(|(count, _)| n < *count) {
+            if let Some((_, cause)) = deletable_counts.iter().find(|(count, _)| n < *count) {
                 return Some(SegmentExpiry { at_ms: now_ms, cause: *cause });
             }
             let by_age = rules.iter().find_map(|rule| match rule {
-                SegmentDeletion::RetentionMs(most) => {
-                    Some(SegmentExpiry { at_ms: newest_ms.saturating_add(*most).saturating_add(1), cause: *rule })
+                SegmentDeletion::RetentionMs(retention_ms) => {
+                    Some(SegmentExpiry { at_ms: newest_ms.saturating_add(*retention_ms).saturating_add(1), cause: *rule })
                 }
                 _ => None,
             });
             by_age.filter(|_| segment.size() > 0)
         };
-        self.segments.iter().enumerate().map_while(departs).collect()
+        self.segments.iter().enumerate().map_while(expiry).collect()
     }
 
     /// Returns `true` if [`Log::delete_old_segments`] would change anything.
     pub(super) fn has_old_segments(&self, now: SimTime, now_ms: i64) -> bool {
-        self.deleted.first().is_some_and(|deleted| deleted.until <= now)
-            || self.rules().any(|rule| self.count_old(rule, now, now_ms) > 0)
+        self.deleted.first().is_some_and(|deleted| deleted.remove_at <= now)
+            || self.deletion_rules().any(|rule| self.count_deletable(rule, now, now_ms) > 0)
     }
 
     /// Deletes the segments that breach the retention rules, using the host's wall clock. Returns what each rule
     /// deleted.
     pub fn delete_old_segments(&mut self, now_ms: i64) -> Vec<SegmentsDeleted> {
         let now = self.clock;
-        self.deleted.retain(|deleted| deleted.until > now);
-        let rules: Vec<SegmentDeletion> = self.rules().collect();
-        let delete = |rule| self.delete_oldest(self.count_old(rule, now, now_ms), rule);
+        self.deleted.retain(|deleted| deleted.remove_at > now);
+        let rules: Vec<SegmentDeletion> = self.deletion_rules().collect();
+        let delete = |rule| self.delete_oldest(self.count_deletable(rule, now, now_ms), rule);
         rules.into_iter().filter_map(delete).collect()
     }
 
     /// Returns the deletion rules that the log's config enables, in Kafka's order.
-    fn rules(&self) -> impl Iterator<Item = SegmentDeletion> + use<> {
-        let (by_age, by_size) = (self.config.retention_ms, self.config.retention_bytes);
+    fn deletion_rules(&self) -> impl Iterator<Item = SegmentDeletion> + use<> {
+        let (retention_ms, retention_bytes) = (self.config.retention_ms, self.config.retention_bytes);
         let by_retention = [
-            Some(SegmentDeletion::RetentionBytes(by_size)).filter(|_| by_size >= 0),
-            Some(SegmentDeletion::RetentionMs(by_age)).filter(|_| by_age >= 0),
+            Some(SegmentDeletion::RetentionBytes(retention_bytes)).filter(|_| retention_bytes >= 0),
+            Some(SegmentDeletion::RetentionMs(retention_ms)).filter(|_| retention_ms >= 0),
         ];
         let deletes = self.config.deletes;
         let by_retention = by_retention.into_iter().flatten().filter(move |_| deletes);
@@ -96,27 +96,27 @@ impl Log {
     }
 
     /// Returns how many of the oldest segments `rule` would delete.
-    fn count_old(&self, rule: SegmentDeletion, now: SimTime, now_ms: i64) -> usize {
-        let mut spare = match rule {
-            SegmentDeletion::RetentionBytes(most) => self.size() as i64 - most,
+    fn count_deletable(&self, rule: SegmentDeletion, now: SimTime, now_ms: i64) -> usize {
+        let mut excess_bytes = match rule {
+            SegmentDeletion::RetentionBytes(retention_bytes) => self.size() as i64 - retention_bytes,
             _ => 0,
         };
-        let mut is_old = |segment: &Segment, next: Option<i64>| match rule {
+        let mut breaches_rule = |segment: &Segment, next: Option<i64>| match rule {
             SegmentDeletion::LogStart => next.is_some_and(|next| next <= self.log_start_offset),
-            SegmentDeletion::RetentionMs(most) => now_ms - segment.newest_ms(now, now_ms) > most,
+            SegmentDeletion::RetentionMs(retention_ms) => now_ms - segment.newest_ms(now, now_ms) > retention_ms,
             SegmentDeletion::RetentionBytes(_) => {
-                spare -= segment.size() as i64;
-                spare >= 0
+                excess_bytes -= segment.size() as i64;
+                excess_bytes >= 0
             }
         };
-        let mut next = self.segments.iter().skip(1).map(|segment| segment.base_offset());
-        let goes = |segment: &&Arc<Segment>| {
-            let next = next.next();
-            let is_committed = next.unwrap_or(self.log_end_offset) <= self.high_watermark;
-            let is_new = next.is_none() && segment.size() == 0;
-            is_committed && !is_new && is_old(segment, next)
+        let mut next_base_offsets = self.segments.iter().skip(1).map(|segment| segment.base_offset());
+        let is_deletable = |segment: &&Arc<Segment>| {
+            let next_base_offset = next_base_offsets.next();
+            let is_committed = next_base_offset.unwrap_or(self.log_end_offset) <= self.high_watermark;
+            let is_empty_active = next_base_offset.is_none() && segment.size() == 0;
+            is_committed && !is_empty_active && breaches_rule(segment, next_base_offset)
         };
-        self.segments.iter().take_while(goes).count()
+        self.segments.iter().take_while(is_deletable).count()
     }
 
     fn delete_oldest(&mut self, count: usize, cause: SegmentDeletion) -> Option<SegmentsDeleted> {
@@ -126,21 +126,24 @@ impl Log {
         if count == self.segments.len() {
             self.roll(self.log_end_offset);
         }
-        let left = self.segments.split_off(count);
-        let old = std::mem::replace(&mut self.segments, left);
+        let remaining = self.segments.split_off(count);
+        let old = std::mem::replace(&mut self.segments, remaining);
         let (from, to) = (old[0].base_offset(), self.segments[0].base_offset());
         assert!(
             self.advance_log_start(to),
             "cannot delete segments up to offset {to}: the high watermark is {}",
             self.high_watermark
         );
-        let until = self.clock + self.config.file_delete_delay;
+        let remove_at = self.clock + self.config.file_delete_delay;
         let mut bytes = 0;
         for segment in old.iter() {
             bytes += segment.size();
-            let snapshot = self.producers.take_out_snapshot(segment.base_offset());
-            self.deleted.push(DeletedSegment { segment: segment.clone(), snapshot, until });
+            let snapshot_size = self.producers.remove_snapshot_at(segment.base_offset());
+            self.deleted.push(DeletedSegment { segment: segment.clone(), snapshot_size, remove_at });
         }
         Some(SegmentsDeleted { segments: old.len(), bytes, from, to, cause })
     }
+
+    #[deprecated(note = "renamed to `segment_expiries`")]
+    pub fn departures(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> { self.segment_expiries(now, now_ms) }
 }

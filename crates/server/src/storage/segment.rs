@@ -14,7 +14,7 @@ use bytes::{Bytes, BytesMut};
 use std::sync::Arc;
 
 /// Files grow on disk in units of this size, so a torn file can end in zeros up to a page boundary.
-const PAGE: usize = 4096;
+const PAGE_SIZE: usize = 4096;
 
 /// The part of a file's unflushed data that survives a power loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,24 +37,24 @@ pub(super) struct MaxTimestampOffset {
 pub struct Segment {
     base_offset: i64,
     /// When the file was created. Used for time-based rolling if the segment has no timestamps.
-    created: SimTime,
+    created_at: SimTime,
     /// When the file was last written.
-    written: SimTime,
+    last_written_at: SimTime,
     batches: Batches,
     /// The first batch's largest timestamp, which every append checks.
     first_timestamp_ms: i64,
     size: usize,
     /// How many of those bytes share their memory with another replica.
-    pub(super) shared: usize,
+    pub(super) shared_bytes: usize,
     /// The bytes after the last complete batch. Empty except between a power loss and recovery.
     torn: Bytes,
-    flushed: usize,
+    flushed_bytes: usize,
     dirty_since: Option<SimTime>,
     offset_index: OffsetIndex,
     time_index: TimeIndex,
     /// Created when the first transaction is aborted.
     transaction_index: Option<Arc<TransactionIndex>>,
-    youngest: MaxTimestampOffset,
+    max_timestamp: MaxTimestampOffset,
     bytes_since_index_entry: usize,
 }
 
@@ -63,19 +63,19 @@ impl Segment {
     pub fn new(base_offset: i64, now: SimTime) -> Self {
         Self {
             base_offset,
-            created: now,
-            written: now,
+            created_at: now,
+            last_written_at: now,
             batches: Batches::default(),
             first_timestamp_ms: -1,
             size: 0,
-            shared: 0,
+            shared_bytes: 0,
             torn: Bytes::new(),
-            flushed: 0,
+            flushed_bytes: 0,
             dirty_since: None,
             offset_index: OffsetIndex::default(),
             time_index: TimeIndex::default(),
             transaction_index: None,
-            youngest: MaxTimestampOffset { timestamp_ms: -1, offset: base_offset },
+            max_timestamp: MaxTimestampOffset { timestamp_ms: -1, offset: base_offset },
             bytes_since_index_entry: 0,
         }
     }
@@ -97,25 +97,25 @@ impl Segment {
 
     /// Returns the number of bytes that are on disk at `now`.
     pub fn flushed(&self, now: SimTime, config: &LogConfig) -> usize {
-        if self.is_written_back(now, config) { self.size } else { self.flushed }
+        if self.is_written_back(now, config) { self.size } else { self.flushed_bytes }
     }
 
     /// Returns the largest timestamp in ms since the Unix epoch, or -1 if the segment is empty.
     pub fn max_timestamp_ms(&self) -> i64 {
-        self.youngest.timestamp_ms
+        self.max_timestamp.timestamp_ms
     }
 
     /// Returns the timestamp that retention uses, in ms since the Unix epoch: the newest record's, or the time of the
     /// last write if the records have none. `now` and `now_ms` must be the same instant.
     pub fn newest_ms(&self, now: SimTime, now_ms: i64) -> i64 {
-        match self.youngest.timestamp_ms {
-            0.. => self.youngest.timestamp_ms,
-            _ => now_ms - now.since(self.written).as_millis() as i64,
+        match self.max_timestamp.timestamp_ms {
+            0.. => self.max_timestamp.timestamp_ms,
+            _ => now_ms - now.since(self.last_written_at).as_millis() as i64,
         }
     }
 
-    pub(super) fn written(&self) -> SimTime {
-        self.written
+    pub(super) fn last_written_at(&self) -> SimTime {
+        self.last_written_at
     }
 
     pub fn batches(&self) -> &Batches {
@@ -141,7 +141,7 @@ impl Segment {
     }
 
     /// Indexes the transaction whose abort marker was just appended. Returns the number of bytes written.
-    pub(super) fn index_aborted(&mut self, aborted: AbortedTransaction) -> usize {
+    pub(super) fn update_txn_index(&mut self, aborted: AbortedTransaction) -> usize {
         Arc::make_mut(self.transaction_index.get_or_insert_default()).append(aborted);
         AbortedTransaction::LEN
     }
@@ -166,37 +166,37 @@ impl Segment {
         max_timestamp_ms: i64,
         now: SimTime,
     ) -> bool {
-        let waited_ms = match self.first_timestamp_ms {
+        let age_ms = match self.first_timestamp_ms {
             first @ 0.. if !self.batches.is_empty() => max_timestamp_ms - first,
-            _ => now.since(self.created).as_millis() as i64,
+            _ => now.since(self.created_at).as_millis() as i64,
         };
         // An empty segment can't roll, because the new one would have the same file name.
         self.size > 0
             && (self.size + bytes > config.segment_bytes
-                || waited_ms > config.max_segment_ms() - self.jitter_ms(config)
+                || age_ms > config.max_segment_ms() - self.jitter_ms(config)
                 || self.offset_index.is_full(config.segment_index_bytes)
                 || self.time_index.is_full(config.segment_index_bytes)
-                || !self.has_room_for(last_offset))
+                || !self.fits_relative_offset(last_offset))
     }
 
     /// Returns how much earlier than `segment.ms` this segment rolls. The creation time and first batch seed the random
     /// value.
     fn jitter_ms(&self, config: &LogConfig) -> i64 {
-        let most = config.segment_jitter_ms.min(config.segment_ms);
-        if most <= 0 {
+        let max_jitter_ms = config.segment_jitter_ms.min(config.segment_ms);
+        if max_jitter_ms <= 0 {
             return 0;
         }
-        let first = self.batches.get(0).map_or(0, |batch| batch.crc);
-        Rng::stream(self.created.0 ^ u64::from(first) << 32, "segment.jitter.ms").below(most as u64) as i64
+        let first_crc = self.batches.get(0).map_or(0, |batch| batch.crc);
+        Rng::stream(self.created_at.0 ^ u64::from(first_crc) << 32, "segment.jitter.ms").below(max_jitter_ms as u64) as i64
     }
 
-    fn has_room_for(&self, offset: i64) -> bool {
+    fn fits_relative_offset(&self, offset: i64) -> bool {
         (0..=i64::from(i32::MAX)).contains(&(offset - self.base_offset))
     }
 
-    fn relative(&self, offset: i64) -> u32 {
+    fn relative_offset(&self, offset: i64) -> u32 {
         assert!(
-            self.has_room_for(offset),
+            self.fits_relative_offset(offset),
             "offset {offset} is out of range for the segment with base offset {}",
             self.base_offset
         );
@@ -206,21 +206,21 @@ impl Segment {
     /// Appends a batch that already has its offsets and epoch.
     pub(super) fn push(&mut self, header: &BatchHeader, bytes: Bytes, config: &LogConfig, now: SimTime) {
         assert!(self.torn.is_empty(), "cannot append to a torn segment before recovery");
-        self.settle(now, config);
+        self.apply_writeback(now, config);
         self.dirty_since.get_or_insert(now);
-        self.written = now;
-        self.admit(header, bytes, config);
+        self.last_written_at = now;
+        self.add_batch(header, bytes, config);
     }
 
     /// Adds a batch and indexes it. Appends, recovery, and the cleaner all use this.
-    pub(super) fn admit(&mut self, header: &BatchHeader, bytes: Bytes, config: &LogConfig) {
-        let last = self.relative(header.last_offset());
-        if header.max_timestamp_ms > self.youngest.timestamp_ms {
-            self.youngest = MaxTimestampOffset { timestamp_ms: header.max_timestamp_ms, offset: header.last_offset() };
+    pub(super) fn add_batch(&mut self, header: &BatchHeader, bytes: Bytes, config: &LogConfig) {
+        let last_relative_offset = self.relative_offset(header.last_offset());
+        if header.max_timestamp_ms > self.max_timestamp.timestamp_ms {
+            self.max_timestamp = MaxTimestampOffset { timestamp_ms: header.max_timestamp_ms, offset: header.last_offset() };
         }
         if self.bytes_since_index_entry > config.index_interval_bytes {
-            self.offset_index.append(last, self.size as u32);
-            self.index_youngest();
+            self.offset_index.append(last_relative_offset, self.size as u32);
+            self.index_max_timestamp();
             self.bytes_since_index_entry = 0;
         }
         if self.batches.is_empty() {
@@ -241,62 +241,62 @@ impl Segment {
     }
 
     /// Adds a time index entry for the largest timestamp. Every segment gets one when it closes.
-    pub(super) fn index_youngest(&mut self) {
-        if self.youngest.timestamp_ms >= 0 {
-            self.time_index.append_if_later(self.youngest.timestamp_ms, self.relative(self.youngest.offset));
+    pub(super) fn index_max_timestamp(&mut self) {
+        if self.max_timestamp.timestamp_ms >= 0 {
+            self.time_index.append_if_later(self.max_timestamp.timestamp_ms, self.relative_offset(self.max_timestamp.offset));
         }
     }
 
     /// Removes every batch that ends at or after `offset`. Returns the number of bytes removed.
     pub(super) fn truncate_to(&mut self, offset: i64, config: &LogConfig, now: SimTime) -> usize {
-        self.settle(now, config);
-        let keep = self.index_of(offset);
-        let (before, position) = (self.size, self.position_of(offset));
-        self.batches.truncate(keep);
+        self.apply_writeback(now, config);
+        let retained_len = self.index_of(offset);
+        let (old_size, position) = (self.size, self.position_of(offset));
+        self.batches.truncate(retained_len);
         self.size = position;
-        self.shared = self.shared.saturating_sub(before - position);
+        self.shared_bytes = self.shared_bytes.saturating_sub(old_size - position);
         // The file system journals the new length immediately, so truncated data can't reappear.
-        self.flushed = self.flushed.min(position);
-        let relative = self.relative(offset.clamp(self.base_offset, self.base_offset + i64::from(i32::MAX)));
+        self.flushed_bytes = self.flushed_bytes.min(position);
+        let relative = self.relative_offset(offset.clamp(self.base_offset, self.base_offset + i64::from(i32::MAX)));
         self.offset_index.truncate_to(relative);
         self.time_index.truncate_to(relative);
-        self.change_transaction_index(|index| index.truncate_to(offset));
+        self.with_transaction_index(|index| index.truncate_to(offset));
         if self.size == 0 {
-            self.created = now;
+            self.created_at = now;
         }
         self.bytes_since_index_entry = 0;
-        self.find_youngest();
-        before - self.size
+        self.recompute_max_timestamp();
+        old_size - self.size
     }
 
     /// Recomputes the largest timestamp from the last time index entry and the batches after it.
-    fn find_youngest(&mut self) {
+    fn recompute_max_timestamp(&mut self) {
         let indexed = self.time_index.entries().last();
-        let mut youngest = indexed.map_or(MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset }, |entry| {
+        let mut max_timestamp = indexed.map_or(MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset }, |entry| {
             MaxTimestampOffset {
                 timestamp_ms: entry.timestamp_ms,
                 offset: self.base_offset + i64::from(entry.relative_offset),
             }
         });
-        for batch in self.batches.from(self.index_of(youngest.offset)) {
-            if batch.max_timestamp_ms > youngest.timestamp_ms {
-                youngest = MaxTimestampOffset { timestamp_ms: batch.max_timestamp_ms, offset: batch.last_offset };
+        for batch in self.batches.from(self.index_of(max_timestamp.offset)) {
+            if batch.max_timestamp_ms > max_timestamp.timestamp_ms {
+                max_timestamp = MaxTimestampOffset { timestamp_ms: batch.max_timestamp_ms, offset: batch.last_offset };
             }
         }
-        self.youngest = youngest;
+        self.max_timestamp = max_timestamp;
     }
 
     /// Flushes the segment and its indexes.
     pub(super) fn flush(&mut self) -> IoWork {
-        let mut synced = self.size - self.flushed + self.offset_index.flush() + self.time_index.flush();
-        self.change_transaction_index(|index| synced += index.flush());
-        self.flushed = self.size;
+        let mut synced = self.size - self.flushed_bytes + self.offset_index.flush() + self.time_index.flush();
+        self.with_transaction_index(|index| synced += index.flush());
+        self.flushed_bytes = self.size;
         self.dirty_since = None;
         let files = if self.transaction_index.is_some() { 4 } else { 3 };
         IoWork { syncs: files, synced, ..IoWork::default() }
     }
 
-    fn change_transaction_index(&mut self, change: impl FnOnce(&mut TransactionIndex)) {
+    fn with_transaction_index(&mut self, change: impl FnOnce(&mut TransactionIndex)) {
         if let Some(index) = &mut self.transaction_index {
             change(Arc::make_mut(index));
         }
@@ -313,7 +313,7 @@ impl Segment {
     }
 
     /// Applies any operating system writeback that is due by `now`.
-    fn settle(&mut self, now: SimTime, config: &LogConfig) {
+    fn apply_writeback(&mut self, now: SimTime, config: &LogConfig) {
         if self.is_written_back(now, config) {
             self.flush();
         }
@@ -326,70 +326,70 @@ impl Segment {
 
     /// Simulates a power loss, dropping all unflushed data except what `survives` specifies.
     pub(super) fn lose_power(&mut self, survives: SurvivingBytes, config: &LogConfig, now: SimTime) {
-        self.settle(now, config);
-        let kept = self.size.min(self.flushed + survives.bytes);
-        let whole = self.batches.partition_point(|batch| batch.end() <= kept);
-        self.torn = match self.batches.get(whole) {
-            Some(cut) => {
-                let mut torn = BytesMut::from(&cut.bytes[..kept - cut.position as usize]);
-                let zeros = if survives.zeros { (self.size - kept).min(PAGE - kept % PAGE) } else { 0 };
+        self.apply_writeback(now, config);
+        let kept = self.size.min(self.flushed_bytes + survives.bytes);
+        let complete_batches = self.batches.partition_point(|batch| batch.end() <= kept);
+        self.torn = match self.batches.get(complete_batches) {
+            Some(torn_batch) => {
+                let mut torn = BytesMut::from(&torn_batch.bytes[..kept - torn_batch.position as usize]);
+                let zeros = if survives.zeros { (self.size - kept).min(PAGE_SIZE - kept % PAGE_SIZE) } else { 0 };
                 torn.resize(torn.len() + zeros, 0);
                 torn.freeze()
             }
             None => Bytes::new(),
         };
-        self.batches.truncate(whole);
+        self.batches.truncate(complete_batches);
         self.size = self.batches.last().map_or(0, StoredBatch::end) + self.torn.len();
-        self.flushed = self.size;
+        self.flushed_bytes = self.size;
         self.dirty_since = None;
         self.offset_index.lose_unflushed();
         self.time_index.lose_unflushed();
-        self.change_transaction_index(TransactionIndex::lose_unflushed);
-        self.find_youngest();
+        self.with_transaction_index(TransactionIndex::lose_unflushed);
+        self.recompute_max_timestamp();
     }
 
     /// Resets the count of bytes since the last index entry, as a process does when it opens the file.
-    pub(super) fn opened(&mut self) {
+    pub(super) fn on_open(&mut self) {
         self.bytes_since_index_entry = 0;
     }
 
-    /// Rereads the file, validating and reindexing each batch. `seen` gets each batch and returns the transaction that
+    /// Rereads the file, validating and reindexing each batch. `on_batch` gets each batch and returns the transaction that
     /// it aborted, if any. Truncates the file at the first batch that's incomplete or fails its checksum, and returns
     /// the number of bytes removed.
     pub(super) fn recover(
         &mut self,
         config: &LogConfig,
         now: SimTime,
-        mut seen: impl FnMut(&BatchHeader, &Bytes) -> Option<AbortedTransaction>,
+        mut on_batch: impl FnMut(&BatchHeader, &Bytes) -> Option<AbortedTransaction>,
     ) -> usize {
-        let (before, old) = (self.size, std::mem::take(&mut self.batches));
+        let (old_size, old_batches) = (self.size, std::mem::take(&mut self.batches));
         let mut torn = std::mem::take(&mut self.torn);
         self.offset_index.clear();
         self.time_index.clear();
-        self.change_transaction_index(TransactionIndex::clear);
+        self.with_transaction_index(TransactionIndex::clear);
         (self.size, self.bytes_since_index_entry) = (0, 0);
-        self.youngest = MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset };
-        let mut admit = |bytes: Bytes| match records::check_crc(&bytes) {
-            Ok(header) if self.has_room_for(header.base_offset) && self.has_room_for(header.last_offset()) => {
-                seen(&header, &bytes).into_iter().for_each(|aborted| {
-                    self.index_aborted(aborted);
+        self.max_timestamp = MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset };
+        let mut try_add = |bytes: Bytes| match records::check_crc(&bytes) {
+            Ok(header) if self.fits_relative_offset(header.base_offset) && self.fits_relative_offset(header.last_offset()) => {
+                on_batch(&header, &bytes).into_iter().for_each(|aborted| {
+                    self.update_txn_index(aborted);
                 });
-                self.admit(&header, bytes.slice(..header.size), config);
+                self.add_batch(&header, bytes.slice(..header.size), config);
                 Some(header.size)
             }
             _ => None,
         };
-        let mut sound = old.iter().all(|batch| admit(batch.bytes.clone()).is_some());
-        while sound && !torn.is_empty() {
-            match admit(torn.clone()) {
+        let mut is_valid = old_batches.iter().all(|batch| try_add(batch.bytes.clone()).is_some());
+        while is_valid && !torn.is_empty() {
+            match try_add(torn.clone()) {
                 Some(size) => torn = torn.slice(size..),
-                None => sound = false,
+                None => is_valid = false,
             }
         }
-        self.index_youngest();
-        self.flushed = self.flushed.min(self.size);
+        self.index_max_timestamp();
+        self.flushed_bytes = self.flushed_bytes.min(self.size);
         // The indexes were rewritten.
         self.dirty_since = Some(now);
-        before - self.size
+        old_size - self.size
     }
 }

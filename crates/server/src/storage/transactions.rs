@@ -49,17 +49,17 @@ impl Index<AbortedTransaction> {
 
     /// Removes the transactions whose markers are at or after `offset`.
     pub(super) fn truncate_to(&mut self, offset: i64) {
-        self.truncate(self.point(|entry| entry.last_offset < offset));
+        self.truncate(self.partition_point(|entry| entry.last_offset < offset));
     }
 
     /// Adds the aborted transactions that overlap `from..upto` to `found`. Returns `true` if later segments can be
     /// skipped.
-    fn collect(&self, from: i64, upto: i64, found: &mut Vec<AbortedTransaction>) -> bool {
+    fn collect_aborted(&self, from: i64, end: i64, found: &mut Vec<AbortedTransaction>) -> bool {
         for entry in self.entries().iter() {
-            if entry.last_offset >= from && entry.first_offset < upto {
+            if entry.last_offset >= from && entry.first_offset < end {
                 found.push(*entry);
             }
-            if entry.last_stable_offset >= upto {
+            if entry.last_stable_offset >= end {
                 return true;
             }
         }
@@ -78,7 +78,7 @@ pub(super) struct Transactions {
 
 impl Transactions {
     /// Creates the state from the first offsets and producer IDs of the open transactions.
-    pub(super) fn undecided(open: impl Iterator<Item = (i64, i64)>) -> Self {
+    pub(super) fn from_undecided(open: impl Iterator<Item = (i64, i64)>) -> Self {
         let mut transactions = Self::default();
         open.for_each(|(first_offset, producer_id)| transactions.begin(first_offset, producer_id));
         transactions
@@ -86,18 +86,18 @@ impl Transactions {
 
     /// Records the first batch of a transaction.
     pub(super) fn begin(&mut self, first_offset: i64, producer_id: i64) {
-        let at = self.undecided.partition_point(|(first, _)| *first < first_offset);
-        self.undecided.insert(at, (first_offset, producer_id));
+        let index = self.undecided.partition_point(|(first, _)| *first < first_offset);
+        self.undecided.insert(index, (first_offset, producer_id));
     }
 
     /// Records a transaction's marker. Returns the index entry if the transaction was aborted.
     pub(super) fn end(
         &mut self,
         producer_id: i64,
-        ended: CompletedTransaction,
+        completed: CompletedTransaction,
         high_watermark: i64,
     ) -> Option<AbortedTransaction> {
-        let CompletedTransaction { first_offset, last_offset, aborted } = ended;
+        let CompletedTransaction { first_offset, last_offset, aborted } = completed;
         self.undecided.retain(|(_, producer)| *producer != producer_id);
         self.decided.retain(|(_, marker)| *marker >= high_watermark);
         self.decided.push((first_offset, last_offset));
@@ -136,34 +136,34 @@ impl Log {
     pub fn aborted_transactions(&self, offset: i64, size: usize) -> Vec<AbortedTransaction> {
         let first = self.segment_index(offset);
         match (first..self.segments.len()).any(|at| self.segments[at].transaction_index().is_some()) {
-            true => self.aborted_between(offset, self.offset_beyond(first, offset, size)),
+            true => self.aborted_between(offset, self.fetch_upper_bound_offset(first, offset, size)),
             false => Vec::new(),
         }
     }
 
     /// Returns the aborted transactions that overlap `from..upto`, in marker order.
-    pub(super) fn aborted_between(&self, from: i64, upto: i64) -> Vec<AbortedTransaction> {
+    pub(super) fn aborted_between(&self, from: i64, end: i64) -> Vec<AbortedTransaction> {
         let mut found = Vec::new();
         let mut indexes = self.segments.iter().skip(self.segment_index(from)).filter_map(|s| s.transaction_index());
-        indexes.any(|index| index.collect(from, upto, &mut found));
+        indexes.any(|index| index.collect_aborted(from, end, &mut found));
         found
     }
 
-    /// Returns an offset past the end of a read of `size` bytes from `offset`. `at` is the index of the segment that
+    /// Returns an offset past the end of a read of `size` bytes from `offset`. `segment_index` is the index of the segment that
     /// contains `offset`.
-    fn offset_beyond(&self, mut at: usize, offset: i64, size: usize) -> i64 {
-        let mut end = self.segments[at].position_of(offset) + size;
-        while end > self.segments[at].size() && at + 1 < self.segments.len() {
-            end -= self.segments[at].size();
-            at += 1;
+    fn fetch_upper_bound_offset(&self, mut segment_index: usize, offset: i64, size: usize) -> i64 {
+        let mut end = self.segments[segment_index].position_of(offset) + size;
+        while end > self.segments[segment_index].size() && segment_index + 1 < self.segments.len() {
+            end -= self.segments[segment_index].size();
+            segment_index += 1;
         }
-        let next = || self.segments.get(at + 1).map(|segment| segment.base_offset());
-        indexed_at(&self.segments[at], end).or_else(next).unwrap_or(self.log_end_offset)
+        let next = || self.segments.get(segment_index + 1).map(|segment| segment.base_offset());
+        indexed_offset_at(&self.segments[segment_index], end).or_else(next).unwrap_or(self.log_end_offset)
     }
 }
 
 /// Returns the offset of the first index entry that points at or after `position`.
-fn indexed_at(segment: &Segment, position: usize) -> Option<i64> {
+fn indexed_offset_at(segment: &Segment, position: usize) -> Option<i64> {
     let entries = segment.offset_index().entries();
     let entry = entries.get(entries.partition_point(|entry| (entry.position as usize) < position))?;
     Some(segment.base_offset() + i64::from(entry.relative_offset))

@@ -30,8 +30,8 @@ impl Log {
             // The leader has no epoch information, so fall back to what is known to be committed.
             return Truncation { offset: self.high_watermark, completed: true };
         }
-        let own = if leader.epoch < 0 { EpochEnd::UNDEFINED } else { self.end_offset_for_epoch(leader.epoch) };
-        match own {
+        let local = if leader.epoch < 0 { EpochEnd::UNDEFINED } else { self.end_offset_for_epoch(leader.epoch) };
+        match local {
             EpochEnd { end_offset: -1, .. } => Truncation { offset: leader.end_offset.min(end), completed: true },
             EpochEnd { epoch, end_offset } if epoch != leader.epoch => {
                 Truncation { offset: end_offset.min(end), completed: false }
@@ -58,14 +58,14 @@ impl Log {
             self.truncate_fully_and_start_at(offset);
             return true;
         }
-        let gone: Vec<i64> = self.segments().map(Segment::base_offset).filter(|base| *base > offset).collect();
-        self.segments.truncate(self.segments.len() - gone.len());
-        self.producers.remove_snapshots(|snapshot| gone.contains(&snapshot));
+        let removed_offsets: Vec<i64> = self.segments().map(Segment::base_offset).filter(|base| *base > offset).collect();
+        self.segments.truncate(self.segments.len() - removed_offsets.len());
+        self.producers.remove_snapshots(|snapshot| removed_offsets.contains(&snapshot));
         let (config, now) = (self.config.clone(), self.clock);
-        self.active_mut().truncate_to(offset, &config, now);
+        self.active_segment_mut().truncate_to(offset, &config, now);
         self.log_end_offset = offset;
         self.recovery_point = self.recovery_point.min(offset);
-        self.truncate_clean_part();
+        self.truncate_cleaner_checkpoint();
         self.epochs.truncate_from_end(offset);
         self.log_start_offset = self.log_start_offset.min(offset);
         self.rebuild_producers(offset, false);
@@ -84,13 +84,13 @@ impl Log {
         self.log_end_offset = offset;
         self.high_watermark = offset;
         self.recovery_point = self.recovery_point.min(offset);
-        self.truncate_clean_part();
+        self.truncate_cleaner_checkpoint();
         self.checkpoint_recovery_point()
     }
 
     /// Moves the cleaner checkpoint back, because new records are dirty even at offsets that had been cleaned.
-    fn truncate_clean_part(&mut self) {
-        let active = self.active().base_offset();
+    fn truncate_cleaner_checkpoint(&mut self) {
+        let active = self.active_segment().base_offset();
         self.checkpointed.first_dirty = self.checkpointed.first_dirty.map(|first| first.min(active));
     }
 

@@ -24,13 +24,13 @@ pub enum DiskFault {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Volume {
-    failed: bool,
+    has_failed: bool,
     /// The space available for logs in bytes, or `None` if it's unlimited.
     capacity: Option<u64>,
     /// How many times the volume has been replaced.
     generation: u32,
     /// Whether the process has stopped using the volume.
-    offline: bool,
+    is_offline: bool,
 }
 
 impl Disk {
@@ -40,13 +40,13 @@ impl Disk {
 
     /// Returns the status of the directory at index `dir` in `log.dirs`.
     pub fn dir_info(&self, dir: usize) -> DirInfo {
-        let Volume { failed, offline, .. } = self.volume(dir);
-        DirInfo { path: self.dirs()[dir].clone(), failed, free: self.free(dir), offline }
+        let Volume { has_failed: failed, is_offline: offline, .. } = self.volume(dir);
+        DirInfo { path: self.dirs()[dir].clone(), failed, free: self.free_bytes(dir), offline }
     }
 
     /// Returns `true` if the process has stopped using the directory.
     pub fn is_offline(&self, dir: usize) -> bool {
-        self.volume(dir).offline
+        self.volume(dir).is_offline
     }
 
     pub fn online_dirs(&self) -> impl Iterator<Item = usize> {
@@ -69,18 +69,18 @@ impl Disk {
     /// Returns the bytes used by a directory's logs, including partial copies of logs that are moving there.
     pub fn used(&self, dir: usize) -> u64 {
         let logs = self.logs().filter(|(tp, _)| self.dir_of(tp) == dir).map(|(_, log)| log.size());
-        let coming = self.moves().filter(|(_, copy)| copy.to == dir);
-        let copies = coming.filter_map(|(tp, copy)| Some(copy.size(self.log(tp)?)));
+        let incoming = self.moves().filter(|(_, copy)| copy.to == dir);
+        let copies = incoming.filter_map(|(tp, copy)| Some(copy.size(self.log(tp)?)));
         logs.chain(copies).map(|size| size as u64).sum()
     }
 
-    fn free(&self, dir: usize) -> Option<u64> {
+    fn free_bytes(&self, dir: usize) -> Option<u64> {
         self.volume(dir).capacity.map(|capacity| capacity.saturating_sub(self.used(dir)))
     }
 
     pub fn can_write(&self, dir: usize, bytes: usize) -> bool {
-        let Volume { failed, offline, .. } = self.volume(dir);
-        !failed && !offline && self.free(dir).is_none_or(|free| free >= bytes as u64)
+        let Volume { has_failed: failed, is_offline: offline, .. } = self.volume(dir);
+        !failed && !offline && self.free_bytes(dir).is_none_or(|free| free >= bytes as u64)
     }
 
     /// Attempts a write of `bytes` bytes. If it fails, the directory goes offline and [`Disk::take_failed_dir`] reports
@@ -92,9 +92,9 @@ impl Disk {
         if !self.is_offline(dir) {
             // The partial write used up the remaining space.
             let capacity = self.volume(dir).capacity.map(|_| self.used(dir));
-            self.dirs.volumes[dir] = Volume { offline: true, capacity, ..self.volume(dir) };
+            self.dirs.volumes[dir] = Volume { is_offline: true, capacity, ..self.volume(dir) };
             self.dirs.failures.push(dir);
-            self.end_moves(dir);
+            self.cancel_moves(dir);
         }
         false
     }
@@ -110,9 +110,9 @@ impl Disk {
         let count = self.dirs().len();
         self.dirs.volumes.resize(count, Volume::default());
         for dir in 0..count {
-            self.dirs.volumes[dir].offline = self.volume(dir).failed;
+            self.dirs.volumes[dir].is_offline = self.volume(dir).has_failed;
             if self.is_offline(dir) {
-                self.end_moves(dir);
+                self.cancel_moves(dir);
                 self.clean_shutdown = None;
             }
         }
@@ -122,20 +122,20 @@ impl Disk {
     pub fn impair(&mut self, dir: usize, fault: DiskFault) -> Vec<TopicPartition> {
         let before = self.volume(dir);
         self.dirs.volumes[dir] = match fault {
-            DiskFault::Fail => Volume { failed: true, ..before },
+            DiskFault::Fail => Volume { has_failed: true, ..before },
             DiskFault::Fill(free) => Volume { capacity: Some(self.used(dir).saturating_add(free)), ..before },
-            DiskFault::Repair => Volume { failed: false, capacity: None, ..before },
+            DiskFault::Repair => Volume { has_failed: false, capacity: None, ..before },
             DiskFault::Replace => Volume { generation: before.generation + 1, ..Volume::default() },
         };
         if fault != DiskFault::Replace {
             return Vec::new();
         }
-        self.end_moves(dir);
+        self.cancel_moves(dir);
         self.clean_shutdown = None;
-        let gone = self.logs_in(dir);
-        for tp in &gone {
+        let lost = self.logs_in(dir);
+        for tp in &lost {
             self.delete(tp);
         }
-        gone
+        lost
     }
 }

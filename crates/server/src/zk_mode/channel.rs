@@ -15,40 +15,40 @@ const RETRY_BACKOFF: SimDuration = SimDuration::from_millis(100);
 const SOCKET_TIMEOUT: SimDuration = SimDuration::from_secs(30);
 
 #[derive(Clone, Copy, Debug)]
-enum Link {
-    Down { not_before: SimTime },
+enum ConnectionState {
+    Disconnected { not_before: SimTime },
     Connecting { conn: ConnId, until: SimTime },
     Idle { conn: ConnId },
-    Waiting { conn: ConnId, until: SimTime },
+    AwaitingResponse { conn: ConnId, until: SimTime },
 }
 
 pub(super) enum Outcome {
     /// A request and its response.
-    Answered(Arc<ControlMessage>, Arc<ControlMessage>),
+    Response(Arc<ControlMessage>, Arc<ControlMessage>),
     /// The connection failed to open or was lost.
     Failed,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Channel {
-    own_id: i32,
-    to: Endpoint,
-    link: Link,
+    local_id: i32,
+    endpoint: Endpoint,
+    state: ConnectionState,
     /// The first request may be in flight.
     queue: VecDeque<Arc<ControlMessage>>,
     next_correlation_id: i32,
 }
 
 impl Channel {
-    pub(super) fn new(own_id: i32, to: Endpoint) -> Self {
-        let link = Link::Down { not_before: SimTime::ZERO };
-        Self { own_id, to, link, queue: VecDeque::new(), next_correlation_id: 0 }
+    pub(super) fn new(local_id: i32, endpoint: Endpoint) -> Self {
+        let state = ConnectionState::Disconnected { not_before: SimTime::ZERO };
+        Self { local_id, endpoint, state, queue: VecDeque::new(), next_correlation_id: 0 }
     }
 
     fn conn(&self) -> Option<ConnId> {
-        match self.link {
-            Link::Down { .. } => None,
-            Link::Connecting { conn, .. } | Link::Idle { conn } | Link::Waiting { conn, .. } => Some(conn),
+        match self.state {
+            ConnectionState::Disconnected { .. } => None,
+            ConnectionState::Connecting { conn, .. } | ConnectionState::Idle { conn } | ConnectionState::AwaitingResponse { conn, .. } => Some(conn),
         }
     }
 
@@ -57,33 +57,33 @@ impl Channel {
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        match self.link {
-            Link::Down { not_before } => (!self.queue.is_empty()).then_some(not_before),
-            Link::Connecting { until, .. } | Link::Waiting { until, .. } => Some(until),
-            Link::Idle { .. } => None,
+        match self.state {
+            ConnectionState::Disconnected { not_before } => (!self.queue.is_empty()).then_some(not_before),
+            ConnectionState::Connecting { until, .. } | ConnectionState::AwaitingResponse { until, .. } => Some(until),
+            ConnectionState::Idle { .. } => None,
         }
     }
 
     pub(super) fn send(&mut self, body: ControlBody, ctx: &mut Ctx<'_>) {
         let correlation_id = self.next_correlation_id;
         self.next_correlation_id += 1;
-        self.queue.push_back(Arc::new(ControlMessage { correlation_id, asker: self.own_id, body }));
+        self.queue.push_back(Arc::new(ControlMessage { correlation_id, asker: self.local_id, body }));
         self.poll(ctx);
     }
 
     /// Handles an input for this connection, or a timer.
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Option<Outcome> {
-        let outcome = match (input, self.link) {
+        let outcome = match (input, self.state) {
             (Input::Connected(conn), _) => {
-                self.link = Link::Idle { conn };
+                self.state = ConnectionState::Idle { conn };
                 None
             }
-            (Input::Received(conn, Message::Control(response)), Link::Waiting { .. }) => {
-                self.link = Link::Idle { conn };
-                self.queue.pop_front().map(|request| Outcome::Answered(request, response))
+            (Input::Received(conn, Message::Control(response)), ConnectionState::AwaitingResponse { .. }) => {
+                self.state = ConnectionState::Idle { conn };
+                self.queue.pop_front().map(|request| Outcome::Response(request, response))
             }
             (Input::Disconnected(_), _) => self.fail(ctx),
-            (Input::Woken, Link::Connecting { until, .. } | Link::Waiting { until, .. }) if until <= ctx.now() => {
+            (Input::Woken, ConnectionState::Connecting { until, .. } | ConnectionState::AwaitingResponse { until, .. }) if until <= ctx.now() => {
                 self.fail(ctx)
             }
             _ => None,
@@ -98,20 +98,20 @@ impl Channel {
 
     fn fail(&mut self, ctx: &mut Ctx<'_>) -> Option<Outcome> {
         self.close(ctx);
-        self.link = Link::Down { not_before: ctx.after(RETRY_BACKOFF) };
+        self.state = ConnectionState::Disconnected { not_before: ctx.after(RETRY_BACKOFF) };
         Some(Outcome::Failed)
     }
 
     fn poll(&mut self, ctx: &mut Ctx<'_>) {
         let Some(first) = self.queue.front() else { return };
         let until = ctx.after(SOCKET_TIMEOUT);
-        match self.link {
-            Link::Down { not_before } if not_before <= ctx.now() => {
-                self.link = Link::Connecting { conn: ctx.connect(self.to.clone()), until };
+        match self.state {
+            ConnectionState::Disconnected { not_before } if not_before <= ctx.now() => {
+                self.state = ConnectionState::Connecting { conn: ctx.connect(self.endpoint.clone()), until };
             }
-            Link::Idle { conn } => {
+            ConnectionState::Idle { conn } => {
                 ctx.send(conn, Message::Control(first.clone()));
-                self.link = Link::Waiting { conn, until };
+                self.state = ConnectionState::AwaitingResponse { conn, until };
             }
             _ => {}
         }

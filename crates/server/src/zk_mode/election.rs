@@ -4,7 +4,7 @@
 //! increments `/controller_epoch`, conditional on the version that the broker read. The winner makes all later writes
 //! conditional on the new version, which fences it as soon as it's replaced.
 
-use super::calls::{self, Call, create, delete, get_data, set_data, watch_data, watch_exists};
+use super::zk_client::{self, Call, create, delete, get_data, set_data, watch_data, watch_exists};
 use super::{KafkaController, KafkaServer, Turn, znodes};
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::KAFKA_CONTROLLER;
@@ -13,80 +13,80 @@ use crate::wire::zookeeper::{CreateMode, Op};
 
 /// A controller epoch and the matching version of `/controller_epoch`.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Epoch {
+pub(super) struct ControllerEpoch {
     pub(super) number: i32,
-    pub(super) version: i32,
+    pub(super) zk_version: i32,
 }
 
 /// The ZooKeeper call that the broker is waiting for.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
-    Look,
+    CheckController,
     ReadEpoch,
     CreateEpoch,
-    Race(Epoch),
+    RegisterController(ControllerEpoch),
     /// Checks who won. It may be this broker, if its write succeeded but the response was lost.
-    Winner(Epoch),
+    CheckWinner(ControllerEpoch),
 }
 
 impl KafkaServer {
-    pub(super) fn look_for_controller(&mut self, ctx: &mut Ctx<'_>) {
-        self.ask_in_race(Step::Look, vec![watch_exists(znodes::CONTROLLER), watch_data(znodes::CONTROLLER)], ctx);
+    pub(super) fn check_controller_znode(&mut self, ctx: &mut Ctx<'_>) {
+        self.send_election_ops(Step::CheckController, vec![watch_exists(znodes::CONTROLLER), watch_data(znodes::CONTROLLER)], ctx);
     }
 
-    pub(super) fn election_step(&mut self, step: Step, calls: &[Call], turn: &mut Turn<'_, '_>) {
+    pub(super) fn resume_election(&mut self, step: Step, calls: &[Call], turn: &mut Turn<'_, '_>) {
         let call = calls.last().expect("every election step should make at least one call");
-        let is_own = call.znode().is_some_and(|(_, stat)| self.calls.owns_znode(stat));
+        let is_own_znode = call.znode().is_some_and(|(_, stat)| self.zk_client.owns_znode(stat));
         match step {
-            Step::Look if self.is_racing || is_own && self.controller.is_some() => {}
+            Step::CheckController if self.is_electing || is_own_znode && self.controller.is_some() => {}
             // This broker's controller failed. The next controller, which may be this broker again, rereads everything.
-            Step::Look if is_own => self.calls.ask(calls::Step::Nothing, vec![delete(znodes::CONTROLLER)], turn.ctx),
-            Step::Look => {
+            Step::CheckController if is_own_znode => self.zk_client.send_batch(zk_client::Continuation::Ignore, vec![delete(znodes::CONTROLLER)], turn.ctx),
+            Step::CheckController => {
                 self.resign(turn);
                 if call.znode().is_none() {
-                    self.is_racing = true;
+                    self.is_electing = true;
                     self.read_epoch(turn.ctx);
                 }
             }
             Step::ReadEpoch => match call.znode() {
                 Some((data, stat)) => {
-                    let last: i32 = data.and_then(|data| data.trim().parse().ok()).unwrap_or(0);
-                    self.race(Epoch { number: last.saturating_add(1), version: stat.version + 1 }, turn.ctx);
+                    let last_epoch: i32 = data.and_then(|data| data.trim().parse().ok()).unwrap_or(0);
+                    self.try_register_controller(ControllerEpoch { number: last_epoch.saturating_add(1), zk_version: stat.version + 1 }, turn.ctx);
                 }
                 None => {
-                    let first = create(znodes::CONTROLLER_EPOCH, Some("0".into()));
-                    self.ask_in_race(Step::CreateEpoch, vec![first], turn.ctx);
+                    let create_epoch = create(znodes::CONTROLLER_EPOCH, Some("0".into()));
+                    self.send_election_ops(Step::CreateEpoch, vec![create_epoch], turn.ctx);
                 }
             },
-            Step::CreateEpoch if call.error().is_none() => self.race(Epoch { number: 1, version: 1 }, turn.ctx),
+            Step::CreateEpoch if call.error().is_none() => self.try_register_controller(ControllerEpoch { number: 1, zk_version: 1 }, turn.ctx),
             Step::CreateEpoch => self.read_epoch(turn.ctx),
-            Step::Race(epoch) if call.error().is_none() => self.end_race(Some(epoch), turn.ctx),
-            Step::Race(epoch) => self.ask_in_race(Step::Winner(epoch), vec![watch_data(znodes::CONTROLLER)], turn.ctx),
-            Step::Winner(epoch) => {
-                if let Some(winner) = znodes::read_controller(call.data()).filter(|_| !is_own) {
+            Step::RegisterController(epoch) if call.error().is_none() => self.finish_election(Some(epoch), turn.ctx),
+            Step::RegisterController(epoch) => self.send_election_ops(Step::CheckWinner(epoch), vec![watch_data(znodes::CONTROLLER)], turn.ctx),
+            Step::CheckWinner(epoch) => {
+                if let Some(winner) = znodes::decode_controller(call.data()).filter(|_| !is_own_znode) {
                     turn.ctx.fact(Fact::ZkMode(ZkModeFact::RaceLost { winner }));
                 }
-                self.end_race(is_own.then_some(epoch), turn.ctx);
+                self.finish_election(is_own_znode.then_some(epoch), turn.ctx);
             }
         }
     }
 
     fn read_epoch(&mut self, ctx: &mut Ctx<'_>) {
-        self.ask_in_race(Step::ReadEpoch, vec![get_data(znodes::CONTROLLER_EPOCH)], ctx);
+        self.send_election_ops(Step::ReadEpoch, vec![get_data(znodes::CONTROLLER_EPOCH)], ctx);
     }
 
-    fn race(&mut self, epoch: Epoch, ctx: &mut Ctx<'_>) {
-        let data = Some(znodes::controller(self.broker.id(), ctx.wall_clock_ms()));
+    fn try_register_controller(&mut self, epoch: ControllerEpoch, ctx: &mut Ctx<'_>) {
+        let data = Some(znodes::encode_controller(self.broker.id(), ctx.wall_clock_ms()));
         let ops = vec![
             Op::Create { path: znodes::CONTROLLER.into(), data, mode: CreateMode::Ephemeral },
-            set_data(znodes::CONTROLLER_EPOCH, epoch.number.to_string(), epoch.version - 1),
+            set_data(znodes::CONTROLLER_EPOCH, epoch.number.to_string(), epoch.zk_version - 1),
         ];
-        self.ask_in_race(Step::Race(epoch), vec![Op::Multi(ops)], ctx);
+        self.send_election_ops(Step::RegisterController(epoch), vec![Op::Multi(ops)], ctx);
     }
 
-    fn end_race(&mut self, won: Option<Epoch>, ctx: &mut Ctx<'_>) {
-        self.is_racing = false;
-        if let Some(epoch) = won {
+    fn finish_election(&mut self, won_epoch: Option<ControllerEpoch>, ctx: &mut Ctx<'_>) {
+        self.is_electing = false;
+        if let Some(epoch) = won_epoch {
             log!(
                 ctx,
                 Info,
@@ -94,25 +94,25 @@ impl KafkaServer {
                 "{} successfully elected as the controller. Epoch incremented to {} and epoch zk version is now {}",
                 self.broker.id(),
                 epoch.number,
-                epoch.version
+                epoch.zk_version
             );
             ctx.fact(Fact::ControllerActive { epoch: epoch.number });
             self.controller = Some(KafkaController::new(epoch, self.settings.clone(), self.broker.metadata_image()));
         }
         // Changes to the znode during the race were ignored, so check it again.
-        self.look_for_controller(ctx);
+        self.check_controller_znode(ctx);
     }
 
     /// Stops the controller if this broker is running it.
     pub(super) fn resign(&mut self, turn: &mut Turn<'_, '_>) {
         let Some(controller) = self.controller.take() else { return };
-        self.calls.forget(|step| matches!(step, calls::Step::Controller(_)));
-        for (delegated, answer) in controller.resign(turn.ctx) {
-            self.answer(delegated, answer, turn);
+        self.zk_client.cancel_batches(|step| matches!(step, zk_client::Continuation::Controller(_)));
+        for (delegated, response) in controller.resign(turn.ctx) {
+            self.respond(delegated, response, turn);
         }
     }
 
-    fn ask_in_race(&mut self, step: Step, ops: Vec<Op>, ctx: &mut Ctx<'_>) {
-        self.calls.ask(calls::Step::Election(step), ops, ctx);
+    fn send_election_ops(&mut self, step: Step, ops: Vec<Op>, ctx: &mut Ctx<'_>) {
+        self.zk_client.send_batch(zk_client::Continuation::Election(step), ops, ctx);
     }
 }

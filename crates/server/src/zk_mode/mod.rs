@@ -15,7 +15,7 @@
 //! `configs`).
 
 mod admin;
-mod calls;
+mod zk_client;
 mod channel;
 mod configs;
 mod controller;
@@ -37,7 +37,7 @@ use crate::storage::Disk;
 use crate::wire::controller_requests::{ControlBody, ControlMessage};
 use crate::wire::zookeeper::{CreateMode, Op};
 use crate::wire::{Message, ResponseKind};
-use calls::{Calls, Event, Step};
+use zk_client::{KafkaZkClient, Event, Continuation};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -49,8 +49,6 @@ pub enum ServerExit {
     /// A fatal error.
     Halted,
 }
-#[deprecated(note = "renamed to `ServerExit`")]
-pub use self::ServerExit as Ended;
 
 /// A broker process in ZooKeeper mode.
 #[derive(Clone, Debug)]
@@ -58,22 +56,22 @@ pub struct KafkaServer {
     broker: Broker,
     listeners: Arc<[Listener]>,
     settings: ControllerSettings,
-    calls: Calls,
+    zk_client: KafkaZkClient,
     /// The deadline for establishing the first session. The broker exits if it misses it.
-    connect_by: Option<SimTime>,
+    connect_deadline: Option<SimTime>,
     /// Whether the broker is trying to create `/controller` and doesn't know the result yet.
-    is_racing: bool,
+    is_electing: bool,
     controller: Option<KafkaController>,
     /// The controller according to the last UpdateMetadata.
-    leader: ActiveController,
+    active_controller: ActiveController,
     /// Queued requests from the controller. The first one may be waiting for topic configs.
-    requests: VecDeque<(ConnId, Arc<ControlMessage>)>,
+    control_requests: VecDeque<(ConnId, Arc<ControlMessage>)>,
     /// The name of the last notification read from `/config/changes`.
     last_config_change: String,
     /// Admin responses that are waiting for the controller to apply their changes.
-    waiting: Vec<admin::Job>,
+    delayed_admin_jobs: Vec<admin::AdminJob>,
     shutdown: Option<shutdown::Shutdown>,
-    ended: Option<ServerExit>,
+    exit: Option<ServerExit>,
 }
 
 /// The context and disk that a broker process gets with each input.
@@ -96,16 +94,16 @@ impl KafkaServer {
             listeners: setup.listeners.clone(),
             broker: Broker::on_zookeeper(setup, &settings, disk, ctx),
             settings,
-            calls: Calls::new(zookeeper, timeout, ctx),
-            connect_by: Some(ctx.after(timeout)),
-            is_racing: false,
+            zk_client: KafkaZkClient::new(zookeeper, timeout, ctx),
+            connect_deadline: Some(ctx.after(timeout)),
+            is_electing: false,
             controller: None,
-            leader: None,
-            requests: VecDeque::new(),
+            active_controller: None,
+            control_requests: VecDeque::new(),
             last_config_change: String::new(),
-            waiting: Vec::new(),
+            delayed_admin_jobs: Vec::new(),
             shutdown: None,
-            ended: None,
+            exit: None,
         };
         server.create_paths(ctx);
         server
@@ -122,41 +120,41 @@ impl KafkaServer {
 
     /// Returns the ZooKeeper session ID, if there is a session.
     pub fn session_id(&self) -> Option<i64> {
-        self.calls.session_id()
+        self.zk_client.session_id()
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let mut deadline = earlier(self.calls.next_deadline(), self.connect_by);
+        let mut deadline = earlier(self.zk_client.next_deadline(), self.connect_deadline);
         if self.is_closing() {
             return deadline;
         }
-        deadline = earlier(deadline, self.broker.next_deadline(&self.leader));
+        deadline = earlier(deadline, self.broker.next_deadline(&self.active_controller));
         deadline = earlier(deadline, self.controller.as_ref().and_then(KafkaController::next_deadline));
         deadline = earlier(deadline, self.shutdown.as_ref().and_then(shutdown::Shutdown::next_deadline));
-        self.waiting.iter().map(|job| Some(job.deadline)).fold(deadline, earlier)
+        self.delayed_admin_jobs.iter().map(|job| Some(job.deadline)).fold(deadline, earlier)
     }
 
     /// Handles an input. Returns how the process exited, or `None` if it's still running.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> Option<ServerExit> {
         let turn = &mut Turn { ctx, disk };
         match input.connection() {
-            None => self.woken(turn),
-            Some(conn) if self.calls.owns(conn) => self.calls.handle(input, turn.ctx),
+            None => self.handle_wakeup(turn),
+            Some(conn) if self.zk_client.owns(conn) => self.zk_client.handle(input, turn.ctx),
             Some(conn) if self.is_closing() => turn.ctx.close(conn),
-            Some(conn) if self.shutdown.as_ref().is_some_and(|it| it.owns(conn)) => self.shutdown_input(input, turn),
+            Some(conn) if self.shutdown.as_ref().is_some_and(|it| it.owns(conn)) => self.handle_shutdown_input(input, turn),
             Some(conn) => match (self.controller.as_mut().filter(|it| it.owns(conn)), input) {
                 (Some(controller), input) => controller.handle(input, turn.ctx),
-                (None, Input::Received(_, Message::Control(request))) => self.control_request(conn, request, turn),
+                (None, Input::Received(_, Message::Control(request))) => self.handle_control_request(conn, request, turn),
                 (None, input) => drop(self.with_broker(turn, |broker, serving| broker.handle(input, serving))),
             },
         }
-        self.go_on(turn)
+        self.run_pending_work(turn)
     }
 
-    fn woken(&mut self, turn: &mut Turn<'_, '_>) {
+    fn handle_wakeup(&mut self, turn: &mut Turn<'_, '_>) {
         let now = turn.ctx.now();
-        self.calls.handle(Input::Woken, turn.ctx);
-        if self.connect_by.take_if(|at| *at <= now).is_some() && self.calls.session_id().is_none() {
+        self.zk_client.handle(Input::Woken, turn.ctx);
+        if self.connect_deadline.take_if(|at| *at <= now).is_some() && self.zk_client.session_id().is_none() {
             return self
                 .halt("Timed out waiting for connection to ZooKeeper while in state: CONNECTING".into(), turn.ctx);
         }
@@ -167,61 +165,61 @@ impl KafkaServer {
             controller.handle(Input::Woken, turn.ctx);
         }
         self.with_broker(turn, |broker, serving| broker.handle(Input::Woken, serving));
-        self.answer_waiting(turn);
-        self.shutdown_input(Input::Woken, turn);
+        self.complete_delayed_jobs(turn);
+        self.handle_shutdown_input(Input::Woken, turn);
     }
 
     /// Passes pending work between the components until none is left.
-    fn go_on(&mut self, turn: &mut Turn<'_, '_>) -> Option<ServerExit> {
-        while self.ended.is_none() {
-            if let Some(event) = self.calls.next_event() {
-                self.zookeeper_event(event, turn);
+    fn run_pending_work(&mut self, turn: &mut Turn<'_, '_>) -> Option<ServerExit> {
+        while self.exit.is_none() {
+            if let Some(event) = self.zk_client.next_event() {
+                self.handle_zookeeper_event(event, turn);
             } else if self.is_closing() {
                 break;
             } else if let Some(delegated) = self.broker.take_delegated() {
-                self.serve(delegated, turn);
+                self.handle_delegated_request(delegated, turn);
             } else if self.broker.take_log_dir_failure() {
-                let path = znodes::child(znodes::LOG_DIR_EVENTS, "log_dir_event_");
-                let data = Some(znodes::log_dir_event(self.broker.id()));
-                let note = Op::Create { path, data, mode: CreateMode::PersistentSequential };
-                self.calls.ask(Step::Nothing, vec![note], turn.ctx);
+                let path = znodes::child_path(znodes::LOG_DIR_EVENTS, "log_dir_event_");
+                let data = Some(znodes::encode_log_dir_event(self.broker.id()));
+                let notification = Op::Create { path, data, mode: CreateMode::PersistentSequential };
+                self.zk_client.send_batch(Continuation::Ignore, vec![notification], turn.ctx);
             } else if !self.run_controller(turn) {
                 break;
             }
         }
-        self.ended
+        self.exit
     }
 
-    fn zookeeper_event(&mut self, event: Event, turn: &mut Turn<'_, '_>) {
-        self.connect_by = None;
+    fn handle_zookeeper_event(&mut self, event: Event, turn: &mut Turn<'_, '_>) {
+        self.connect_deadline = None;
         match event {
-            Event::Answered(Step::Registration(step), calls) => self.registration_step(step, &calls, turn),
-            Event::Answered(Step::Election(step), calls) => self.election_step(step, &calls[..], turn),
-            Event::Answered(Step::Configs(step), calls) => self.configs_step(step, &calls, turn),
-            Event::Answered(Step::Admin(job), calls) => self.admin_step(*job, &calls, turn),
-            Event::Answered(Step::Controller(step), calls) => {
+            Event::BatchCompleted(Continuation::Registration(step), calls) => self.resume_registration(step, &calls, turn),
+            Event::BatchCompleted(Continuation::Election(step), calls) => self.resume_election(step, &calls[..], turn),
+            Event::BatchCompleted(Continuation::Configs(step), calls) => self.resume_config_read(step, &calls, turn),
+            Event::BatchCompleted(Continuation::Admin(job), calls) => self.resume_admin_job(*job, &calls, turn),
+            Event::BatchCompleted(Continuation::Controller(step), calls) => {
                 if let Some(controller) = &mut self.controller {
-                    controller.step(step, &calls, &mut self.calls, turn.ctx);
+                    controller.resume_task(step, &calls, &mut self.zk_client, turn.ctx);
                 }
             }
-            Event::Answered(Step::Nothing, _) => {}
+            Event::BatchCompleted(Continuation::Ignore, _) => {}
             Event::Watch(watch) => match (watch.path.as_str(), &mut self.controller) {
-                (znodes::CONTROLLER, _) => self.look_for_controller(turn.ctx),
-                (znodes::CONFIG_CHANGES, _) => self.look_for_config_changes(turn.ctx),
+                (znodes::CONTROLLER, _) => self.check_controller_znode(turn.ctx),
+                (znodes::CONFIG_CHANGES, _) => self.check_config_changes(turn.ctx),
                 (znodes::FEATURE, _) => {
-                    self.calls.ask(Step::Nothing, vec![calls::watch_exists(znodes::FEATURE)], turn.ctx)
+                    self.zk_client.send_batch(Continuation::Ignore, vec![zk_client::watch_exists(znodes::FEATURE)], turn.ctx)
                 }
-                (path, Some(controller)) => controller.watch_fired(path),
+                (path, Some(controller)) => controller.handle_watch_event(path),
                 (_, None) => {}
             },
             Event::Expired => {
                 log!(turn.ctx, Info, ZOOKEEPER_CLIENT, "Session expired.");
                 turn.ctx.fact(Fact::ZkMode(ZkModeFact::SessionLost));
-                self.is_racing = false;
+                self.is_electing = false;
                 self.resign(turn);
-                self.begin_session(turn.ctx);
+                self.initialize_session(turn.ctx);
             }
-            Event::Closed => self.ended = Some(ServerExit::Stopped),
+            Event::Closed => self.exit = Some(ServerExit::Stopped),
         }
     }
 
@@ -230,23 +228,23 @@ impl KafkaServer {
         let Some(controller) = &mut self.controller else { return false };
         if controller.has_failed() {
             self.resign(turn);
-            self.look_for_controller(turn.ctx);
-        } else if let Some((delegated, answer)) = controller.take_answer() {
-            self.answer(delegated, answer, turn);
+            self.check_controller_znode(turn.ctx);
+        } else if let Some((delegated, response)) = controller.take_response() {
+            self.respond(delegated, response, turn);
         } else {
-            return controller.run_task(&mut self.calls, turn.ctx);
+            return controller.run_task(&mut self.zk_client, turn.ctx);
         }
         true
     }
 
-    fn control_request(&mut self, conn: ConnId, request: Arc<ControlMessage>, turn: &mut Turn<'_, '_>) {
+    fn handle_control_request(&mut self, conn: ConnId, request: Arc<ControlMessage>, turn: &mut Turn<'_, '_>) {
         match (&request.body, &mut self.controller) {
-            (ControlBody::ControlledShutdown(_), Some(controller)) => controller.shut_down_broker(conn, request),
-            (ControlBody::ControlledShutdown(_), None) => controller::refuse_shutdown(conn, &request, turn.ctx),
+            (ControlBody::ControlledShutdown(_), Some(controller)) => controller.enqueue_controlled_shutdown(conn, request),
+            (ControlBody::ControlledShutdown(_), None) => controller::reject_shutdown(conn, &request, turn.ctx),
             _ => {
-                self.requests.push_back((conn, request));
-                if self.requests.len() == 1 {
-                    self.serve_control_requests(false, turn);
+                self.control_requests.push_back((conn, request));
+                if self.control_requests.len() == 1 {
+                    self.process_control_requests(false, turn);
                 }
             }
         }
@@ -254,42 +252,42 @@ impl KafkaServer {
 
     /// Serves the controller's requests in order. Before creating a replica, the broker must read its topic's configs
     /// from ZooKeeper.
-    fn serve_control_requests(&mut self, mut has_configs: bool, turn: &mut Turn<'_, '_>) {
-        while let Some((conn, request)) = self.requests.front().cloned() {
+    fn process_control_requests(&mut self, mut has_configs: bool, turn: &mut Turn<'_, '_>) {
+        while let Some((conn, request)) = self.control_requests.front().cloned() {
             let topics = self.broker.topics_of_new_replicas(&request.body);
             if !std::mem::take(&mut has_configs) && !topics.is_empty() {
-                return self.read_topic_configs(topics, configs::AfterConfigRead::ServeController, turn.ctx);
+                return self.read_topic_configs(topics, configs::AfterConfigRead::HandleControlRequests, turn.ctx);
             }
-            self.requests.pop_front();
+            self.control_requests.pop_front();
             if let Some(body) =
                 self.with_broker(turn, |broker, serving| broker.serve_controller(&request.body, serving))
             {
                 turn.ctx.send(conn, Message::Control(Arc::new(request.answer(body))));
             }
-            self.leader = self.broker.zookeeper_controller();
-            self.with_broker(turn, Broker::go_on);
-            self.answer_waiting(turn);
+            self.active_controller = self.broker.zookeeper_controller();
+            self.with_broker(turn, Broker::resume);
+            self.complete_delayed_jobs(turn);
         }
     }
 
-    fn answer(&mut self, delegated: Delegated, answer: ResponseKind, turn: &mut Turn<'_, '_>) {
-        self.with_broker(turn, |broker, serving| broker.answer_delegated(delegated, answer, serving));
+    fn respond(&mut self, delegated: Delegated, response: ResponseKind, turn: &mut Turn<'_, '_>) {
+        self.with_broker(turn, |broker, serving| broker.complete_delegated(delegated, response, serving));
     }
 
     fn with_broker<T>(
         &mut self,
         turn: &mut Turn<'_, '_>,
-        act: impl FnOnce(&mut Broker, &mut Serving<'_, '_>) -> T,
+        action: impl FnOnce(&mut Broker, &mut Serving<'_, '_>) -> T,
     ) -> T {
-        act(&mut self.broker, &mut Serving { ctx: turn.ctx, disk: turn.disk, leader: &self.leader })
+        action(&mut self.broker, &mut Serving { ctx: turn.ctx, disk: turn.disk, leader: &self.active_controller })
     }
 
-    fn layers(&self) -> ConfigLayers<'_> {
+    fn config_layers(&self) -> ConfigLayers<'_> {
         ConfigLayers::file(&self.settings.static_configs)
     }
 
     fn halt(&mut self, reason: String, ctx: &mut Ctx<'_>) {
         ctx.fact(Fact::FatalFault { reason: reason.into() });
-        self.ended = Some(ServerExit::Halted);
+        self.exit = Some(ServerExit::Halted);
     }
 }

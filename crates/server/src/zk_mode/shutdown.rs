@@ -15,13 +15,13 @@ use crate::wire::controller_requests::{ControlBody, ControlledShutdownRequest};
 /// The progress of a controlled shutdown.
 #[derive(Clone, Debug)]
 pub(super) enum Shutdown {
-    Asking {
+    Requesting {
         channel: Channel,
-        tries: i32,
+        attempts: i32,
     },
-    Waiting {
+    BackingOff {
         until: SimTime,
-        tries: i32,
+        attempts: i32,
     },
     /// The broker has stopped, and its session is closing.
     Closing,
@@ -29,13 +29,13 @@ pub(super) enum Shutdown {
 
 impl Shutdown {
     pub(super) fn owns(&self, conn: ConnId) -> bool {
-        matches!(self, Self::Asking { channel, .. } if channel.owns(conn))
+        matches!(self, Self::Requesting { channel, .. } if channel.owns(conn))
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
         match self {
-            Self::Asking { channel, .. } => channel.next_deadline(),
-            Self::Waiting { until, .. } => Some(*until),
+            Self::Requesting { channel, .. } => channel.next_deadline(),
+            Self::BackingOff { until, .. } => Some(*until),
             Self::Closing => None,
         }
     }
@@ -50,62 +50,62 @@ impl KafkaServer {
             if has_nothing_to_move {
                 self.close(turn);
             } else {
-                self.ask_to_go(0, turn);
+                self.send_controlled_shutdown(0, turn);
             }
         }
-        self.go_on(turn)
+        self.run_pending_work(turn)
     }
 
     pub(super) fn is_closing(&self) -> bool {
         matches!(self.shutdown, Some(Shutdown::Closing))
     }
 
-    pub(super) fn shutdown_input(&mut self, input: Input, turn: &mut Turn<'_, '_>) {
+    pub(super) fn handle_shutdown_input(&mut self, input: Input, turn: &mut Turn<'_, '_>) {
         match &mut self.shutdown {
-            Some(Shutdown::Asking { channel, tries }) => {
+            Some(Shutdown::Requesting { channel, attempts }) => {
                 let Some(outcome) = channel.handle(input, turn.ctx) else { return };
-                let tries = *tries;
+                let attempts = *attempts;
                 channel.close(turn.ctx);
                 match outcome {
-                    Outcome::Answered(_, response) if lets_go(&response.body) => self.close(turn),
-                    _ => self.try_again(tries, turn),
+                    Outcome::Response(_, response) if is_shutdown_approved(&response.body) => self.close(turn),
+                    _ => self.retry_controlled_shutdown(attempts, turn),
                 }
             }
-            Some(Shutdown::Waiting { until, tries }) if *until <= turn.ctx.now() => {
-                let tries = *tries;
-                self.ask_to_go(tries, turn);
+            Some(Shutdown::BackingOff { until, attempts }) if *until <= turn.ctx.now() => {
+                let attempts = *attempts;
+                self.send_controlled_shutdown(attempts, turn);
             }
             _ => {}
         }
     }
 
-    fn ask_to_go(&mut self, tries: i32, turn: &mut Turn<'_, '_>) {
-        let (Some((_, controller)), Some(broker_epoch)) = (self.leader.clone(), self.broker.epoch()) else {
-            return self.try_again(tries + 1, turn);
+    fn send_controlled_shutdown(&mut self, attempts: i32, turn: &mut Turn<'_, '_>) {
+        let (Some((_, controller)), Some(broker_epoch)) = (self.active_controller.clone(), self.broker.epoch()) else {
+            return self.retry_controlled_shutdown(attempts + 1, turn);
         };
         let mut channel = Channel::new(self.broker.id(), controller);
         let request = ControlledShutdownRequest { broker_id: self.broker.id(), broker_epoch };
         channel.send(ControlBody::ControlledShutdown(request), turn.ctx);
-        self.shutdown = Some(Shutdown::Asking { channel, tries: tries + 1 });
+        self.shutdown = Some(Shutdown::Requesting { channel, attempts: attempts + 1 });
     }
 
-    fn try_again(&mut self, tries: i32, turn: &mut Turn<'_, '_>) {
-        if tries >= self.layers().number("controlled.shutdown.max.retries") {
+    fn retry_controlled_shutdown(&mut self, attempts: i32, turn: &mut Turn<'_, '_>) {
+        if attempts >= self.config_layers().number("controlled.shutdown.max.retries") {
             return self.close(turn);
         }
-        let until = turn.ctx.after(self.layers().millis("controlled.shutdown.retry.backoff.ms"));
-        self.shutdown = Some(Shutdown::Waiting { until, tries });
+        let until = turn.ctx.after(self.config_layers().millis("controlled.shutdown.retry.backoff.ms"));
+        self.shutdown = Some(Shutdown::BackingOff { until, attempts });
     }
 
     fn close(&mut self, turn: &mut Turn<'_, '_>) {
         self.resign(turn);
         self.with_broker(turn, Broker::shut_down);
         self.shutdown = Some(Shutdown::Closing);
-        self.connect_by = None;
-        self.calls.close(turn.ctx);
+        self.connect_deadline = None;
+        self.zk_client.close(turn.ctx);
     }
 }
 
-fn lets_go(answer: &ControlBody) -> bool {
-    matches!(answer, ControlBody::ControlledShutdownResponse(it) if it.error_code == 0 && it.remaining_partitions.is_empty())
+fn is_shutdown_approved(response: &ControlBody) -> bool {
+    matches!(response, ControlBody::ControlledShutdownResponse(it) if it.error_code == 0 && it.remaining_partitions.is_empty())
 }

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The maximum random delay before reconnecting. The client waits this much longer after it has tried every server.
-const RECONNECT_WAIT: SimDuration = SimDuration::from_secs(1);
+const RECONNECT_BACKOFF: SimDuration = SimDuration::from_secs(1);
 const PING_XID: i32 = -2;
 const SET_WATCHES_XID: i32 = -8;
 
@@ -37,9 +37,9 @@ pub struct ZooKeeperClient {
     /// The servers, in the order that they're tried.
     servers: Arc<[Endpoint]>,
     /// The index of the current or next server.
-    server: usize,
+    server_index: usize,
     /// The index of the last connected server. Getting back to it means that all servers have been tried.
-    last_server: usize,
+    last_server_index: usize,
     state: State,
     session: Option<i64>,
     timeout: SimDuration,
@@ -55,10 +55,10 @@ pub struct ZooKeeperClient {
 
 #[derive(Clone, Copy, Debug)]
 enum State {
-    Waiting { until: SimTime },
+    BackingOff { until: SimTime },
     Connecting { conn: ConnId, until: SimTime },
-    Connected { conn: ConnId, heard_at: SimTime, sent_at: SimTime },
-    Ended,
+    Connected { conn: ConnId, last_received_at: SimTime, last_sent_at: SimTime },
+    Closed,
 }
 
 impl ZooKeeperClient {
@@ -70,9 +70,9 @@ impl ZooKeeperClient {
         }
         let mut client = Self {
             servers: servers.into(),
-            server: 0,
-            last_server: 0,
-            state: State::Ended,
+            server_index: 0,
+            last_server_index: 0,
+            state: State::Closed,
             session: None,
             timeout: session_timeout,
             last_zxid: 0,
@@ -88,17 +88,17 @@ impl ZooKeeperClient {
 
     /// Sends an operation, or queues it until there's a connection. Returns the ticket that its reply will carry.
     pub fn send(&mut self, op: Op, ctx: &mut Ctx<'_>) -> i32 {
-        self.call(Call::Op(Arc::new(op)), ctx)
+        self.enqueue(Call::Op(Arc::new(op)), ctx)
     }
 
     /// Closes the session. [`ClientEvent::Closed`] follows. If the client is disconnected, the session is left to
     /// expire.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         if self.is_connected() {
-            self.call(Call::Close, ctx);
+            self.enqueue(Call::Close, ctx);
         } else {
             self.conn().into_iter().for_each(|conn| ctx.close(conn));
-            self.state = State::Waiting { until: ctx.now() };
+            self.state = State::BackingOff { until: ctx.now() };
         }
         self.is_closing = true;
     }
@@ -123,11 +123,11 @@ impl ZooKeeperClient {
 
     pub fn next_deadline(&self) -> Option<SimTime> {
         match self.state {
-            State::Waiting { until } | State::Connecting { until, .. } => Some(until),
-            State::Connected { heard_at, sent_at, .. } => {
-                Some((sent_at + self.third()).min(heard_at + self.third() * 2))
+            State::BackingOff { until } | State::Connecting { until, .. } => Some(until),
+            State::Connected { last_received_at, last_sent_at, .. } => {
+                Some((last_sent_at + self.ping_interval()).min(last_received_at + self.ping_interval() * 2))
             }
-            State::Ended => None,
+            State::Closed => None,
         }
     }
 
@@ -137,11 +137,11 @@ impl ZooKeeperClient {
         // Check timers first: a process that was paused sees them expire before it reads what arrived in the meantime.
         if self.next_deadline().is_some_and(|at| at <= ctx.now()) {
             match self.state {
-                State::Waiting { .. } if !self.is_closing => self.connect(ctx),
-                State::Connected { heard_at, .. } if ctx.now() < heard_at + self.third() * 2 => {
+                State::BackingOff { .. } if !self.is_closing => self.connect(ctx),
+                State::Connected { last_received_at, .. } if ctx.now() < last_received_at + self.ping_interval() * 2 => {
                     self.transmit(PING_XID, Call::Ping, ctx);
                 }
-                _ => self.give_up(&mut events, ctx),
+                _ => self.switch_server(&mut events, ctx),
             }
         }
         match input {
@@ -152,32 +152,32 @@ impl ZooKeeperClient {
             Input::Received(conn, Message::ZooKeeper(message)) if self.owns(conn) => {
                 self.receive(conn, &message, &mut events, ctx);
             }
-            Input::Received(conn, _) | Input::Disconnected(conn) if self.owns(conn) => self.give_up(&mut events, ctx),
+            Input::Received(conn, _) | Input::Disconnected(conn) if self.owns(conn) => self.switch_server(&mut events, ctx),
             _ => {}
         }
         events
     }
 
-    fn third(&self) -> SimDuration {
+    fn ping_interval(&self) -> SimDuration {
         SimDuration(self.timeout.0 / 3)
     }
 
     fn conn(&self) -> Option<ConnId> {
         match self.state {
             State::Connecting { conn, .. } | State::Connected { conn, .. } => Some(conn),
-            State::Waiting { .. } | State::Ended => None,
+            State::BackingOff { .. } | State::Closed => None,
         }
     }
 
     fn connect(&mut self, ctx: &mut Ctx<'_>) {
-        let conn = ctx.connect(self.servers[self.server].clone());
-        let share = SimDuration(self.timeout.0 / self.servers.len() as u64);
-        self.state = State::Connecting { conn, until: ctx.after(share) };
+        let conn = ctx.connect(self.servers[self.server_index].clone());
+        let connect_timeout = SimDuration(self.timeout.0 / self.servers.len() as u64);
+        self.state = State::Connecting { conn, until: ctx.after(connect_timeout) };
     }
 
-    fn call(&mut self, call: Call, ctx: &mut Ctx<'_>) -> i32 {
+    fn enqueue(&mut self, call: Call, ctx: &mut Ctx<'_>) -> i32 {
         self.last_xid += 1;
-        if !self.is_closing && !matches!(self.state, State::Ended) {
+        if !self.is_closing && !matches!(self.state, State::Closed) {
             self.queued.push_back((self.last_xid, call));
             self.flush(ctx);
         }
@@ -195,63 +195,63 @@ impl ZooKeeperClient {
     }
 
     fn transmit(&mut self, xid: i32, call: Call, ctx: &mut Ctx<'_>) {
-        if let State::Connected { conn, sent_at, .. } = &mut self.state {
-            *sent_at = ctx.now();
+        if let State::Connected { conn, last_sent_at, .. } = &mut self.state {
+            *last_sent_at = ctx.now();
             send(*conn, ZkMessage::Request { xid, call }, ctx);
         }
     }
 
     /// Drops the current server and schedules a connection to the next one.
-    fn give_up(&mut self, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
-        let lost = |xid| ClientEvent::Answered(xid, Err(ZkError::ConnectionLoss.into()));
-        events.extend(self.in_flight.drain(..).map(lost));
+    fn switch_server(&mut self, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
+        let connection_loss = |xid| ClientEvent::Answered(xid, Err(ZkError::ConnectionLoss.into()));
+        events.extend(self.in_flight.drain(..).map(connection_loss));
         if self.is_closing {
-            return self.end(ClientEvent::Closed, events, ctx);
+            return self.terminate(ClientEvent::Closed, events, ctx);
         }
         events.extend(self.is_connected().then_some(ClientEvent::Disconnected));
         self.conn().into_iter().for_each(|conn| ctx.close(conn));
-        self.server = (self.server + 1) % self.servers.len();
-        let wait = SimDuration::from_millis(ctx.rng().below(RECONNECT_WAIT.as_millis()));
-        let wait = if self.server == self.last_server { wait + RECONNECT_WAIT } else { wait };
-        self.state = State::Waiting { until: ctx.after(wait) };
+        self.server_index = (self.server_index + 1) % self.servers.len();
+        let backoff = SimDuration::from_millis(ctx.rng().below(RECONNECT_BACKOFF.as_millis()));
+        let backoff = if self.server_index == self.last_server_index { backoff + RECONNECT_BACKOFF } else { backoff };
+        self.state = State::BackingOff { until: ctx.after(backoff) };
     }
 
-    fn end(&mut self, how: ClientEvent, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
+    fn terminate(&mut self, event: ClientEvent, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
         self.conn().into_iter().for_each(|conn| ctx.close(conn));
-        self.state = State::Ended;
+        self.state = State::Closed;
         self.queued.clear();
-        events.push(how);
+        events.push(event);
     }
 
     fn receive(&mut self, conn: ConnId, message: &ZkMessage, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
-        if let State::Connected { heard_at, .. } = &mut self.state {
-            *heard_at = ctx.now();
+        if let State::Connected { last_received_at, .. } = &mut self.state {
+            *last_received_at = ctx.now();
         }
         match message {
-            ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => self.end(ClientEvent::Expired, events, ctx),
+            ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => self.terminate(ClientEvent::Expired, events, ctx),
             &ZkMessage::Connected { session, timeout } if !self.is_connected() => {
-                (self.session, self.timeout, self.last_server) = (Some(session), timeout, self.server);
-                self.state = State::Connected { conn, heard_at: ctx.now(), sent_at: ctx.now() };
+                (self.session, self.timeout, self.last_server_index) = (Some(session), timeout, self.server_index);
+                self.state = State::Connected { conn, last_received_at: ctx.now(), last_sent_at: ctx.now() };
                 if self.watches != Watches::default() {
                     self.transmit(SET_WATCHES_XID, Call::SetWatches(self.watches.clone(), self.last_zxid), ctx);
                 }
                 self.flush(ctx);
                 events.push(ClientEvent::Connected);
             }
-            ZkMessage::Response { call: Call::Close, .. } => self.end(ClientEvent::Closed, events, ctx),
+            ZkMessage::Response { call: Call::Close, .. } => self.terminate(ClientEvent::Closed, events, ctx),
             ZkMessage::Response { xid, zxid, call: Call::Op(op), reply } => {
                 assert_eq!(self.in_flight.pop_front(), Some(*xid), "responses should arrive in request order");
                 self.last_zxid = *zxid;
-                self.note_watch(op, reply.is_ok());
+                self.register_watch(op, reply.is_ok());
                 events.push(ClientEvent::Answered(*xid, reply.clone()));
             }
             ZkMessage::Response { zxid, call: Call::SetWatches(..), .. } => self.last_zxid = *zxid,
-            ZkMessage::Event(event) if self.forget_watch(event) => events.push(ClientEvent::Watch(event.clone())),
+            ZkMessage::Event(event) if self.remove_triggered_watches(event) => events.push(ClientEvent::Watch(event.clone())),
             _ => {}
         }
     }
 
-    fn note_watch(&mut self, op: &Op, exists: bool) {
+    fn register_watch(&mut self, op: &Op, exists: bool) {
         let paths = match (op, exists) {
             (Op::Exists { watch: true, .. } | Op::GetData { watch: true, .. }, true) => &mut self.watches.data,
             (Op::Exists { watch: true, .. }, false) => &mut self.watches.exist,
@@ -262,11 +262,11 @@ impl ZooKeeperClient {
     }
 
     /// Removes the watches that an event triggers. Returns `true` if there were any.
-    fn forget_watch(&mut self, WatchEvent { kind, path }: &WatchEvent) -> bool {
+    fn remove_triggered_watches(&mut self, WatchEvent { kind, path }: &WatchEvent) -> bool {
         let Watches { data, exist, child } = &mut self.watches;
-        let of_znode = *kind != WatchKind::NodeChildrenChanged;
-        let of_children = matches!(kind, WatchKind::NodeChildrenChanged | WatchKind::NodeDeleted);
-        let lists = [(data, of_znode), (exist, of_znode), (child, of_children)];
-        lists.into_iter().filter(|(_, ends)| *ends).filter_map(|(paths, _)| paths.remove(path)).count() > 0
+        let triggers_znode = *kind != WatchKind::NodeChildrenChanged;
+        let triggers_children = matches!(kind, WatchKind::NodeChildrenChanged | WatchKind::NodeDeleted);
+        let lists = [(data, triggers_znode), (exist, triggers_znode), (child, triggers_children)];
+        lists.into_iter().filter(|(_, is_triggered)| *is_triggered).filter_map(|(paths, _)| paths.remove(path)).count() > 0
     }
 }

@@ -13,7 +13,7 @@ use crate::wire::zookeeper::{Peer, Vote, ZkElectionState};
 /// How long a server waits for a better vote once a majority agrees. Also the initial timeout for receiving any vote.
 const FINALIZE_WAIT: SimDuration = SimDuration::from_millis(200);
 /// The timeout for receiving votes doubles up to this limit.
-const LONGEST_WAIT: SimDuration = SimDuration::from_secs(60);
+const MAX_NOTIFICATION_INTERVAL: SimDuration = SimDuration::from_secs(60);
 /// `cnxTimeout`.
 const CONNECT_TIMEOUT: SimDuration = SimDuration::from_secs(5);
 
@@ -24,18 +24,18 @@ pub(super) struct Election {
     /// The other servers' votes in this round.
     votes: SortedMap<i32, Vote>,
     /// Connections to the other servers.
-    links: SortedMap<i32, Link>,
-    wait: SimDuration,
+    peers: SortedMap<i32, PeerConnection>,
+    notification_timeout: SimDuration,
     /// When to resend the vote.
-    ask_at: SimTime,
+    resend_at: SimTime,
     decide_at: Option<SimTime>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Link {
+struct PeerConnection {
     conn: ConnId,
     /// The connection deadline, or `None` once connected.
-    connects_until: Option<SimTime>,
+    connect_deadline: Option<SimTime>,
 }
 
 impl Election {
@@ -44,25 +44,24 @@ impl Election {
             round,
             vote: replica.vote(),
             votes: SortedMap::new(),
-            links: SortedMap::new(),
-            wait: FINALIZE_WAIT,
-            ask_at: ctx.after(FINALIZE_WAIT),
+            peers: SortedMap::new(),
+            notification_timeout: FINALIZE_WAIT,
+            resend_at: ctx.after(FINALIZE_WAIT),
             decide_at: None,
         };
-        election.tell_all(replica, ctx);
+        election.broadcast_vote(replica, ctx);
         election
     }
 
     pub(super) fn connections(&self) -> Vec<ConnId> {
-        self.links.values().map(|link| link.conn).collect()
+        self.peers.values().map(|link| link.conn).collect()
     }
 
     pub(super) fn next_deadline(&self) -> SimTime {
-        self.decide_at.unwrap_or(self.ask_at)
+        self.decide_at.unwrap_or(self.resend_at)
     }
 
-    /// Handles an expired deadline.
-    pub(super) fn wake(&mut self, replica: &Replica, ctx: &mut Ctx<'_>) -> Option<NextRole> {
+    pub(super) fn handle_timeout(&mut self, replica: &Replica, ctx: &mut Ctx<'_>) -> Option<NextRole> {
         if self.decide_at.is_some() {
             return Some(if self.vote.server == replica.id {
                 NextRole::Lead
@@ -70,45 +69,44 @@ impl Election {
                 NextRole::Follow(self.vote.server)
             });
         }
-        self.wait = (self.wait * 2).min(LONGEST_WAIT);
-        self.ask_at = ctx.after(self.wait);
-        self.tell_all(replica, ctx);
+        self.notification_timeout = (self.notification_timeout * 2).min(MAX_NOTIFICATION_INTERVAL);
+        self.resend_at = ctx.after(self.notification_timeout);
+        self.broadcast_vote(replica, ctx);
         None
     }
 
-    pub(super) fn connected(&mut self, conn: ConnId, replica: &Replica, ctx: &mut Ctx<'_>) {
-        let Some(link) = self.links.values_mut().find(|link| link.conn == conn) else { return };
-        link.connects_until = None;
-        self.tell(conn, replica, ctx);
+    pub(super) fn handle_connect(&mut self, conn: ConnId, replica: &Replica, ctx: &mut Ctx<'_>) {
+        let Some(peer) = self.peers.values_mut().find(|peer| peer.conn == conn) else { return };
+        peer.connect_deadline = None;
+        self.send_vote(conn, replica, ctx);
     }
 
-    pub(super) fn disconnected(&mut self, conn: ConnId) {
-        self.links.retain(|_, link| link.conn != conn);
+    pub(super) fn handle_disconnect(&mut self, conn: ConnId) {
+        self.peers.retain(|_, link| link.conn != conn);
     }
 
-    /// Handles another server's notification.
-    pub(super) fn hear(
+    pub(super) fn handle_notification(
         &mut self,
         conn: ConnId,
-        (from, stance): (i32, ZkElectionState),
+        (from, peer_state): (i32, ZkElectionState),
         replica: &Replica,
         ctx: &mut Ctx<'_>,
     ) -> Option<NextRole> {
-        let (round, vote) = match stance {
+        let (round, vote) = match peer_state {
             ZkElectionState::Leading => return Some(NextRole::Follow(from)),
             // Only trust the leader itself. A follower may not have noticed that its leader is gone.
             ZkElectionState::Following(_) => return None,
             ZkElectionState::Looking(round, vote) => (round, vote),
         };
-        (self.wait, self.ask_at) = (FINALIZE_WAIT, ctx.after(FINALIZE_WAIT));
+        (self.notification_timeout, self.resend_at) = (FINALIZE_WAIT, ctx.after(FINALIZE_WAIT));
         if (round, vote) > (self.round, self.vote) {
             if round > self.round {
                 self.votes.clear();
             }
             (self.round, self.vote, self.decide_at) = (round, vote.max(replica.vote()), None);
-            self.tell_all(replica, ctx);
+            self.broadcast_vote(replica, ctx);
         } else if (round, vote) < (self.round, self.vote) {
-            self.tell(conn, replica, ctx);
+            self.send_vote(conn, replica, ctx);
         }
         if round == self.round {
             self.votes.insert(from, vote);
@@ -119,20 +117,20 @@ impl Election {
         None
     }
 
-    fn tell(&self, conn: ConnId, replica: &Replica, ctx: &mut Ctx<'_>) {
+    fn send_vote(&self, conn: ConnId, replica: &Replica, ctx: &mut Ctx<'_>) {
         send_peer(conn, Peer::Notification(replica.id, ZkElectionState::Looking(self.round, self.vote)), ctx);
     }
 
     /// Sends this server's vote to all other servers, connecting first where needed.
-    fn tell_all(&mut self, replica: &Replica, ctx: &mut Ctx<'_>) {
+    fn broadcast_vote(&mut self, replica: &Replica, ctx: &mut Ctx<'_>) {
         for server in (1..=replica.servers.len() as i32).filter(|server| *server != replica.id) {
-            match self.links.get(&server).copied() {
-                Some(Link { conn, connects_until: None }) => self.tell(conn, replica, ctx),
-                Some(Link { connects_until: Some(until), .. }) if ctx.now() < until => {}
+            match self.peers.get(&server).copied() {
+                Some(PeerConnection { conn, connect_deadline: None }) => self.send_vote(conn, replica, ctx),
+                Some(PeerConnection { connect_deadline: Some(until), .. }) if ctx.now() < until => {}
                 stale => {
                     stale.into_iter().for_each(|link| ctx.close(link.conn));
                     let conn = ctx.connect(replica.address_of(server));
-                    self.links.insert(server, Link { conn, connects_until: Some(ctx.after(CONNECT_TIMEOUT)) });
+                    self.peers.insert(server, PeerConnection { conn, connect_deadline: Some(ctx.after(CONNECT_TIMEOUT)) });
                 }
             }
         }

@@ -13,16 +13,16 @@ pub(super) struct Follower {
     pub(super) conn: ConnId,
     pub(super) is_serving: bool,
     /// When to abandon a leader that has stopped sending.
-    pub(super) gives_up_at: SimTime,
+    pub(super) leader_deadline: SimTime,
 }
 
 impl Follower {
     pub(super) fn new(leader: i32, replica: &Replica, ctx: &mut Ctx<'_>) -> Self {
         let conn = ctx.connect(replica.address_of(leader));
-        Self { leader, conn, is_serving: false, gives_up_at: ctx.after(INIT_LIMIT) }
+        Self { leader, conn, is_serving: false, leader_deadline: ctx.after(INIT_LIMIT) }
     }
 
-    pub(super) fn connected(&self, replica: &Replica, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_connect(&self, replica: &Replica, ctx: &mut Ctx<'_>) {
         send_peer(self.conn, Peer::FollowerInfo(replica.id, replica.accepted_epoch), ctx);
     }
 
@@ -37,7 +37,7 @@ impl Follower {
             Peer::Sync(tree, proposed) => {
                 (replica.tree, replica.proposed) = (Tree(tree.clone()), proposed.iter().cloned().collect());
                 replica.current_epoch = replica.accepted_epoch;
-                send_peer(self.conn, Peer::Ack(replica.last_zxid().max(replica.epoch_start())), ctx);
+                send_peer(self.conn, Peer::Ack(replica.last_zxid().max(replica.epoch_start_zxid())), ctx);
             }
             Peer::UpToDate(zxid) => {
                 replica.commit(*zxid, false, ctx);
@@ -52,10 +52,10 @@ impl Follower {
                 send_peer(self.conn, Peer::Ack(transaction.zxid), ctx);
             }
             Peer::Commit(zxid) => replica.commit(*zxid, false, ctx),
-            Peer::Ping => send_peer(self.conn, Peer::Pong(replica.clients.take_heard()), ctx),
-            verdict => replica.clients.verdict(verdict, ctx),
+            Peer::Ping => send_peer(self.conn, Peer::Pong(replica.clients.take_touched_sessions()), ctx),
+            decision => replica.clients.handle_session_decision(decision, ctx),
         }
-        self.gives_up_at = ctx.after(if self.is_serving { SYNC_LIMIT } else { INIT_LIMIT });
+        self.leader_deadline = ctx.after(if self.is_serving { SYNC_LIMIT } else { INIT_LIMIT });
         None
     }
 }

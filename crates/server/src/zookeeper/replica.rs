@@ -53,7 +53,7 @@ impl Replica {
     }
 
     /// Returns the zxid just before the current epoch's first transaction.
-    pub(super) fn epoch_start(&self) -> i64 {
+    pub(super) fn epoch_start_zxid(&self) -> i64 {
         self.current_epoch << 32
     }
 
@@ -63,16 +63,16 @@ impl Replica {
             let transaction = self.proposed.pop_front().expect("the queue was checked above");
             let (reply, events) = self.tree.apply(&transaction);
             if is_leader {
-                ctx.fact(Fact::ZooKeeper(fact_of(&transaction, &reply, &events)));
+                ctx.fact(Fact::ZooKeeper(transaction_fact(&transaction, &reply, &events)));
             }
-            events.iter().for_each(|event| self.clients.fire(event, ctx));
-            self.clients.applied(&transaction, reply, &self.tree, ctx);
+            events.iter().for_each(|event| self.clients.trigger_watches(event, ctx));
+            self.clients.handle_applied_transaction(&transaction, reply, &self.tree, ctx);
         }
         self.tree.0.zxid = self.tree.zxid().max(zxid);
     }
 }
 
-fn fact_of(transaction: &Transaction, reply: &Reply, events: &[WatchEvent]) -> ZooKeeperFact {
+fn transaction_fact(transaction: &Transaction, reply: &Reply, events: &[WatchEvent]) -> ZooKeeperFact {
     let (zxid, session) = (transaction.zxid, transaction.session.into());
     let paths = |kind: WatchKind| -> Vec<String> {
         events.iter().filter(|event| event.kind == kind).map(|event| event.path.clone()).collect()
@@ -81,9 +81,9 @@ fn fact_of(transaction: &Transaction, reply: &Reply, events: &[WatchEvent]) -> Z
     match (&transaction.change, reply) {
         (&Change::Open(timeout), _) => ZooKeeperFact::SessionOpened { zxid, session, timeout },
         (Change::Close, _) => ZooKeeperFact::SessionClosed { zxid, session, deleted },
-        (&Change::Expire(silent), _) => ZooKeeperFact::SessionExpired { zxid, session, silent, deleted },
-        (Change::Write(op), Err(refusal)) => {
-            ZooKeeperFact::Refused { zxid, session, path: op.parts()[refusal.at].path().into(), error: refusal.error }
+        (&Change::Expire(idle_for), _) => ZooKeeperFact::SessionExpired { zxid, session, silent: idle_for, deleted },
+        (Change::Write(op), Err(failure)) => {
+            ZooKeeperFact::Refused { zxid, session, path: op.parts()[failure.at].path().into(), error: failure.error }
         }
         (Change::Write(_), Ok(_)) => {
             let (created, mut changed) = (paths(WatchKind::NodeCreated), paths(WatchKind::NodeDataChanged));

@@ -161,7 +161,7 @@ impl ZooKeeperServer {
         match &self.state {
             State::Down => None,
             State::Looking(election) => Some(election.next_deadline()),
-            State::Following(follower) => Some(follower.gives_up_at),
+            State::Following(follower) => Some(follower.leader_deadline),
             State::Leading(leader) => leader.next_deadline(),
         }
     }
@@ -170,37 +170,37 @@ impl ZooKeeperServer {
         // Check timers first: a process that was paused sees them expire before it reads what arrived in the meantime.
         if self.next_deadline().is_some_and(|at| at <= ctx.now()) {
             let next = match &mut self.state {
-                State::Looking(election) => election.wake(&self.replica, ctx),
-                State::Leading(leader) => leader.wake(&mut self.replica, ctx),
+                State::Looking(election) => election.handle_timeout(&self.replica, ctx),
+                State::Leading(leader) => leader.handle_timeout(&mut self.replica, ctx),
                 State::Following(_) | State::Down => Some(NextRole::Look),
             };
             self.change_role(next, ctx);
         }
-        let next = self.take(input, ctx);
+        let next = self.dispatch_input(input, ctx);
         self.change_role(next, ctx);
     }
 
-    fn take(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Option<NextRole> {
+    fn dispatch_input(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Option<NextRole> {
         let replica = &mut self.replica;
         match (input, &mut self.state) {
             (Input::Started, _) => {
-                replica.clients.start(replica.id, ctx.wall_clock_ms());
+                replica.clients.init_session_ids(replica.id, ctx.wall_clock_ms());
                 return Some(if replica.servers.len() == 1 { NextRole::Lead } else { NextRole::Look });
             }
-            (Input::Connected(conn), State::Looking(election)) => election.connected(conn, replica, ctx),
-            (Input::Connected(conn), State::Following(it)) if conn == it.conn => it.connected(replica, ctx),
+            (Input::Connected(conn), State::Looking(election)) => election.handle_connect(conn, replica, ctx),
+            (Input::Connected(conn), State::Following(follower)) if conn == follower.conn => follower.handle_connect(replica, ctx),
             (Input::Disconnected(conn), state) => {
-                replica.clients.disconnected(conn);
+                replica.clients.handle_disconnect(conn);
                 match state {
-                    State::Looking(election) => election.disconnected(conn),
+                    State::Looking(election) => election.handle_disconnect(conn),
                     State::Following(follower) if conn == follower.conn => return Some(NextRole::Look),
-                    State::Leading(leader) => return leader.disconnected(conn, replica),
+                    State::Leading(leader) => return leader.handle_disconnect(conn, replica),
                     _ => {}
                 }
             }
             (Input::Received(conn, Message::ZooKeeper(message)), _) => match &*message {
-                ZkMessage::Peer(message) => return self.hear_server(conn, message, ctx),
-                message => self.hear_client(conn, message, ctx),
+                ZkMessage::Peer(message) => return self.handle_peer_message(conn, message, ctx),
+                message => self.handle_client_message(conn, message, ctx),
             },
             // The peer is using a different protocol.
             (Input::Received(conn, _), _) => ctx.close(conn),
@@ -209,11 +209,11 @@ impl ZooKeeperServer {
         None
     }
 
-    fn hear_server(&mut self, conn: ConnId, message: &Peer, ctx: &mut Ctx<'_>) -> Option<NextRole> {
+    fn handle_peer_message(&mut self, conn: ConnId, message: &Peer, ctx: &mut Ctx<'_>) -> Option<NextRole> {
         let id = self.id();
         match (message, &mut self.state) {
-            (&Peer::Notification(from, stance), State::Looking(election)) => {
-                return election.hear(conn, (from, stance), &self.replica, ctx);
+            (&Peer::Notification(from, peer_state), State::Looking(election)) => {
+                return election.handle_notification(conn, (from, peer_state), &self.replica, ctx);
             }
             (Peer::Notification(_, ZkElectionState::Looking(..)), State::Following(follower)) => {
                 send_peer(conn, Peer::Notification(id, ZkElectionState::Following(follower.leader)), ctx);
@@ -225,16 +225,16 @@ impl ZooKeeperServer {
             // The other server finished the election first.
             (Peer::FollowerInfo(..), State::Looking(election)) if election.vote.server == id => {
                 self.change_role(Some(NextRole::Lead), ctx);
-                return self.hear_server(conn, message, ctx);
+                return self.handle_peer_message(conn, message, ctx);
             }
             (_, State::Leading(leader)) => return leader.receive(conn, message, &mut self.replica, ctx),
-            (_, State::Following(it)) if conn == it.conn => return it.receive(message, &mut self.replica, ctx),
+            (_, State::Following(follower)) if conn == follower.conn => return follower.receive(message, &mut self.replica, ctx),
             _ => ctx.close(conn),
         }
         None
     }
 
-    fn hear_client(&mut self, conn: ConnId, message: &ZkMessage, ctx: &mut Ctx<'_>) {
+    fn handle_client_message(&mut self, conn: ConnId, message: &ZkMessage, ctx: &mut Ctx<'_>) {
         if !self.is_serving() {
             return ctx.close(conn);
         }
@@ -243,9 +243,9 @@ impl ZooKeeperServer {
         match (&mut self.state, request) {
             (State::Following(follower), Some(request)) => send_peer(follower.conn, request, ctx),
             (State::Leading(leader), request) => {
-                leader.touch(&replica.clients.take_heard(), ctx.now());
-                if let Some(verdict) = request.and_then(|request| leader.request(replica.id, &request, replica, ctx)) {
-                    replica.clients.verdict(&verdict, ctx);
+                leader.touch_sessions(&replica.clients.take_touched_sessions(), ctx.now());
+                if let Some(decision) = request.and_then(|request| leader.handle_forwarded_request(replica.id, &request, replica, ctx)) {
+                    replica.clients.handle_session_decision(&decision, ctx);
                 }
             }
             _ => {}
@@ -256,7 +256,7 @@ impl ZooKeeperServer {
     fn change_role(&mut self, next: Option<NextRole>, ctx: &mut Ctx<'_>) {
         let Some(next) = next else { return };
         let stops_serving = self.is_serving();
-        let to_servers = match &self.state {
+        let peer_conns = match &self.state {
             State::Down => Vec::new(),
             State::Looking(election) => {
                 self.round = election.round;
@@ -265,7 +265,7 @@ impl ZooKeeperServer {
             State::Following(follower) => vec![follower.conn],
             State::Leading(leader) => leader.connections(),
         };
-        to_servers.into_iter().chain(self.replica.clients.clear()).for_each(|conn| ctx.close(conn));
+        peer_conns.into_iter().chain(self.replica.clients.clear()).for_each(|conn| ctx.close(conn));
         self.state = match next {
             NextRole::Look => {
                 ctx.fact(Fact::ZooKeeper(ZooKeeperFact::Looking { stops_serving }));

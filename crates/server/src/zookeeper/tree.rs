@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 /// ZooKeeper's built-in znodes and their child counts. They can't be deleted.
-const OWN: [(&str, i32); 4] = [("/", 1), ("/zookeeper", 2), ("/zookeeper/config", 0), ("/zookeeper/quota", 0)];
+const BUILT_IN_ZNODES: [(&str, i32); 4] = [("/", 1), ("/zookeeper", 2), ("/zookeeper/config", 0), ("/zookeeper/quota", 0)];
 
 /// One server's znode tree. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ impl Default for Tree {
             let stat = Stat { num_children, cversion: -num_children, ..Stat::default() };
             (Arc::from(path), Arc::new(Znode { data: Some(String::new()), stat }))
         };
-        Self(Snapshot { znodes: OWN.iter().map(znode).collect(), ..Snapshot::default() })
+        Self(Snapshot { znodes: BUILT_IN_ZNODES.iter().map(znode).collect(), ..Snapshot::default() })
     }
 }
 
@@ -37,14 +37,14 @@ pub fn check_path(path: &str) -> Result<(), String> {
     if path.len() > 1 && path.ends_with('/') {
         return Err("Path must not end with / character".into());
     }
-    let invalid = |why: &str, at: usize| Err(format!("Invalid path string \"{path}\" caused by {why} @{at}"));
-    let mut at = 1;
+    let invalid = |reason: &str, position: usize| Err(format!("Invalid path string \"{path}\" caused by {reason} @{position}"));
+    let mut position = 1;
     for name in path[1..].split('/').filter(|_| path != "/") {
         match (name, name.chars().position(char::is_control)) {
-            ("", _) => return invalid("empty node name specified", at),
-            ("." | "..", _) => return invalid("relative paths not allowed", at + name.len() - 1),
-            (_, Some(index)) => return invalid("invalid character", at + index),
-            _ => at += name.chars().count() + 1,
+            ("", _) => return invalid("empty node name specified", position),
+            ("." | "..", _) => return invalid("relative paths not allowed", position + name.len() - 1),
+            (_, Some(index)) => return invalid("invalid character", position + index),
+            _ => position += name.chars().count() + 1,
         }
     }
     Ok(())
@@ -54,7 +54,7 @@ fn parent_of(path: &str) -> &str {
     path.rfind('/').filter(|at| *at > 0).map_or("/", |at| &path[..at])
 }
 
-fn length(data: Option<&String>) -> i32 {
+fn data_length(data: Option<&String>) -> i32 {
     data.map_or(0, |data| data.len() as i32)
 }
 
@@ -76,9 +76,9 @@ impl Tree {
     /// Returns the sorted names of a znode's children.
     pub fn children(&self, path: &str) -> Vec<String> {
         let prefix = format!("{}/", path.trim_end_matches('/'));
-        let behind = self.0.znodes.range::<str>((Bound::Excluded(prefix.as_str()), Bound::Unbounded));
-        let below = behind.map_while(|(path, _)| path.strip_prefix(prefix.as_str()));
-        below.filter(|name| !name.contains('/')).map(str::to_owned).collect()
+        let after_prefix = self.0.znodes.range::<str>((Bound::Excluded(prefix.as_str()), Bound::Unbounded));
+        let descendants = after_prefix.map_while(|(path, _)| path.strip_prefix(prefix.as_str()));
+        descendants.filter(|name| !name.contains('/')).map(str::to_owned).collect()
     }
 
     /// Returns the open sessions and their timeouts.
@@ -135,19 +135,19 @@ struct Writer<'a> {
 impl Writer<'_> {
     fn multi(&mut self, ops: &[Op]) -> Reply {
         let before = self.tree.clone();
-        let each = ops.iter().enumerate().map(|(at, op)| self.write(op).map_err(|error| ZkOpFailure { error, at }));
-        let answers: Result<Vec<ZkOpResult>, ZkOpFailure> = each.collect();
-        if answers.is_err() {
+        let applied = ops.iter().enumerate().map(|(at, op)| self.write(op).map_err(|error| ZkOpFailure { error, at }));
+        let results: Result<Vec<ZkOpResult>, ZkOpFailure> = applied.collect();
+        if results.is_err() {
             *self.tree = before;
             self.events.clear();
         }
-        answers.map(ZkOpResult::Multi)
+        results.map(ZkOpResult::Multi)
     }
 
     fn write(&mut self, op: &Op) -> Result<ZkOpResult, ZkError> {
         match op {
             Op::Create { path, data, mode } => self.create(path, data.clone(), *mode),
-            Op::Delete { path, .. } if OWN.iter().any(|(own, _)| own == path) => Err(ZkError::BadArguments),
+            Op::Delete { path, .. } if BUILT_IN_ZNODES.iter().any(|(built_in, _)| built_in == path) => Err(ZkError::BadArguments),
             Op::Delete { path, version } => {
                 if self.stat(path, *version)?.num_children > 0 {
                     return Err(ZkError::NotEmpty);
@@ -158,7 +158,7 @@ impl Writer<'_> {
             Op::SetData { path, data, version } => {
                 let old = self.stat(path, *version)?;
                 let (mzxid, mtime) = (self.transaction.zxid, self.transaction.time_ms);
-                let stat = Stat { mzxid, mtime, version: old.version + 1, data_length: length(data.as_ref()), ..old };
+                let stat = Stat { mzxid, mtime, version: old.version + 1, data_length: data_length(data.as_ref()), ..old };
                 self.put(path, Znode { data: data.clone(), stat }, WatchKind::NodeDataChanged);
                 Ok(ZkOpResult::Stat(stat))
             }
@@ -193,11 +193,11 @@ impl Writer<'_> {
             ctime: time_ms,
             mtime: time_ms,
             ephemeral_owner: if mode.is_ephemeral() { session } else { 0 },
-            data_length: length(data.as_ref()),
+            data_length: data_length(data.as_ref()),
             ..Stat::default()
         };
         self.put(&path, Znode { data, stat }, WatchKind::NodeCreated);
-        self.count_child(&path, 1);
+        self.update_parent_stat(&path, 1);
         Ok(ZkOpResult::Created(path))
     }
 
@@ -209,14 +209,14 @@ impl Writer<'_> {
     fn remove(&mut self, path: &str) {
         self.tree.0.znodes.remove(path);
         self.events.push(WatchEvent { kind: WatchKind::NodeDeleted, path: path.into() });
-        self.count_child(path, -1);
+        self.update_parent_stat(path, -1);
     }
 
     /// Updates the parent's stat after a child is created or deleted.
-    fn count_child(&mut self, child: &str, more: i32) {
+    fn update_parent_stat(&mut self, child: &str, delta: i32) {
         let path = parent_of(child);
         let stat = &mut Arc::make_mut(self.tree.0.znodes.get_mut(path).expect("a znode should have a parent")).stat;
-        stat.num_children += more;
+        stat.num_children += delta;
         stat.cversion += 1;
         stat.pzxid = self.transaction.zxid;
         self.events.push(WatchEvent { kind: WatchKind::NodeChildrenChanged, path: path.into() });

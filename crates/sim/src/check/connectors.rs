@@ -3,18 +3,18 @@
 //! A task resumes from the last stored offset, so nothing is lost as long as that offset is never ahead of the
 //! delivered records. Duplicates are counted, but they aren't violations.
 
-use super::verdicts::{Law, Verdicts};
+use super::violations::{Guarantee, Violations};
 use crate::base::OrdMap;
 use crate::machine::{ConnectFact, Fact};
 use std::sync::Arc;
 
 /// The ID of the Connect guarantee.
-pub const CONNECT_LAW: &str = "connect-at-least-once";
+pub const CONNECT_GUARANTEE: &str = "connect-at-least-once";
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Connectors {
+pub(super) struct ConnectCheck {
     /// Keyed by connector and the partition that it reads.
-    places: OrdMap<(Arc<str>, Arc<str>), ConnectorProgress>,
+    progress: OrdMap<(Arc<str>, Arc<str>), ConnectorProgress>,
     /// For each connector, how many records it has copied and how many of those were duplicates.
     counts: OrdMap<Arc<str>, (u64, u64)>,
     /// Whether any worker has reported a fact.
@@ -24,36 +24,36 @@ pub(super) struct Connectors {
 #[derive(Clone, Copy, Debug, Default)]
 struct ConnectorProgress {
     /// The highest offset up to which records have been delivered.
-    reached: Option<i64>,
+    delivered_to: Option<i64>,
     /// The first record that a sink has polled but not delivered.
-    owed: Option<i64>,
+    first_undelivered: Option<i64>,
 }
 
-impl Connectors {
+impl ConnectCheck {
     pub(super) fn counts(&self, connector: &str) -> (u64, u64) {
         self.counts.get(connector).copied().unwrap_or_default()
     }
 
-    fn place(&mut self, connector: &str, partition: &str) -> &mut ConnectorProgress {
-        self.places.entry((connector.into(), partition.into())).or_default()
+    fn progress_mut(&mut self, connector: &str, partition: &str) -> &mut ConnectorProgress {
+        self.progress.entry((connector.into(), partition.into())).or_default()
     }
 
-    pub(super) fn observe(&mut self, fact: &Fact, verdicts: &mut Verdicts) {
+    pub(super) fn observe(&mut self, fact: &Fact, violations: &mut Violations) {
         match fact {
-            Fact::Connect(fact) => self.of_worker(fact, verdicts),
+            Fact::Connect(fact) => self.observe_worker_fact(fact, violations),
             Fact::OffsetsCommitted { group, member, offsets, .. } => {
                 let Some(connector) = group.strip_prefix("connect-") else { return };
                 for (partition, offset) in offsets {
-                    let place = self.place(connector, &partition.to_string());
+                    let progress = self.progress_mut(connector, &partition.to_string());
                     // Users are free to skip records with a tool or their own consumer.
                     if !member.starts_with("connector-consumer-") {
-                        place.owed = None;
-                    } else if let Some(owed) = place.owed.filter(|owed| owed < offset) {
-                        let what = format!(
+                        progress.first_undelivered = None;
+                    } else if let Some(undelivered) = progress.first_undelivered.filter(|undelivered| undelivered < offset) {
+                        let message = format!(
                             "{connector} committed offset {offset} for {partition} but never delivered offset \
-                         {owed} to the sink"
+                         {undelivered} to the sink"
                         );
-                        verdicts.breach(Law::ConnectAtLeastOnce, what);
+                        violations.report(Guarantee::ConnectAtLeastOnce, message);
                     }
                 }
             }
@@ -61,27 +61,27 @@ impl Connectors {
         }
     }
 
-    fn of_worker(&mut self, fact: &ConnectFact, verdicts: &mut Verdicts) {
+    fn observe_worker_fact(&mut self, fact: &ConnectFact, violations: &mut Violations) {
         self.is_used = true;
         match fact {
             ConnectFact::Copied { connector, partition, ends, reached } => {
-                let place = self.place(connector, partition);
-                let again = ends.iter().filter(|end| Some(**end) <= place.reached).count() as u64;
-                *place = ConnectorProgress { reached: place.reached.max(Some(*reached)), owed: None };
+                let progress = self.progress_mut(connector, partition);
+                let duplicates = ends.iter().filter(|end| Some(**end) <= progress.delivered_to).count() as u64;
+                *progress = ConnectorProgress { delivered_to: progress.delivered_to.max(Some(*reached)), first_undelivered: None };
                 let counts = self.counts.entry(connector.clone()).or_default();
-                *counts = (counts.0 + ends.len() as u64, counts.1 + again);
+                *counts = (counts.0 + ends.len() as u64, counts.1 + duplicates);
             }
             ConnectFact::OffsetFlushed { connector, partition, offset }
-                if self.place(connector, partition).reached < Some(*offset) =>
+                if self.progress_mut(connector, partition).delivered_to < Some(*offset) =>
             {
-                let what =
+                let message =
                     format!("{connector} stored offset {offset} for {partition} before those records reached Kafka");
-                verdicts.breach(Law::ConnectAtLeastOnce, what);
+                violations.report(Guarantee::ConnectAtLeastOnce, message);
             }
             ConnectFact::NotPut { connector, partition, offset } => {
-                let place = self.place(connector, &partition.to_string());
+                let progress = self.progress_mut(connector, &partition.to_string());
                 // Another task may have delivered it already.
-                place.owed = Some(*offset).filter(|offset| place.reached <= Some(*offset));
+                progress.first_undelivered = Some(*offset).filter(|offset| progress.delivered_to <= Some(*offset));
             }
             _ => {}
         }

@@ -48,26 +48,26 @@ impl BatchesInDoubt {
 
 /// The stored records that have the same content.
 #[derive(Default)]
-struct Copies {
+struct IdenticalRecords {
     /// The timestamps of those that weren't acknowledged.
     unacknowledged: Vec<i64>,
-    late: u64,
-    on_time: u64,
+    acked_late: u64,
+    acked_on_time: u64,
     /// The newest timestamp of an acknowledged one.
-    newest: Option<i64>,
+    newest_acked_timestamp: Option<i64>,
     /// The last batch that had one, as an index in the scan.
     last_batch: Option<usize>,
     repeats_in_a_batch: bool,
 }
 
-impl Copies {
+impl IdenticalRecords {
     fn duplicates(&self) -> Result<u64, &'static str> {
-        if self.late > 0 && (self.on_time > 1 || self.repeats_in_a_batch) {
+        if self.acked_late > 0 && (self.acked_on_time > 1 || self.repeats_in_a_batch) {
             return Err("identical records look like retries, so give each record its own key or value");
         }
         // A retry is never older than the first attempt.
-        let retried = self.unacknowledged.iter().filter(|timestamp| Some(**timestamp) <= self.newest).count() as u64;
-        Ok(retried + (self.late + self.on_time.min(1)).saturating_sub(1))
+        let retried = self.unacknowledged.iter().filter(|timestamp| Some(**timestamp) <= self.newest_acked_timestamp).count() as u64;
+        Ok(retried + (self.acked_late + self.acked_on_time.min(1)).saturating_sub(1))
     }
 }
 
@@ -75,8 +75,8 @@ impl Copies {
 ///
 /// # Errors
 /// Returns the reason if they can't be counted.
-pub(super) fn count(partitions: &[(&BatchesInDoubt, &Log)]) -> Result<u64, &'static str> {
-    let mut contents: SortedMap<u64, Copies> = SortedMap::new();
+pub(super) fn count_duplicates(partitions: &[(&BatchesInDoubt, &Log)]) -> Result<u64, &'static str> {
+    let mut contents: SortedMap<u64, IdenticalRecords> = SortedMap::new();
     for (in_doubt, log) in partitions {
         if in_doubt.has_overflowed {
             return Err("too many batches were acknowledged late or not at all");
@@ -97,20 +97,20 @@ pub(super) fn count(partitions: &[(&BatchesInDoubt, &Log)]) -> Result<u64, &'sta
     });
     for (index, (batch, doubt)) in batches.enumerate() {
         for record in records_of(batch) {
-            let Some(copies) = contents.get_mut(&content_hash(&record)) else { continue };
-            copies.repeats_in_a_batch |= copies.last_batch.replace(index) == Some(index);
+            let Some(identical) = contents.get_mut(&content_hash(&record)) else { continue };
+            identical.repeats_in_a_batch |= identical.last_batch.replace(index) == Some(index);
             match doubt {
                 Some(Doubt::Unacknowledged) => {
-                    copies.unacknowledged.push(record.timestamp_ms);
+                    identical.unacknowledged.push(record.timestamp_ms);
                     continue;
                 }
-                Some(Doubt::AcknowledgedLate) => copies.late += 1,
-                None => copies.on_time += 1,
+                Some(Doubt::AcknowledgedLate) => identical.acked_late += 1,
+                None => identical.acked_on_time += 1,
             }
-            copies.newest = copies.newest.max(Some(record.timestamp_ms));
+            identical.newest_acked_timestamp = identical.newest_acked_timestamp.max(Some(record.timestamp_ms));
         }
     }
-    contents.values().map(Copies::duplicates).sum()
+    contents.values().map(IdenticalRecords::duplicates).sum()
 }
 
 fn records_of(batch: &StoredBatch) -> impl Iterator<Item = Record> {

@@ -24,17 +24,17 @@ pub(super) struct Truncation {
 
 /// Records that are missing from the leader's log.
 #[derive(Clone, Debug)]
-pub(super) struct Missing {
+pub(super) struct MissingRecords {
     pub(super) span: Span,
     /// Whether a high watermark had passed them.
-    pub(super) committed: bool,
+    pub(super) was_committed: bool,
 }
 
 /// The tail of a log that was lost to a power failure or a disk replacement.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LostTail {
     pub(super) broker: i32,
-    pub(super) why: Allowance,
+    pub(super) cause: Allowance,
     /// The new log end offset.
     pub(super) offset: i64,
     /// The partition's leader epoch at the time.
@@ -43,7 +43,7 @@ pub(super) struct LostTail {
 
 impl LostTail {
     /// Returns `true` if these batches may have been in the lost tail.
-    pub(super) fn took(&self, span: &Span) -> bool {
+    pub(super) fn may_contain(&self, span: &Span) -> bool {
         self.offset <= span.last && span.epoch <= self.epoch
     }
 }
@@ -54,6 +54,6 @@ pub(super) fn removed_by(loss: &Loss, truncation: &Truncation) -> u64 {
     if loss.epochs.start >= truncation.epochs.end || truncation.epochs.start >= loss.epochs.end {
         return 0;
     }
-    let shared = loss.offsets.end.min(truncation.offsets.end) - loss.offsets.start.max(truncation.offsets.start);
-    loss.records.min(u64::try_from(shared).unwrap_or(0))
+    let overlap = loss.offsets.end.min(truncation.offsets.end) - loss.offsets.start.max(truncation.offsets.start);
+    loss.records.min(u64::try_from(overlap).unwrap_or(0))
 }

@@ -32,7 +32,7 @@
 //!
 //! Kafka can be configured to lose records. Such a loss still violates `acked-lost`, and the violation names the
 //! setting that allowed it ([`Allowance`]). A loss that nothing allowed is reported separately
-//! ([`Laws::unexplained_loss`]). Losing committed records only violates `committed-stable` if no unclean election or
+//! ([`Guarantees::unexplained_loss`]). Losing committed records only violates `committed-stable` if no unclean election or
 //! power loss explains it.
 //!
 //! Records removed by compaction aren't lost. Replicas may differ below the offset up to which one of them was cleaned,
@@ -43,8 +43,8 @@
 
 mod compaction;
 mod connectors;
-mod copies;
-mod counts;
+mod copiers;
+mod streams_counts;
 mod duplicate_writes;
 mod evidence;
 mod fencing;
@@ -52,83 +52,83 @@ mod groups;
 pub mod jepsen;
 mod loss;
 mod mirrors;
-mod offsets;
-mod order;
+mod offset_set;
+mod send_order;
 mod partition;
 mod quorum;
-mod readers;
+mod ownership;
 mod shares;
 mod transactions;
-mod verdicts;
+mod violations;
 mod window;
-mod writers;
+mod acked_counts;
 
 use crate::machine::reasons::Rebalance;
 pub use compaction::newest_committed;
-pub use connectors::CONNECT_LAW;
+pub use connectors::CONNECT_GUARANTEE;
 pub use evidence::Evidence;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
-pub(crate) use offsets::Offsets;
-pub use verdicts::{Breach, LAWS, LOSS_LAW, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW};
+pub(crate) use offset_set::OffsetSet;
+pub use violations::{Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact, SharePartitionEvent, qualified, split_topic};
 use crate::wire::records;
 use crate::wire::share::SHARE_STATE_TOPIC;
-use compaction::Cleanings;
-use copies::Copies;
-use counts::Counts;
+use compaction::CompactionCheck;
+use copiers::CopierCheck;
+use streams_counts::StreamsCountCheck;
 use duplicate_writes::Doubt;
-use fencing::Fencing;
+use fencing::FencingCheck;
 use groups::Groups;
 use mirrors::Mirrors;
-use order::SendOrder;
-use partition::{CheckContext, ObservedMetadata, PartitionLaw};
-use quorum::QuorumLaw;
-use readers::Readers;
+use send_order::SendOrderCheck;
+use partition::{CheckContext, ObservedMetadata, PartitionCheck};
+use quorum::QuorumCheck;
+use ownership::OwnershipTracker;
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
-use transactions::{RangeSummary, Transactions};
+use transactions::{RangeSummary, TransactionCheck};
 use uuid::Uuid;
-use verdicts::{Law, Verdicts};
+use violations::{Guarantee, Violations};
 use window::Span;
 
 const COORDINATOR_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", SHARE_STATE_TOPIC];
 
 /// The state of every guarantee check.
 #[derive(Clone, Debug, Default)]
-pub struct Laws {
-    verdicts: Verdicts,
+pub struct Guarantees {
+    violations: Violations,
     /// The ID of each current or deleted topic, by name.
-    topics: OrdMap<Arc<str>, Uuid>,
+    topic_ids: OrdMap<Arc<str>, Uuid>,
     /// The name of each current topic, by ID.
     topic_names: OrdMap<Uuid, Arc<str>>,
     /// The number of records that each host sent to each topic with `acks=0`.
     without_acks: OrdMap<(HostId, Arc<str>), u64>,
-    partitions: OrdMap<TopicPartition, Arc<PartitionLaw>>,
+    partitions: OrdMap<TopicPartition, Arc<PartitionCheck>>,
     /// One per cluster.
-    quorums: [QuorumLaw; 2],
+    quorums: [QuorumCheck; 2],
     next_polled: OrdMap<(HostId, TopicPartition), i64>,
     groups: Groups,
     /// The generation in which each group last became a classic group and began to rebalance.
     downgraded: OrdMap<Arc<str>, i32>,
-    readers: Readers,
-    sends: SendOrder,
-    transactions: Transactions,
-    fencing: Fencing,
-    copies: Copies,
-    cleanings: Cleanings,
-    counts: Counts,
-    connectors: connectors::Connectors,
+    ownership: OwnershipTracker,
+    send_order: SendOrderCheck,
+    transactions: TransactionCheck,
+    fencing: FencingCheck,
+    copiers: CopierCheck,
+    compaction: CompactionCheck,
+    streams_counts: StreamsCountCheck,
+    connectors: connectors::ConnectCheck,
     mirrors: Mirrors,
-    shares: shares::Shares,
+    shares: shares::ShareGroupCheck,
 }
 
 /// A guarantee and its status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LawReport {
+pub struct GuaranteeReport {
     /// The ID used in `expect law(NAME) holds`.
     pub name: String,
     /// A short description.
@@ -139,64 +139,64 @@ pub struct LawReport {
 
 /// Returns how many acknowledged records a new leader took over without, but another election could still bring back.
 /// With `producer`, it counts only that producer's records.
-pub fn stranded_records(laws: &Laws, producer: Option<HostId>) -> u64 {
-    let all = laws.partitions.iter().flat_map(|(_, partition)| partition.stranded());
-    all.filter(|(host, _)| producer.is_none_or(|only| only == *host)).map(|(_, records)| u64::from(records)).sum()
+pub fn stranded_records(guarantees: &Guarantees, producer: Option<HostId>) -> u64 {
+    let stranded = guarantees.partitions.iter().flat_map(|(_, partition)| partition.stranded());
+    stranded.filter(|(host, _)| producer.is_none_or(|only| only == *host)).map(|(_, records)| u64::from(records)).sum()
 }
 
 /// Returns how many of the [`stranded_records`] the truncation at `event` removed from a follower.
-pub fn stranded_by_truncation(laws: &Laws, tp: &TopicPartition, event: EventId) -> u64 {
-    laws.partitions.get(tp).and_then(|law| Some(law.stranded_at(&law.truncation(event)?.offsets))).unwrap_or(0)
+pub fn stranded_by_truncation(guarantees: &Guarantees, tp: &TopicPartition, event: EventId) -> u64 {
+    guarantees.partitions.get(tp).and_then(|check| Some(check.stranded_at(&check.truncation(event)?.offsets))).unwrap_or(0)
 }
 
 /// Returns how many records were already there when a new group started at the end of its logs.
-pub fn skipped_at_start(laws: &Laws, group: &str) -> u64 {
-    laws.groups.skipped_at_start(group)
+pub fn skipped_at_start(guarantees: &Guarantees, group: &str) -> u64 {
+    guarantees.groups.skipped_at_start(group)
 }
 
-/// Returns how many records a group has skipped that [`Laws::skipped`] will count only after the next commit.
-pub fn skipped_uncommitted(laws: &Laws, group: &str) -> u64 {
-    laws.groups.skipped_uncommitted(group)
+/// Returns how many records a group has skipped that [`Guarantees::skipped`] will count only after the next commit.
+pub fn skipped_uncommitted(guarantees: &Guarantees, group: &str) -> u64 {
+    guarantees.groups.skipped_uncommitted(group)
 }
 
-impl Laws {
-    pub(crate) fn missing(&self, group: &str) -> u64 {
+impl Guarantees {
+    pub(crate) fn missing_records(&self, group: &str) -> u64 {
         self.groups.missing(group)
     }
 
     /// Returns the inclusive ranges of offsets that a group has processed in a partition.
     pub(crate) fn processed_spans(&self, group: &str, tp: &TopicPartition) -> Vec<(i64, i64)> {
-        self.groups.work(group, tp).map_or(Vec::new(), |(spans, _)| spans)
+        self.groups.processed_spans(group, tp).map_or(Vec::new(), |(spans, _)| spans)
     }
 
     /// Stops checking the order of sends, which is expensive and feeds no metric.
     pub(crate) fn skip_send_order(&mut self) {
-        self.sends.is_disabled = true;
+        self.send_order.is_disabled = true;
     }
 
     /// Returns the number of acknowledged records that have been lost.
     pub fn lost(&self) -> u64 {
-        self.verdicts.lost
+        self.violations.lost_records
     }
 
     /// Returns the number of lost records that `producer` sent.
     pub fn lost_of(&self, producer: HostId) -> u64 {
-        self.verdicts.lost_by.get(&producer).copied().unwrap_or(0)
+        self.violations.lost_by_producer.get(&producer).copied().unwrap_or(0)
     }
 
     /// Returns the number of lost records in a topic, or `None` if the topic never existed.
     pub fn lost_in(&self, topic: &str) -> Option<u64> {
-        self.topics.get(topic).map(|_| self.verdicts.lost_in.get(topic).copied().unwrap_or(0))
+        self.topic_ids.get(topic).map(|_| self.violations.lost_by_topic.get(topic).copied().unwrap_or(0))
     }
 
-    /// Returns every loss of acknowledged records, oldest first. Their counts add up to [`Laws::lost`].
+    /// Returns every loss of acknowledged records, oldest first. Their counts add up to [`Guarantees::lost`].
     pub fn losses(&self) -> &[Loss] {
-        &self.verdicts.losses
+        &self.violations.losses
     }
 
     /// Returns how many lost records a follower removed from its log when it truncated at `event`.
     pub fn lost_in_truncation(&self, tp: &TopicPartition, event: EventId) -> u64 {
-        let Some(truncation) = self.partitions.get(tp).and_then(|law| law.truncation(event)) else { return 0 };
+        let Some(truncation) = self.partitions.get(tp).and_then(|check| check.truncation(event)) else { return 0 };
         self.losses().iter().filter(|loss| loss.partition == *tp).map(|loss| loss::removed_by(loss, truncation)).sum()
     }
 
@@ -213,21 +213,21 @@ impl Laws {
     /// Returns the `acked-lost` violation, whether allowed or not. It has the event of the first loss and a summary of
     /// all losses.
     pub fn first_loss(&self) -> Option<&Breach> {
-        self.verdicts.breach_of(Law::AckedLost)
+        self.violations.breach_of(Guarantee::AckedLost)
     }
 
     /// Returns the longest time that a partition went without a consumer after it first had one, or `None` if it never
     /// had one.
     pub fn unread(&self, tp: &TopicPartition, now: SimTime) -> Option<SimDuration> {
-        self.readers.unread(tp, now)
+        self.ownership.longest_gap(tp, now)
     }
 
-    pub(crate) fn unowned(&self, now: SimTime) -> readers::Unowned {
-        self.readers.unowned(now)
+    pub(crate) fn unowned(&self, now: SimTime) -> ownership::Unowned {
+        self.ownership.unowned(now)
     }
 
     pub(crate) fn reset_unowned(&mut self, now: SimTime) {
-        self.readers.reset_unowned(now);
+        self.ownership.reset_unowned(now);
     }
 
     /// Returns the number of committed records that groups have yet to process.
@@ -248,9 +248,9 @@ impl Laws {
     /// Records that a consumer group subscribes to a topic, so each of its partitions needs an owner from now on.
     pub(crate) fn subscribe(&mut self, group: &Arc<str>, topic: &Arc<str>, now: SimTime) {
         if self.groups.subscribe(group, topic) {
-            for (tp, partition) in self.partitions.range(all_of(topic)) {
+            for (tp, partition) in self.partitions.range(topic_range(topic)) {
                 self.groups.await_start(group, tp, partition.committed_end());
-                self.readers.subscribed(tp, now);
+                self.ownership.on_subscribed(tp, now);
             }
         }
     }
@@ -265,13 +265,13 @@ impl Laws {
     }
 
     /// Records that a host stopped consuming because it exited or unsubscribed.
-    pub fn reads_no_more(&mut self, host: HostId, now: SimTime) {
-        self.readers.ended(host, now);
+    pub fn consumer_stopped(&mut self, host: HostId, now: SimTime) {
+        self.ownership.on_consumer_stopped(host, now);
     }
 
     /// Records that a host's process froze or resumed.
-    pub fn stands_still(&mut self, host: HostId, still: bool, now: SimTime) {
-        if still { self.readers.paused(host, now) } else { self.readers.resumed(host, now) }
+    pub fn set_consumer_paused(&mut self, host: HostId, is_paused: bool, now: SimTime) {
+        if is_paused { self.ownership.on_consumer_paused(host, now) } else { self.ownership.on_consumer_resumed(host, now) }
     }
 
     /// Returns how many times a group reprocessed a record.
@@ -297,7 +297,7 @@ impl Laws {
 
     /// Resets a group's count of revoked partitions, because one of its consumers has started.
     pub fn consumer_started(&mut self, group: &Arc<str>) {
-        self.groups.consumer_started(group);
+        self.groups.on_consumer_started(group);
     }
 
     /// Explains why a group reprocessed records or never processed them.
@@ -318,7 +318,7 @@ impl Laws {
     /// Returns how many of a topic's committed offsets haven't been mirrored yet, or `None` if the topic is unknown.
     pub fn mirror_lag(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> Option<u64> {
         let lag = |tp: &TopicPartition| {
-            let copied = self.mirrors.copied_to(tp).unwrap_or(0);
+            let copied = self.mirrors.mirrored_end_offset(tp).unwrap_or(0);
             // A broker that is down has only a checkpoint of its high watermark.
             let end = self.committed_end(tp).unwrap_or(0);
             let lags = evidence
@@ -327,7 +327,7 @@ impl Laws {
                 .map(|log| end.max(log.high_watermark()) - copied.max(log.log_start_offset()));
             lags.fold(0, i64::max) as u64
         };
-        self.topics.get(topic).map(|_| self.partitions.range(all_of(topic)).map(|(tp, _)| lag(tp)).sum())
+        self.topic_ids.get(topic).map(|_| self.partitions.range(topic_range(topic)).map(|(tp, _)| lag(tp)).sum())
     }
 
     /// Returns `true` if any Connect worker has been active.
@@ -347,51 +347,51 @@ impl Laws {
 
     /// Returns the first loss of acknowledged records that no setting allowed.
     pub fn unexplained_loss(&self) -> Option<&Breach> {
-        self.verdicts.unexplained.as_deref()
+        self.violations.unexplained_loss.as_deref()
     }
 
     /// Returns `true` if no guarantee has been violated.
     pub fn hold(&self) -> bool {
-        self.verdicts.breaches().all(|breach| breach.is_none())
+        self.violations.breaches().all(|breach| breach.is_none())
     }
 
     /// Returns the status of every guarantee.
-    pub fn report(&self) -> Vec<LawReport> {
-        let report = |(&(name, title), breach): (&(&str, &str), Option<&Breach>)| LawReport {
+    pub fn report(&self) -> Vec<GuaranteeReport> {
+        let report = |(&(name, title), breach): (&(&str, &str), Option<&Breach>)| GuaranteeReport {
             name: name.into(),
             title: title.into(),
             breach: breach.cloned(),
         };
-        LAWS.iter().zip(self.verdicts.breaches()).map(report).collect()
+        GUARANTEES.iter().zip(self.violations.breaches()).map(report).collect()
     }
 
     /// Records that a node lost power or a disk at `event`. `ends` are its new log end offsets.
     pub fn logs_cut(
         &mut self,
         event: EventId,
-        (broker, why): (i32, Allowance),
+        (broker, cause): (i32, Allowance),
         ends: &[(TopicPartition, i64)],
         evidence: &dyn Evidence,
     ) {
-        self.verdicts.event = event;
+        self.violations.event = event;
         for (tp, end) in ends {
-            self.partition(tp, evidence, |law, _| law.log_cut(broker, *end, why));
+            self.with_partition(tp, evidence, |check, _| check.record_lost_tail(broker, *end, cause));
         }
     }
 
     /// Returns the offset below which a partition's records are committed, even if no broker remembers it.
     pub fn committed_end(&self, tp: &TopicPartition) -> Option<i64> {
-        self.partitions.get(tp).map(|law| law.committed_end())
+        self.partitions.get(tp).map(|check| check.committed_end())
     }
 
     /// Returns `true` if an unclean election, a power loss, or a disk replacement may have removed committed records
     /// from a topic.
     pub fn may_have_lost(&self, topic: &str) -> bool {
-        self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost())
+        self.partitions.range(topic_range(&topic.into())).any(|(_, check)| check.may_have_lost())
     }
 
     pub(crate) fn topic_id(&self, name: &str) -> Option<Uuid> {
-        self.topics.get(name).copied()
+        self.topic_ids.get(name).copied()
     }
 
     pub(crate) fn topic_name(&self, id: Uuid) -> Option<Arc<str>> {
@@ -403,12 +403,12 @@ impl Laws {
     /// # Errors
     /// Returns the reason if they can't be counted.
     pub(crate) fn duplicate_writes(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> Result<u64, &'static str> {
-        let partitions = self.partitions.range(all_of(topic));
-        if partitions.clone().all(|(_, law)| law.in_doubt.is_empty()) {
+        let partitions = self.partitions.range(topic_range(topic));
+        if partitions.clone().all(|(_, check)| check.in_doubt.is_empty()) {
             return Ok(0);
         }
-        let logs = partitions.map(|(tp, law)| Some((&law.in_doubt, law.last_leaders_log(tp, evidence)?)));
-        duplicate_writes::count(&logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?)
+        let logs = partitions.map(|(tp, check)| Some((&check.in_doubt, check.last_leader_log(tp, evidence)?)));
+        duplicate_writes::count_duplicates(&logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?)
     }
 
     /// Returns the checksum of the batch that a real producer's acknowledgment refers to, or `None` if that batch was
@@ -426,29 +426,29 @@ impl Laws {
         if sent.producer_id < 0 {
             return Some(sent.crc);
         }
-        let law = self.partitions.get(tp)?;
+        let check = self.partitions.get(tp)?;
         let stamp = |header: &records::BatchHeader| (header.producer_id, header.producer_epoch, header.base_sequence);
-        let batch = law.last_leaders_log(tp, evidence).and_then(|log| log.batch_at(base_offset));
+        let batch = check.last_leader_log(tp, evidence).and_then(|log| log.batch_at(base_offset));
         match batch.filter(|batch| records::header(&batch.bytes).is_ok_and(|stored| stamp(&stored) == stamp(sent))) {
-            Some(batch) => (!law.is_acknowledged(base_offset, batch.crc)).then_some(batch.crc),
+            Some(batch) => (!check.is_acknowledged(base_offset, batch.crc)).then_some(batch.crc),
             None => Some(sent.crc),
         }
     }
 
-    pub(crate) fn written_by_real_producer(&mut self, tp: &TopicPartition) {
-        if let Some(law) = self.partitions.get_mut(tp) {
-            Arc::make_mut(law).has_real_writes = true;
+    pub(crate) fn record_real_producer_write(&mut self, tp: &TopicPartition) {
+        if let Some(check) = self.partitions.get_mut(tp) {
+            Arc::make_mut(check).has_real_writes = true;
         }
     }
 
     /// Records that a real producer may have stopped waiting before a batch was acknowledged.
-    pub(crate) fn acknowledged_late(&mut self, tp: &TopicPartition, base_offset: i64, crc: u32) {
-        if let Some(law) = self.partitions.get_mut(tp).map(Arc::make_mut) {
-            law.in_doubt.insert((base_offset, law.stored_crc(base_offset, crc)), Doubt::AcknowledgedLate);
+    pub(crate) fn record_late_ack(&mut self, tp: &TopicPartition, base_offset: i64, crc: u32) {
+        if let Some(check) = self.partitions.get_mut(tp).map(Arc::make_mut) {
+            check.in_doubt.insert((base_offset, check.stored_crc(base_offset, crc)), Doubt::AcknowledgedLate);
         }
     }
 
-    pub(crate) fn sent_without_acks(&mut self, producer: HostId, topic: &Arc<str>, records: u64) {
+    pub(crate) fn record_sent_without_acks(&mut self, producer: HostId, topic: &Arc<str>, records: u64) {
         *self.without_acks.entry((producer, topic.clone())).or_default() += records;
     }
 
@@ -459,61 +459,61 @@ impl Laws {
 
     /// Processes a fact from `host`.
     pub fn observe(&mut self, event: EventId, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
-        self.verdicts.event = event;
-        self.readers.observe(host, fact, evidence.now());
-        self.connectors.observe(fact, &mut self.verdicts);
+        self.violations.event = event;
+        self.ownership.observe(host, fact, evidence.now());
+        self.connectors.observe(fact, &mut self.violations);
         if !self.is_of_former_topic(fact) {
-            self.groups.observe(host, fact, evidence, &mut self.verdicts);
+            self.groups.observe(host, fact, evidence, &mut self.violations);
         }
-        let has_lost = |topic: &str| self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost());
-        self.counts.observe(host, fact, &has_lost, &mut self.verdicts);
+        let has_lost = |topic: &str| self.partitions.range(topic_range(&topic.into())).any(|(_, check)| check.may_have_lost());
+        self.streams_counts.observe(host, fact, &has_lost, &mut self.violations);
         // Exactly-once semantics depend on the coordinators' logs being intact.
-        if let Some(copy) = self.copies.observe(host, fact)
+        if let Some(transaction) = self.copiers.observe(host, fact)
             && !["__consumer_offsets", "__transaction_state"].into_iter().any(|topic| self.may_have_lost(topic))
         {
-            let log = |tp: &TopicPartition, from: i64| self.partitions.get(tp)?.whole_log(tp, from, evidence);
-            let partitions: Vec<_> = self.partitions.range(all_of(&copy.to)).map(|(tp, _)| tp.clone()).collect();
-            self.copies.committed(&copy, &partitions, &log, &mut self.verdicts);
+            let log = |tp: &TopicPartition, from: i64| self.partitions.get(tp)?.intact_leader_log(tp, from, evidence);
+            let partitions: Vec<_> = self.partitions.range(topic_range(&transaction.output_topic)).map(|(tp, _)| tp.clone()).collect();
+            self.copiers.check_committed(&transaction, &partitions, &log, &mut self.violations);
         }
         match fact {
             Fact::Appended { .. }
             | Fact::HighWatermark { .. }
             | Fact::Truncated { .. }
             | Fact::BecameLeader { .. }
-            | Fact::BecameFollower { .. } => self.replica_fact(host, fact, evidence),
+            | Fact::BecameFollower { .. } => self.observe_replica_fact(host, fact, evidence),
             Fact::Acknowledged { partition, records, acks: 0, .. } => {
-                self.sent_without_acks(host, &partition.topic, u64::from(*records));
+                self.record_sent_without_acks(host, &partition.topic, u64::from(*records));
             }
             Fact::Acknowledged { partition, topic_id, base_offset, records, acks, crc, .. } if *base_offset >= 0 => {
                 let last = base_offset + i64::from(*records) - 1;
-                let is_there = self.partition(partition, evidence, |law, look| {
+                let is_current_topic = self.with_partition(partition, evidence, |check, ctx| {
                     // Nothing is guaranteed for a deleted topic, even if its name has been reused.
-                    let is_there = law.topic_id() == *topic_id;
-                    if is_there {
-                        let crc = law.stored_crc(*base_offset, *crc);
-                        law.in_doubt.remove((*base_offset, crc));
-                        law.acknowledged(host, (Span::new(*base_offset, last, crc, 0), crc), *acks, look);
+                    let is_current_topic = check.topic_id() == *topic_id;
+                    if is_current_topic {
+                        let crc = check.stored_crc(*base_offset, *crc);
+                        check.in_doubt.remove((*base_offset, crc));
+                        check.on_acknowledged(host, (Span::new(*base_offset, last, crc, 0), crc), *acks, ctx);
                     }
-                    is_there
+                    is_current_topic
                 });
-                if is_there == Some(true) {
-                    self.sends.observe(fact, &mut self.verdicts);
+                if is_current_topic == Some(true) {
+                    self.send_order.observe(fact, &mut self.violations);
                 }
             }
             Fact::Rewritten { partition, base_offset, sent_crc, crc, .. } => {
-                self.partition(partition, evidence, |law, _| law.rewritten((*base_offset, *sent_crc), *crc));
+                self.with_partition(partition, evidence, |check, _| check.record_rewrite((*base_offset, *sent_crc), *crc));
             }
             Fact::Polled { partition, first_offset, last_offset, records, topic_id } => {
-                self.polled(host, partition, *first_offset, *last_offset);
+                self.check_poll_offsets(host, partition, *first_offset, *last_offset);
                 let span = (*first_offset, *last_offset);
-                if let Some(content) = self.content(host, (partition, *topic_id), span, evidence) {
-                    self.transactions.polled(partition, span, *records, &content, &mut self.verdicts);
+                if let Some(summary) = self.summarize_read_range(host, (partition, *topic_id), span, evidence) {
+                    self.transactions.check_poll(partition, span, *records, &summary, &mut self.violations);
                 }
             }
             Fact::PassedOver { partition, first_offset, last_offset, is_aborted: true, topic_id } => {
-                let (of, span) = ((partition, *topic_id), (*first_offset, *last_offset));
-                if let Some(content) = self.content(host, of, span, evidence) {
-                    self.transactions.met(partition, &content, &mut self.verdicts);
+                let (topic_partition, span) = ((partition, *topic_id), (*first_offset, *last_offset));
+                if let Some(summary) = self.summarize_read_range(host, topic_partition, span, evidence) {
+                    self.transactions.check_outcomes(partition, &summary, &mut self.violations);
                 }
             }
             // Only a reset may move a position backward.
@@ -525,32 +525,32 @@ impl Laws {
             {
                 self.downgraded.insert(group.clone(), *generation);
             }
-            Fact::LogsRecovered { .. } => self.restarted(host, evidence),
-            Fact::CleaningBegan { .. } | Fact::LogCleaned { .. } => self.cleaning(host, fact, evidence),
+            Fact::LogsRecovered { .. } => self.on_broker_restarted(host, evidence),
+            Fact::CleaningBegan { .. } | Fact::LogCleaned { .. } => self.observe_cleaning(host, fact, evidence),
             Fact::QuorumRole { role, epoch, .. } if &**role == "Leader" => {
-                self.quorums[evidence.cluster(host)].leads(host, *epoch, &mut self.verdicts);
+                self.quorums[evidence.cluster(host)].check_leader(host, *epoch, &mut self.violations);
             }
             Fact::MetadataCommitted { base_offset, last_offset, epoch, crc } => {
-                self.quorums[evidence.cluster(host)].committed(
+                self.quorums[evidence.cluster(host)].check_committed(
                     *base_offset,
                     (*last_offset, *epoch, *crc),
-                    &mut self.verdicts,
+                    &mut self.violations,
                 );
             }
-            Fact::TopicCreated { topic, id } => self.topic_created(topic, *id),
+            Fact::TopicCreated { topic, id } => self.on_topic_created(topic, *id),
             Fact::Mirror(fact) => {
-                let lost = matches!(fact, MirrorFact::Checkpoint { to, .. } if self.may_have_lost(&to.topic));
-                self.mirrors.observe(fact, lost, &mut self.verdicts);
+                let may_have_lost = matches!(fact, MirrorFact::Checkpoint { to, .. } if self.may_have_lost(&to.topic));
+                self.mirrors.observe(fact, may_have_lost, &mut self.violations);
             }
             Fact::SharePartition { group, partition: tp, event } => {
                 // A leader may still be serving a topic that has been deleted and created again.
                 let log = evidence.node(host).and_then(|broker| evidence.log(broker, tp));
-                let is_former = log.is_some_and(|log| log.topic_id() != self.topics.get(&tp.topic).copied());
+                let is_former = log.is_some_and(|log| log.topic_id() != self.topic_ids.get(&tp.topic).copied());
                 if !(is_former && matches!(event, SharePartitionEvent::Loaded { .. })) {
                     let may_have_lost = matches!(event, SharePartitionEvent::Loaded { .. })
                         && self.may_have_lost(&qualified(split_topic(&tp.topic).0, SHARE_STATE_TOPIC));
-                    let from = shares::Source { host, group, tp, may_have_lost };
-                    self.shares.observe(&from, event, evidence, &mut self.verdicts);
+                    let source = shares::FactSource { host, group, tp, may_have_lost };
+                    self.shares.observe(&source, event, evidence, &mut self.violations);
                 }
             }
             // This covers patterns, whose topics aren't known when a consumer starts.
@@ -559,31 +559,31 @@ impl Laws {
                     self.subscribe(group, &tp.topic, evidence.now());
                 }
             }
-            Fact::TopicDeleted { topic } => self.forget(topic),
-            Fact::PartitionChanged { .. } => self.partition_changed(fact, evidence),
+            Fact::TopicDeleted { topic } => self.remove_topic(topic),
+            Fact::PartitionChanged { .. } => self.on_partition_changed(fact, evidence),
             _ => {}
         }
     }
 
-    fn topic_created(&mut self, topic: &Arc<str>, id: Uuid) {
+    fn on_topic_created(&mut self, topic: &Arc<str>, id: Uuid) {
         self.topic_names.insert(id, topic.clone());
-        if self.topics.insert(topic.clone(), id).is_some_and(|before| before != id) {
-            self.groups.made_again(topic);
+        if self.topic_ids.insert(topic.clone(), id).is_some_and(|old_id| old_id != id) {
+            self.groups.reset_recreated_topic(topic);
         }
     }
 
-    fn partition<R>(
+    fn with_partition<R>(
         &mut self,
         tp: &TopicPartition,
         evidence: &dyn Evidence,
-        act: impl FnOnce(&mut PartitionLaw, &mut CheckContext<'_>) -> R,
+        action: impl FnOnce(&mut PartitionCheck, &mut CheckContext<'_>) -> R,
     ) -> Option<R> {
-        let law = self.partitions.get_mut(tp).map(Arc::make_mut)?;
-        Some(act(law, &mut CheckContext { tp, evidence, verdicts: &mut self.verdicts, own: None }))
+        let check = self.partitions.get_mut(tp).map(Arc::make_mut)?;
+        Some(action(check, &mut CheckContext { tp, evidence, violations: &mut self.violations, reporter: None }))
     }
 
     /// Returns the log's contents in the span that a consumer read, if the consumer uses `read_committed`.
-    fn content(
+    fn summarize_read_range(
         &mut self,
         host: HostId,
         (tp, topic_id): (&TopicPartition, Uuid),
@@ -593,9 +593,9 @@ impl Laws {
         if !evidence.reads_committed(host) {
             return None;
         }
-        self.partition(tp, evidence, |law, look| {
-            let is_same = law.topic_id() == topic_id;
-            RangeSummary::of(law.whole_log(look.tp, span.0, look.evidence).filter(|_| is_same)?, span)
+        self.with_partition(tp, evidence, |check, ctx| {
+            let is_same = check.topic_id() == topic_id;
+            RangeSummary::from_log(check.intact_leader_log(ctx.tp, span.0, ctx.evidence).filter(|_| is_same)?, span)
         })?
     }
 
@@ -604,53 +604,53 @@ impl Laws {
         let (Fact::Processed { partition, topic_id, .. } | Fact::PassedOver { partition, topic_id, .. }) = fact else {
             return false;
         };
-        self.topics.get(&partition.topic).is_some_and(|id| id != topic_id)
+        self.topic_ids.get(&partition.topic).is_some_and(|id| id != topic_id)
     }
 
     /// Processes a broker's fact about one of its replicas.
-    fn replica_fact(&mut self, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
+    fn observe_replica_fact(&mut self, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
         let (Some(tp), Some(broker)) = (partition_of(fact), evidence.node(host)) else { return };
         let mut header = None;
-        let is_there = self.partition(tp, evidence, |law, look| {
-            if !law.is_of(broker, look) {
+        let is_current_topic = self.with_partition(tp, evidence, |check, ctx| {
+            if !check.has_current_log(broker, ctx) {
                 return false;
             }
             match fact {
                 Fact::Appended { base_offset, last_offset, leader_epoch, .. } => {
-                    law.appended(broker, *base_offset, *last_offset, *leader_epoch, look);
-                    let batch = look.own.and_then(|(_, log)| log.batch_at(*base_offset));
+                    check.check_append(broker, *base_offset, *last_offset, *leader_epoch, ctx);
+                    let batch = ctx.reporter.and_then(|(_, log)| log.batch_at(*base_offset));
                     header = batch.and_then(|batch| records::header(&batch.bytes).ok());
                     // A transaction only commits once its batches are acknowledged, and coordinators aren't producers.
                     if let Some(header) = header.filter(|header| !header.is_transactional())
                         && !COORDINATOR_TOPICS.contains(&split_topic(&tp.topic).1)
                     {
-                        law.in_doubt.insert((*base_offset, header.crc), Doubt::Unacknowledged);
+                        check.in_doubt.insert((*base_offset, header.crc), Doubt::Unacknowledged);
                     }
                 }
-                Fact::HighWatermark { from, to, .. } => law.high_watermark(broker, *from, *to, look),
+                Fact::HighWatermark { from, to, .. } => check.check_high_watermark(broker, *from, *to, ctx),
                 Fact::BecameLeader { leader_epoch, start_offset, .. } => {
-                    law.became_leader(broker, *leader_epoch, *start_offset, look);
+                    check.on_became_leader(broker, *leader_epoch, *start_offset, ctx);
                 }
-                Fact::BecameFollower { leader_epoch, .. } => law.became_follower(broker, *leader_epoch, look),
-                Fact::Truncated { from, to, .. } => law.truncated(broker, *to..*from, look),
+                Fact::BecameFollower { leader_epoch, .. } => check.on_became_follower(broker, *leader_epoch, ctx),
+                Fact::Truncated { from, to, .. } => check.on_truncated(broker, *to..*from, ctx),
                 _ => {}
             }
             true
         });
-        if is_there != Some(true) {
+        if is_current_topic != Some(true) {
             return;
         }
-        self.sends.observe(fact, &mut self.verdicts);
+        self.send_order.observe(fact, &mut self.violations);
         if let (Fact::Appended { base_offset, .. }, Some(header)) = (fact, header) {
-            self.fencing.appended(tp, *base_offset, &header, &mut self.verdicts);
+            self.fencing.check_append(tp, *base_offset, &header, &mut self.violations);
         }
     }
 
-    fn partition_changed(&mut self, fact: &Fact, evidence: &dyn Evidence) {
+    fn on_partition_changed(&mut self, fact: &Fact, evidence: &dyn Evidence) {
         let Fact::PartitionChanged { partition: tp, replicas, leader, leader_epoch, isr, elr, .. } = fact else {
             return;
         };
-        let known = ObservedMetadata {
+        let metadata = ObservedMetadata {
             replicas: replicas.clone(),
             leader: *leader,
             leader_epoch: *leader_epoch,
@@ -658,73 +658,79 @@ impl Laws {
             elr: elr.clone(),
         };
         if !self.partitions.contains_key(tp)
-            && let Some(id) = self.topics.get(&tp.topic)
+            && let Some(id) = self.topic_ids.get(&tp.topic)
         {
-            let law = PartitionLaw::new(*id, known.clone());
-            self.partitions.insert(tp.clone(), Arc::new(law));
+            let check = PartitionCheck::new(*id, metadata.clone());
+            self.partitions.insert(tp.clone(), Arc::new(check));
             for group in self.groups.subscribers(&tp.topic).cloned().collect::<Vec<_>>() {
                 self.groups.await_start(&group, tp, 0);
-                self.readers.subscribed(tp, evidence.now());
+                self.ownership.on_subscribed(tp, evidence.now());
             }
         }
-        self.partition(tp, evidence, |law, look| law.changed(known, look));
+        self.with_partition(tp, evidence, |check, ctx| check.on_metadata_changed(metadata, ctx));
     }
 
     /// Drops the state of a deleted topic, which ends its guarantees.
-    fn forget(&mut self, topic: &Arc<str>) {
-        for tp in self.partitions.range(all_of(topic)).map(|(tp, _)| tp.clone()).collect::<Vec<_>>() {
+    fn remove_topic(&mut self, topic: &Arc<str>) {
+        for tp in self.partitions.range(topic_range(topic)).map(|(tp, _)| tp.clone()).collect::<Vec<_>>() {
             self.partitions.remove(&tp);
-            self.readers.forget(&tp);
-            self.sends.forget(&tp);
-            self.fencing.forget(&tp);
+            self.ownership.remove_partition(&tp);
+            self.send_order.remove_partition(&tp);
+            self.fencing.remove_partition(&tp);
         }
         self.topic_names.retain(|_, name| name != topic);
-        self.copies.forget(topic);
-        self.cleanings.forget(topic);
-        self.mirrors.forget(topic);
-        self.shares.forget(topic);
+        self.copiers.remove_topic(topic);
+        self.compaction.remove_topic(topic);
+        self.mirrors.remove_topic(topic);
+        self.shares.remove_topic(topic);
     }
 
     /// Handles the start or end of a log compaction.
-    fn cleaning(&mut self, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
+    fn observe_cleaning(&mut self, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
         let Some(broker) = evidence.node(host) else { return };
         let (Fact::CleaningBegan { partition: tp, end, .. } | Fact::LogCleaned { partition: tp, end, .. }) = fact
         else {
             return;
         };
         let log = evidence.log(broker, tp);
-        let is_there = self.partition(tp, evidence, |law, look| {
-            law.cleaned(*end);
-            law.is_of(broker, look)
+        let is_current_topic = self.with_partition(tp, evidence, |check, ctx| {
+            check.record_cleaned(*end);
+            check.has_current_log(broker, ctx)
         });
-        let Some(log) = log.filter(|_| is_there == Some(true)) else { return };
+        let Some(log) = log.filter(|_| is_current_topic == Some(true)) else { return };
         match fact {
-            Fact::CleaningBegan { .. } => self.cleanings.began(broker, tp, log, *end),
-            _ => self.cleanings.ended(broker, tp, log, &mut self.verdicts),
+            Fact::CleaningBegan { .. } => self.compaction.on_cleaning_started(broker, tp, log, *end),
+            _ => self.compaction.on_cleaning_finished(broker, tp, log, &mut self.violations),
         }
     }
 
     /// Handles a broker opening its logs at startup.
-    fn restarted(&mut self, host: HostId, evidence: &dyn Evidence) {
+    fn on_broker_restarted(&mut self, host: HostId, evidence: &dyn Evidence) {
         let Some(broker) = evidence.node(host) else { return };
         for tp in self.partitions.keys().cloned().collect::<Vec<_>>() {
             if evidence.log(broker, &tp).is_some() {
-                self.partition(&tp, evidence, |law, look| law.restarted(broker, look));
+                self.with_partition(&tp, evidence, |check, ctx| check.on_broker_restarted(broker, ctx));
             }
         }
     }
 
-    fn polled(&mut self, host: HostId, tp: &TopicPartition, first_offset: i64, last_offset: i64) {
+    fn check_poll_offsets(&mut self, host: HostId, tp: &TopicPartition, first_offset: i64, last_offset: i64) {
         let next = self.next_polled.insert((host, tp.clone()), last_offset + 1).unwrap_or(0);
         if first_offset < next {
-            let what = format!("a consumer of {tp} was at offset {next} but received offset {first_offset} again");
-            self.verdicts.breach(Law::OffsetsMonotonic, what);
+            let message = format!("a consumer of {tp} was at offset {next} but received offset {first_offset} again");
+            self.violations.report(Guarantee::OffsetsMonotonic, message);
         }
     }
+
+    #[deprecated(note = "renamed to `consumer_stopped`")]
+    pub fn reads_no_more(&mut self, host: HostId, now: SimTime) { self.consumer_stopped(host, now) }
+
+    #[deprecated(note = "renamed to `set_consumer_paused`")]
+    pub fn stands_still(&mut self, host: HostId, is_paused: bool, now: SimTime) { self.set_consumer_paused(host, is_paused, now) }
 }
 
 /// Returns the key range that covers all of a topic's partitions.
-fn all_of(topic: &Arc<str>) -> RangeInclusive<TopicPartition> {
+fn topic_range(topic: &Arc<str>) -> RangeInclusive<TopicPartition> {
     TopicPartition::new(topic.clone(), 0)..=TopicPartition::new(topic.clone(), i32::MAX)
 }
 

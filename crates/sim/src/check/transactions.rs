@@ -4,7 +4,7 @@
 //! non-transactional records plus those in committed transactions. The check skips logs that may have lost committed
 //! records to an unclean election or a power loss.
 
-use super::verdicts::{Law, Verdicts};
+use super::violations::{Guarantee, Violations};
 use crate::base::{OrdMap, TopicPartition};
 use crate::storage::{Log, StoredBatch};
 use crate::wire::control;
@@ -12,8 +12,8 @@ use crate::wire::records::{self, BatchHeader};
 
 /// For each producer, the outcome of the latest transaction that a consumer has encountered.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Transactions {
-    ended: OrdMap<i64, TransactionOutcome>,
+pub(super) struct TransactionCheck {
+    outcomes: OrdMap<i64, TransactionOutcome>,
 }
 
 /// How a transaction ended in a partition.
@@ -34,16 +34,16 @@ pub(super) struct RangeSummary {
     /// The number of records that a consumer should receive.
     committed: u64,
     /// The first offset in the range that belongs to an aborted transaction.
-    aborted: Option<i64>,
+    first_aborted: Option<i64>,
     /// The first offset in the range that belongs to a transaction with no marker yet.
-    undecided: Option<i64>,
+    first_undecided: Option<i64>,
     /// For each completed transaction: the producer ID, the epoch it wrote in, the marker's epoch, and whether it
     /// committed.
-    ended: Vec<(i64, i16, i16, bool)>,
+    completed: Vec<(i64, i16, i16, bool)>,
 }
 
 /// A transaction whose marker hasn't been found yet.
-struct Open {
+struct OpenTransaction {
     producer_id: i64,
     epoch: i16,
     first_offset: i64,
@@ -52,28 +52,28 @@ struct Open {
 
 impl RangeSummary {
     /// Summarizes a range of `log`. Returns `None` if the log doesn't cover the range.
-    pub(super) fn of(log: &Log, (first, last): Span) -> Option<Self> {
+    pub(super) fn from_log(log: &Log, (first, last): Span) -> Option<Self> {
         if first < log.log_start_offset() || last >= log.log_end_offset() {
             return None;
         }
-        let (mut content, mut open) = (Self::default(), Vec::<Open>::new());
+        let (mut summary, mut open) = (Self::default(), Vec::<OpenTransaction>::new());
         for batch in log.batches_from(first) {
             let is_inside = batch.base_offset <= last;
             if !is_inside && open.is_empty() {
                 break;
             }
             let header = records::header(&batch.bytes).ok()?;
-            let at = open.iter().position(|it| it.producer_id == header.producer_id);
+            let index = open.iter().position(|it| it.producer_id == header.producer_id);
             if header.is_control() {
-                if let Some(is_commit) = at.and_then(|_| control::end_of_transaction(&batch.bytes)) {
-                    content.end(open.remove(at.expect("the transaction is open")), &header, is_commit);
+                if let Some(is_commit) = index.and_then(|_| control::end_of_transaction(&batch.bytes)) {
+                    summary.complete_transaction(open.remove(index.expect("the transaction is open")), &header, is_commit);
                 }
             } else if is_inside {
                 let records = records_in(batch, &header, (first, last));
-                match at {
-                    _ if !header.is_transactional() => content.committed += records,
-                    Some(at) => open[at].records += records,
-                    None => open.push(Open {
+                match index {
+                    _ if !header.is_transactional() => summary.committed += records,
+                    Some(index) => open[index].records += records,
+                    None => open.push(OpenTransaction {
                         producer_id: header.producer_id,
                         epoch: header.producer_epoch,
                         first_offset: batch.base_offset.max(first),
@@ -82,8 +82,8 @@ impl RangeSummary {
                 }
             }
         }
-        content.undecided = open.first().map(|transaction| transaction.first_offset);
-        Some(content)
+        summary.first_undecided = open.first().map(|transaction| transaction.first_offset);
+        Some(summary)
     }
 
     /// Returns the number of records that a consumer should receive.
@@ -91,62 +91,62 @@ impl RangeSummary {
         self.committed
     }
 
-    fn end(&mut self, transaction: Open, marker: &BatchHeader, is_commit: bool) {
-        let Open { producer_id, epoch, first_offset, records } = transaction;
+    fn complete_transaction(&mut self, transaction: OpenTransaction, marker: &BatchHeader, is_commit: bool) {
+        let OpenTransaction { producer_id, epoch, first_offset, records } = transaction;
         match is_commit {
             true => self.committed += records,
-            false => self.aborted = Some(self.aborted.map_or(first_offset, |other| other.min(first_offset))),
+            false => self.first_aborted = Some(self.first_aborted.map_or(first_offset, |other| other.min(first_offset))),
         }
-        self.ended.push((producer_id, epoch, marker.producer_epoch, is_commit));
+        self.completed.push((producer_id, epoch, marker.producer_epoch, is_commit));
     }
 }
 
-impl Transactions {
+impl TransactionCheck {
     /// Checks the number of records that a poll returned for a range of offsets.
-    pub(super) fn polled(
+    pub(super) fn check_poll(
         &mut self,
         tp: &TopicPartition,
         (first, last): Span,
         records: u32,
-        content: &RangeSummary,
-        verdicts: &mut Verdicts,
+        summary: &RangeSummary,
+        violations: &mut Violations,
     ) {
-        let (committed, records) = (content.committed, u64::from(records));
-        let place =
+        let (committed, records) = (summary.committed, u64::from(records));
+        let prefix =
             format!("a read_committed consumer of {tp} received {records} record(s) from offsets {first} to {last}");
-        if let Some(offset) = content.undecided {
-            let what = format!("{place}, but the transaction at offset {offset} was still open");
-            verdicts.breach(Law::TransactionsWhole, what);
-        } else if let Some(aborted) = content.aborted.filter(|_| records > committed) {
-            let what = format!(
-                "{place}, but should have received only {committed}: the transaction at offset {aborted} was aborted"
+        if let Some(offset) = summary.first_undecided {
+            let message = format!("{prefix}, but the transaction at offset {offset} was still open");
+            violations.report(Guarantee::TransactionsWhole, message);
+        } else if let Some(aborted) = summary.first_aborted.filter(|_| records > committed) {
+            let message = format!(
+                "{prefix}, but should have received only {committed}: the transaction at offset {aborted} was aborted"
             );
-            verdicts.breach(Law::AbortedUnread, what);
+            violations.report(Guarantee::AbortedUnread, message);
         } else if records < committed {
-            verdicts.breach(Law::TransactionsWhole, format!("{place}, but should have received {committed}"));
+            violations.report(Guarantee::TransactionsWhole, format!("{prefix}, but should have received {committed}"));
         }
-        self.met(tp, content, verdicts);
+        self.check_outcomes(tp, summary, violations);
     }
 
     /// Checks that the transactions a consumer encountered had the same outcome as in other partitions.
-    pub(super) fn met(&mut self, tp: &TopicPartition, content: &RangeSummary, verdicts: &mut Verdicts) {
-        for (producer_id, wrote_in, epoch, is_commit) in content.ended.iter().copied() {
+    pub(super) fn check_outcomes(&mut self, tp: &TopicPartition, summary: &RangeSummary, violations: &mut Violations) {
+        for (producer_id, write_epoch, epoch, is_commit) in summary.completed.iter().copied() {
             // Without an epoch bump, a transaction can't be distinguished from the previous one.
-            if epoch == wrote_in {
+            if epoch == write_epoch {
                 continue;
             }
-            let ended = TransactionOutcome { epoch, is_commit, tp: tp.clone() };
-            match self.ended.get(&producer_id) {
+            let outcome = TransactionOutcome { epoch, is_commit, tp: tp.clone() };
+            match self.outcomes.get(&producer_id) {
                 Some(known) if known.epoch > epoch => {}
                 Some(known) if known.epoch == epoch && known.is_commit != is_commit => {
                     let (committed, aborted) = if is_commit { (tp, &known.tp) } else { (&known.tp, tp) };
-                    let what = format!(
+                    let message = format!(
                         "a transaction from producer {producer_id} was committed in {committed} but aborted \
                          in {aborted}"
                     );
-                    verdicts.breach(Law::TransactionsWhole, what);
+                    violations.report(Guarantee::TransactionsWhole, message);
                 }
-                _ => drop(self.ended.insert(producer_id, ended)),
+                _ => drop(self.outcomes.insert(producer_id, outcome)),
             }
         }
     }
@@ -158,7 +158,7 @@ fn records_in(batch: &StoredBatch, header: &BatchHeader, (first, last): Span) ->
         return header.record_count.max(0) as u64;
     }
     let mut inside = 0;
-    let looked =
-        records::look_at_records(&batch.bytes, |offset, _| inside += u64::from((first..=last).contains(&offset)));
-    looked.map_or(0, |()| inside)
+    let result =
+        records::for_each_record(&batch.bytes, |offset, _| inside += u64::from((first..=last).contains(&offset)));
+    result.map_or(0, |()| inside)
 }

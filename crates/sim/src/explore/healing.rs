@@ -3,7 +3,7 @@
 //! Where real Kafka doesn't recover automatically, this module either does what an operator would do or exempts the
 //! case from the checks.
 
-use super::{Explorer, client_hosts, has_disk, node_hosts, patience, shares};
+use super::{Explorer, client_hosts, has_disk, node_hosts, recovery_time, shares};
 use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::broker::group::GroupShard;
 use crate::broker::{Broker, BrokerProcess};
@@ -16,26 +16,25 @@ use crate::wire::ErrorCode;
 use crate::wire::quota::CLIENT_ID;
 use crate::wire::share::SHARE_STATE_TOPIC;
 
-/// The interval between health checks.
-const LOOK_EVERY: SimDuration = SimDuration::from_millis(500);
+const HEALTH_CHECK_INTERVAL: SimDuration = SimDuration::from_millis(500);
 /// The maximum number of health checks before recovery counts as failed. Dead connections time out after 30 s, and
 /// session timeouts and backoffs add to that. A consumer only discovers a new partition after `metadata.max.age.ms`
 /// (five minutes).
-const MAX_LOOKS: u64 = 700;
+const MAX_HEALTH_CHECKS: u64 = 700;
 /// How many health checks a transaction can stay open for if its coordinator knows about it. The longest transaction
 /// timeout is one minute, and the coordinator checks for expired transactions every 10 seconds.
-const LONGEST_TRANSACTION: u64 = 150;
+const MAX_OPEN_TRANSACTION_CHECKS: u64 = 150;
 /// Extra health checks after a consumer reads its last record, to cover its offset commit and the final check.
-const LAST_LOOKS: u64 = 4;
+const EXTRA_HEALTH_CHECKS: u64 = 4;
 /// The time a copier may need, on the slowest network, to finish the records it has already read.
-const LAST_TRANSACTION: SimDuration = SimDuration::from_secs(60);
+const LAST_TRANSACTION_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 /// More rejected batches than this in one producer epoch means that every transaction is failing.
-const MOST_REFUSALS: u32 = 20;
+const MAX_REJECTIONS: u32 = 20;
 
 /// Ends all faults, waits for the cluster to recover, and returns the problems that remain.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     end_faults(explorer);
-    wait_until(explorer, MAX_LOOKS, |world| in_service(world).is_empty());
+    wait_until(explorer, MAX_HEALTH_CHECKS, |world| cluster_problems(world).is_empty());
     // A tool that couldn't reach any node may still change the cluster.
     explorer.runner.finish();
     remove_quotas(explorer);
@@ -45,59 +44,59 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
         restart_copiers(explorer, |_, _| true);
     }
     close_producers(explorer);
-    become_whole(explorer);
+    wait_for_full_recovery(explorer);
     let world = explorer.world();
-    [in_service(world), clients(world), shares::behind(world, explorer.script), replicas(world), laws(world)].concat()
+    [cluster_problems(world), client_problems(world), shares::lag_problems(world, explorer.script), replica_problems(world), guarantee_problems(world)].concat()
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
-fn become_whole(explorer: &mut Explorer<'_>) {
+fn wait_for_full_recovery(explorer: &mut Explorer<'_>) {
     let script = &explorer.script.clone();
-    let is_whole = |world: &World| {
-        in_service(world).is_empty()
-            && clients(world).is_empty()
-            && shares::behind(world, script).is_empty()
-            && replicas(world).is_empty()
+    let is_recovered = |world: &World| {
+        cluster_problems(world).is_empty()
+            && client_problems(world).is_empty()
+            && shares::lag_problems(world, script).is_empty()
+            && replica_problems(world).is_empty()
     };
-    let looks = |time: SimDuration| time.0.div_ceil(LOOK_EVERY.0) + LAST_LOOKS;
-    if wait_until(explorer, MAX_LOOKS, is_whole) {
+    let checks_for = |time: SimDuration| time.0.div_ceil(HEALTH_CHECK_INTERVAL.0) + EXTRA_HEALTH_CHECKS;
+    if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
         return;
     }
-    let time_to_let_go = patience::time_to_let_go(explorer.world());
-    if time_to_let_go > SimDuration::ZERO {
-        wait_until(explorer, looks(time_to_let_go), |world| patience::time_to_let_go(world) == SimDuration::ZERO);
+    let release_time = recovery_time::time_to_revoke_deleted(explorer.world());
+    if release_time > SimDuration::ZERO {
+        wait_until(explorer, checks_for(release_time), |world| recovery_time::time_to_revoke_deleted(world) == SimDuration::ZERO);
         // The groups can only start to recover now.
-        if wait_until(explorer, MAX_LOOKS, is_whole) {
+        if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
             return;
         }
     }
     // A copier's output is more input for other consumers, so keep waiting as long as the backlog shrinks.
-    let mut left = patience::time_to_read(explorer.world());
-    while !wait_until(explorer, looks(left + LAST_TRANSACTION), is_whole) {
-        let before = std::mem::replace(&mut left, patience::time_to_read(explorer.world()));
-        if left >= before {
+    let mut remaining = recovery_time::time_to_catch_up(explorer.world());
+    while !wait_until(explorer, checks_for(remaining + LAST_TRANSACTION_TIMEOUT), is_recovered) {
+        let before = std::mem::replace(&mut remaining, recovery_time::time_to_catch_up(explorer.world()));
+        if remaining >= before {
             return;
         }
     }
 }
 
-/// Waits for `is_well`, intervening as an operator would. Returns `false` if it isn't true after `looks` checks.
-fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) -> bool) -> bool {
-    let (mut open, mut refused) = (SortedMap::new(), SortedMap::new());
-    for look in 0..looks {
-        start_what_is_down(explorer);
-        explorer.pass(LOOK_EVERY);
-        restart_copiers_out_of_sequence(explorer, &mut refused);
-        if look % 100 == 99 {
+/// Waits for `is_healthy`, intervening as an operator would. Returns `false` if it isn't true after `max_checks` checks.
+fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(&World) -> bool) -> bool {
+    let (mut open, mut rejections) = (SortedMap::new(), SortedMap::new());
+    for check in 0..max_checks {
+        start_stopped_nodes(explorer);
+        explorer.advance_by(HEALTH_CHECK_INTERVAL);
+        restart_copiers_out_of_sequence(explorer, &mut rejections);
+        if check % 100 == 99 {
             // The broker that handled the earlier request may not have known about a quota yet.
             remove_quotas(explorer);
-            elect_where_nobody_may_lead(explorer);
-            abort_hanging_transactions(explorer, &mut open, look);
+            force_unclean_elections(explorer);
+            abort_hanging_transactions(explorer, &mut open, check);
             restart_copiers_without_a_coordinator(explorer);
             restart_copiers_of_deleted_partitions(explorer);
             restart_coordinators_of_members_without_sessions(explorer);
         }
-        if look % 2 == 0 && is_well(explorer.world()) {
+        if check % 2 == 0 && is_healthy(explorer.world()) {
             return true;
         }
     }
@@ -105,21 +104,21 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
 }
 
 fn end_faults(explorer: &mut Explorer<'_>) {
-    explorer.act("heal");
+    explorer.run_command("heal");
     let world = explorer.world();
     let nodes: Vec<String> = node_hosts(world).map(|host| world.host_name(host).to_owned()).collect();
     for node in &nodes {
-        explorer.act(&format!("skew {node} +0ms"));
+        explorer.run_command(&format!("skew {node} +0ms"));
         if has_disk(node) {
-            explorer.act(&format!("slow disk {node} x1"));
+            explorer.run_command(&format!("slow disk {node} x1"));
         }
-        explorer.act(&format!("slow cpu {node} x1"));
+        explorer.run_command(&format!("slow cpu {node} x1"));
     }
     let world = explorer.world();
     let hosts = node_hosts(world).chain(client_hosts(world));
     let paused = hosts.filter(|host| world.is_paused(*host));
     for host in paused.map(|host| world.host_name(host).to_owned()).collect::<Vec<_>>() {
-        explorer.act(&format!("resume {host}"));
+        explorer.run_command(&format!("resume {host}"));
     }
     repair_disks(explorer);
 }
@@ -129,50 +128,50 @@ fn repair_disks(explorer: &mut Explorer<'_>) {
     for host in explorer.world().servers().map(|(host, _)| host).collect::<Vec<_>>() {
         let (node, dirs) = (explorer.world().host_name(host).to_owned(), explorer.world().log_dirs(host));
         if dirs.iter().any(|dir| dir.trouble().is_some()) {
-            explorer.act(&format!("repair disk {node}"));
+            explorer.run_command(&format!("repair disk {node}"));
         }
         if dirs.iter().any(|dir| dir.offline) {
-            explorer.act(&format!("restart {node}"));
+            explorer.run_command(&format!("restart {node}"));
         }
     }
 }
 
 fn remove_quotas(explorer: &mut Explorer<'_>) {
     let Some(quotas) = explorer.world().cluster_metadata().map(|metadata| metadata.quotas().clone()) else { return };
-    for (entity, set) in quotas.iter() {
+    for (entity, values) in quotas.iter() {
         let flags = entity.parts().iter().map(|(kind, name)| {
             let kind = if **kind == *CLIENT_ID { "client" } else { kind };
             name.as_ref().map_or_else(|| format!("--{kind}-defaults"), |name| format!("--{kind} {name}"))
         });
-        let keys = set.keys().map(|key| key.as_str()).collect::<Vec<_>>().join(",");
-        let whom = flags.collect::<Vec<_>>().join(" ");
-        explorer.act(&format!("kafka-configs.sh --alter {whom} --delete-config {keys}"));
+        let keys = values.keys().map(|key| key.as_str()).collect::<Vec<_>>().join(",");
+        let entity_flags = flags.collect::<Vec<_>>().join(" ");
+        explorer.run_command(&format!("kafka-configs.sh --alter {entity_flags} --delete-config {keys}"));
     }
 }
 
 /// Starts every node that is down, including any that have just finished shutting down.
-fn start_what_is_down(explorer: &mut Explorer<'_>) {
+fn start_stopped_nodes(explorer: &mut Explorer<'_>) {
     let world = explorer.world();
     let down = node_hosts(world).filter(|host| !world.is_running(*host));
     for node in down.map(|host| world.host_name(host).to_owned()).collect::<Vec<_>>() {
-        explorer.act(&format!("start {node}"));
+        explorer.run_command(&format!("start {node}"));
     }
 }
 
 /// Forces an unclean election, as an operator would, for partitions with an empty ISR and no eligible leader replicas.
 /// Restarting brokers can't bring these back. It happens when `min.insync.replicas` changes while the partition has no
 /// leader (a ClearElrRecord), and a real cluster behaves the same way.
-fn elect_where_nobody_may_lead(explorer: &mut Explorer<'_>) {
+fn force_unclean_elections(explorer: &mut Explorer<'_>) {
     let world = explorer.world();
-    let stranded = |tp: &TopicPartition| {
+    let is_stranded = |tp: &TopicPartition| {
         // A reassignment can leave brokers in the ELR that no longer host a replica.
         let has_eligible = |info: &PartitionInfo| info.elr.iter().any(|id| info.replicas.contains(id));
         world.partition(tp).is_some_and(|info| info.leader.is_none() && info.isr.is_empty() && !has_eligible(&info))
     };
-    for tp in world.all_partitions().into_iter().filter(stranded).collect::<Vec<_>>() {
+    for tp in world.all_partitions().into_iter().filter(is_stranded).collect::<Vec<_>>() {
         let (topic, index) = (&tp.topic, tp.partition);
         let election = "kafka-leader-election.sh --election-type unclean";
-        explorer.act(&format!("{election} --topic {topic} --partition {index}"));
+        explorer.run_command(&format!("{election} --topic {topic} --partition {index}"));
     }
 }
 
@@ -182,19 +181,19 @@ fn elect_where_nobody_may_lead(explorer: &mut Explorer<'_>) {
 fn abort_hanging_transactions(
     explorer: &mut Explorer<'_>,
     open: &mut SortedMap<(TopicPartition, i64), u64>,
-    look: u64,
+    check: u64,
 ) {
     let world = explorer.world();
-    let first = |tp: TopicPartition| {
-        let log = leaders_log(world, &tp).filter(|log| log.open_transactions() > 0)?;
+    let first_open = |tp: TopicPartition| {
+        let log = leader_log(world, &tp).filter(|log| log.open_transactions() > 0)?;
         Some((tp, log.last_stable_offset()))
     };
-    let now: SortedSet<(TopicPartition, i64)> = world.all_partitions().into_iter().filter_map(first).collect();
-    open.retain(|transaction, _| now.contains(transaction));
-    for transaction in &now {
-        if look - *open.entry(transaction.clone()).or_insert(look) > LONGEST_TRANSACTION {
+    let still_open: SortedSet<(TopicPartition, i64)> = world.all_partitions().into_iter().filter_map(first_open).collect();
+    open.retain(|transaction, _| still_open.contains(transaction));
+    for transaction in &still_open {
+        if check - *open.entry(transaction.clone()).or_insert(check) > MAX_OPEN_TRANSACTION_CHECKS {
             let (TopicPartition { topic, partition }, start) = transaction;
-            explorer.act(&format!(
+            explorer.run_command(&format!(
                 "kafka-transactions.sh abort --topic {topic} --partition {partition} --start-offset {start}"
             ));
         }
@@ -213,7 +212,7 @@ fn restart_coordinators_of_members_without_sessions(explorer: &mut Explorer<'_>)
     let brokers = explorer.world().brokers().filter_map(|(_, server)| server.broker());
     let stuck: Vec<i32> = brokers.filter(|broker| broker.group_shards().any(is_stuck)).map(Broker::id).collect();
     for id in stuck {
-        explorer.act(&format!("restart broker {id}"));
+        explorer.run_command(&format!("restart broker {id}"));
     }
 }
 
@@ -237,17 +236,17 @@ fn restart_copiers_of_deleted_partitions(explorer: &mut Explorer<'_>) {
 
 /// Restarts, as an operator would, any copier whose latest batches the leader has lost. With transaction version 1, an
 /// OUT_OF_ORDER_SEQUENCE_NUMBER during a commit doesn't bump the epoch, so every later transaction fails the same way.
-/// Kafka 3.9.1 does this too. `refused` counts these errors by producer and epoch.
-fn restart_copiers_out_of_sequence(explorer: &mut Explorer<'_>, refused: &mut SortedMap<(HostId, Option<i16>), u32>) {
-    let is_refusal = |event: &TraceEvent| {
+/// Kafka 3.9.1 does this too. `rejections` counts these errors by producer and epoch.
+fn restart_copiers_out_of_sequence(explorer: &mut Explorer<'_>, rejections: &mut SortedMap<(HostId, Option<i16>), u32>) {
+    let is_rejection = |event: &TraceEvent| {
         matches!(event.kind, TraceKind::Fact(Fact::SendFailed { error: ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, .. }))
     };
-    let hosts: Vec<HostId> = explorer.take_trace().into_iter().filter(is_refusal).filter_map(|it| it.host).collect();
+    let hosts: Vec<HostId> = explorer.take_trace().into_iter().filter(is_rejection).filter_map(|it| it.host).collect();
     let mut stuck = Vec::new();
     for (host, producer) in explorer.world().producers().filter(|(host, _)| hosts.contains(host)) {
-        let count = refused.entry((host, producer.epoch())).or_default();
+        let count = rejections.entry((host, producer.epoch())).or_default();
         *count += hosts.iter().filter(|other| **other == host).count() as u32;
-        if *count > MOST_REFUSALS && producer.transaction_manager().is_some_and(|manager| !manager.is_v2()) {
+        if *count > MAX_REJECTIONS && producer.transaction_manager().is_some_and(|manager| !manager.is_v2()) {
             stuck.push(producer.name().to_owned());
         }
     }
@@ -256,14 +255,14 @@ fn restart_copiers_out_of_sequence(explorer: &mut Explorer<'_>, refused: &mut So
     }
 }
 
-fn restart_copiers(explorer: &mut Explorer<'_>, which: impl Fn(&World, &Producer) -> bool) {
+fn restart_copiers(explorer: &mut Explorer<'_>, should_restart: impl Fn(&World, &Producer) -> bool) {
     let world = explorer.world();
-    let chosen = world.producers().filter(|(_, producer)| which(world, producer));
+    let chosen = world.producers().filter(|(_, producer)| should_restart(world, producer));
     let copiers = chosen.map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
     for name in copiers.map(str::to_owned).collect::<Vec<_>>() {
         // A graceful shutdown would try to finish the transaction first.
-        explorer.act(&format!("crash copier {name}"));
-        explorer.act(&format!("restart copier {name}"));
+        explorer.run_command(&format!("crash copier {name}"));
+        explorer.run_command(&format!("restart copier {name}"));
     }
 }
 
@@ -275,15 +274,15 @@ pub(super) fn is_copier(world: &World, name: &str) -> bool {
 /// Closes all producers except the copiers, which keep running until everything is copied.
 fn close_producers(explorer: &mut Explorer<'_>) {
     let world = explorer.world();
-    let own = world.producers().filter(|(_, producer)| !is_copier(world, producer.name()));
-    let names: Vec<String> = own.map(|(_, producer)| producer.name().to_owned()).collect();
+    let plain_producers = world.producers().filter(|(_, producer)| !is_copier(world, producer.name()));
+    let names: Vec<String> = plain_producers.map(|(_, producer)| producer.name().to_owned()).collect();
     for name in names {
-        explorer.act(&format!("close {name}"));
+        explorer.run_command(&format!("close {name}"));
     }
 }
 
 /// Reports brokers that aren't in service, partitions without a leader, and incomplete ISRs.
-fn in_service(world: &World) -> Vec<String> {
+fn cluster_problems(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
     for (host, server) in world.brokers() {
         if server.broker().is_none_or(|broker| broker.process() != BrokerProcess::Running) {
@@ -311,18 +310,18 @@ fn in_service(world: &World) -> Vec<String> {
 }
 
 /// Reports producers with pending records and consumers that haven't caught up.
-fn clients(world: &World) -> Vec<String> {
+fn client_problems(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
-    let holds = |producer: &Producer| producer.pending() > 0 && !waits_for_lost_epoch(world, producer.name());
-    for (_, producer) in world.producers().filter(|(_, producer)| holds(producer)) {
+    let has_pending = |producer: &Producer| producer.pending() > 0 && !waits_for_lost_epoch(world, producer.name());
+    for (_, producer) in world.producers().filter(|(_, producer)| has_pending(producer)) {
         problems.push(format!("producer {} still has {} pending records", producer.name(), producer.pending()));
     }
     for (host, consumer) in world.consumers() {
-        for tp in world.all_partitions().into_iter().filter(|tp| consumer.reads_alone(&tp.topic)) {
-            problems.extend(behind(world, host, consumer, &tp));
+        for tp in world.all_partitions().into_iter().filter(|tp| consumer.reads_without_group(&tp.topic)) {
+            problems.extend(lag_problem(world, host, consumer, &tp));
         }
     }
-    problems.extend(groups(world));
+    problems.extend(group_problems(world));
     problems
 }
 
@@ -331,19 +330,19 @@ fn clients(world: &World) -> Vec<String> {
 /// coordinator waits forever too. Copiers share a group, so they also wait for each other's offsets.
 fn waits_for_lost_epoch(world: &World, client: &str) -> bool {
     let shards = world.brokers().filter_map(|(_, server)| server.broker()).flat_map(Broker::transaction_shards);
-    let mut all = shards.flat_map(|shard| shard.transactions());
+    let mut transactions = shards.flat_map(|shard| shard.transactions());
     world.producer(client).is_some()
-        && world.law_state().may_have_lost("__transaction_state")
-        && all.any(|(_, transaction)| transaction.state.is_ending())
+        && world.guarantee_state().may_have_lost("__transaction_state")
+        && transactions.any(|(_, transaction)| transaction.state.is_ending())
 }
 
 /// Reports a consumer that hasn't reached the end of a partition even though it could.
-fn behind(world: &World, host: HostId, consumer: &Consumer, tp: &TopicPartition) -> Option<String> {
+fn lag_problem(world: &World, host: HostId, consumer: &Consumer, tp: &TopicPartition) -> Option<String> {
     if follows_a_deleted_topic(world, consumer, tp) || waits_for_lost_epoch(world, consumer.name()) {
         return None;
     }
     let position = consumer.positions().into_iter().find(|(known, _)| known == tp).map(|(_, position)| position);
-    let end = leaders_log(world, tp).map(Log::high_watermark);
+    let end = leader_log(world, tp).map(Log::high_watermark);
     // A consumer that starts at the latest offset and has received nothing is either at the end or has no position yet.
     let is_behind = position.unwrap_or_default() < end.unwrap_or_default();
     is_behind.then(|| format!("{} is at {position:?} in {tp}, which ends at {end:?}", world.host_name(host)))
@@ -359,7 +358,7 @@ fn follows_a_deleted_topic(world: &World, consumer: &Consumer, tp: &TopicPartiti
 }
 
 /// Reports a group's partitions unless each has exactly one owner that is running and caught up.
-fn groups(world: &World) -> Vec<String> {
+fn group_problems(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
     let names: SortedSet<&str> =
         world.consumers().filter(|(_, it)| !it.is_share()).filter_map(|(_, it)| it.group()).collect();
@@ -373,8 +372,8 @@ fn groups(world: &World) -> Vec<String> {
         for tp in world.all_partitions().into_iter().filter(|tp| topics.contains(&*tp.topic)) {
             let owners: Vec<_> = members.iter().filter(|(_, consumer)| consumer.assigned().contains(&tp)).collect();
             match owners[..] {
-                [(host, consumer)] => problems.extend(behind(world, *host, consumer, &tp)),
-                [] if keeps_assignment || forgot_to_rebalance(world, group) => {}
+                [(host, consumer)] => problems.extend(lag_problem(world, *host, consumer, &tp)),
+                [] if keeps_assignment || has_lost_pending_rebalance(world, group) => {}
                 _ => problems.push(format!("{tp} has {} owners in group {group}", owners.len())),
             }
         }
@@ -385,34 +384,34 @@ fn groups(world: &World) -> Vec<String> {
 /// Returns whether a group's coordinator moved between a downgrade and the rebalance that must follow it. Kafka
 /// persists the classic group but not the pending rebalance (`convertToClassicGroup`), so the new coordinator loads it
 /// as stable. The departed member's partitions stay unassigned until the next rebalance.
-fn forgot_to_rebalance(world: &World, group: &str) -> bool {
-    let generation = world.law_state().downgraded_in(group);
+fn has_lost_pending_rebalance(world: &World, group: &str) -> bool {
+    let generation = world.guarantee_state().downgraded_in(group);
     let info = generation.and_then(|_| world.group(group));
     info.is_some_and(|info| !info.is_of_consumers && info.state == "Stable" && Some(info.generation) == generation)
 }
 
-pub(super) fn leaders_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<&'a Log> {
+pub(super) fn leader_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<&'a Log> {
     world.replica(world.partition(tp)?.leader?, tp)
 }
 
 /// Reports replicas that differ from their leader.
-fn replicas(world: &World) -> Vec<String> {
+fn replica_problems(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
     for tp in world.all_partitions() {
-        let (Some(info), Some(leaders)) = (world.partition(&tp), leaders_log(world, &tp)) else { continue };
-        if leaders.high_watermark() != leaders.log_end_offset() {
-            let (hw, end) = (leaders.high_watermark(), leaders.log_end_offset());
+        let (Some(info), Some(leader)) = (world.partition(&tp), leader_log(world, &tp)) else { continue };
+        if leader.high_watermark() != leader.log_end_offset() {
+            let (hw, end) = (leader.high_watermark(), leader.log_end_offset());
             problems.push(format!("{tp} ends at {end}, but its high watermark is {hw}"));
         }
         // A replica may have compacted a record away in favor of a newer one that was later lost. Kafka never repairs
         // this.
-        let may_differ = leaders.config().compaction.is_some() && world.law_state().may_have_lost(&tp.topic);
+        let may_differ = leader.config().compaction.is_some() && world.guarantee_state().may_have_lost(&tp.topic);
         // A follower never lowers its log start offset, so it stays ahead of a leader that missed a pruning, or crashed
         // before checkpointing it. Kafka does the same, and the pruned records are redundant.
         let pruned_to = |log: &Log| if &*tp.topic == SHARE_STATE_TOPIC { log.log_start_offset() } else { 0 };
         let differs = |log: &Log| match may_differ {
-            true => log.log_end_offset() != leaders.log_end_offset(),
-            false => content(log, 0) != content(leaders, pruned_to(log)) && !missed_a_tombstone(log, leaders),
+            true => log.log_end_offset() != leader.log_end_offset(),
+            false => comparable_content(log, 0) != comparable_content(leader, pruned_to(log)) && !missed_a_tombstone(log, leader),
         };
         for replica in info.replicas {
             let log = world.replica(replica, &tp);
@@ -428,29 +427,29 @@ fn replicas(world: &World) -> Vec<String> {
 /// Returns whether missed tombstones explain the difference. A replica that is offline for longer than
 /// `delete.retention.ms` never gets the tombstones from that period, so it keeps keys that the others have deleted, as
 /// in Kafka.
-fn missed_a_tombstone(one: &Log, other: &Log) -> bool {
-    let is_brief = one.config().compaction.is_some_and(|config| config.delete_retention_ms < 60_000);
-    let (ones, others) = (newest_committed(one, i64::MAX), newest_committed(other, i64::MAX));
-    let (few, more) = if ones.len() < others.len() { (ones, others) } else { (others, ones) };
-    is_brief && one.log_end_offset() == other.log_end_offset() && few.iter().all(|record| more.contains(record))
+fn missed_a_tombstone(log: &Log, other: &Log) -> bool {
+    let has_short_retention = log.config().compaction.is_some_and(|config| config.delete_retention_ms < 60_000);
+    let (records, other_records) = (newest_committed(log, i64::MAX), newest_committed(other, i64::MAX));
+    let (fewer, more) = if records.len() < other_records.len() { (records, other_records) } else { (other_records, records) };
+    has_short_retention && log.log_end_offset() == other.log_end_offset() && fewer.iter().all(|record| more.contains(record))
 }
 
 /// Returns the parts of a log that replicas must agree on. This excludes the high watermark: a follower only learns it
 /// along with records or when it advances, so it can stay stale on an idle partition.
 /// Batches before `from` are left out.
-fn content(log: &Log, from: i64) -> impl PartialEq + use<> {
+fn comparable_content(log: &Log, from: i64) -> impl PartialEq + use<> {
     let (end, batches) = (log.log_end_offset(), log.batches_from(log.log_start_offset().max(from)));
     // Replicas are compacted at different times, so they only agree on the latest record for each key.
     let newest = log.config().compaction.map(|_| newest_committed(log, end));
-    let all = batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
-    let all: Vec<(i64, u32, i32)> = all.collect();
-    (end, all, newest)
+    let fingerprints = batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
+    let fingerprints: Vec<(i64, u32, i32)> = fingerprints.collect();
+    (end, fingerprints, newest)
 }
 
 /// Reports violated guarantees. Lost records only count if no setting explains the loss.
-fn laws(world: &World) -> Vec<String> {
-    let broken = world.laws().into_iter().filter(|law| law.name != "acked-lost");
-    let broken = broken.filter_map(|law| Some((law.name, law.breach?)));
+fn guarantee_problems(world: &World) -> Vec<String> {
+    let broken = world.guarantees().into_iter().filter(|guarantee| guarantee.name != "acked-lost");
+    let broken = broken.filter_map(|guarantee| Some((guarantee.name, guarantee.breach?)));
     let mut problems: Vec<String> = broken
         .map(|(name, breach)| format!("{name} has been violated since event {}: {}", breach.event.0, breach.what))
         .collect();
@@ -466,7 +465,7 @@ mod tests {
     use crate::script::{Runner, Script};
     use crate::sim::History;
 
-    fn after(script: &mut String, seed: u64) -> Explorer<'_> {
+    fn explorer_after(script: &mut String, seed: u64) -> Explorer<'_> {
         let mut runner = Runner::new(Script::parse(script).unwrap(), seed);
         runner.finish();
         assert_eq!(runner.stopped(), None);
@@ -493,11 +492,11 @@ start broker 1
 start broker 2
 run 10s",
         );
-        let explorer = after(&mut script, 1);
+        let explorer = explorer_after(&mut script, 1);
         let (world, tp) = (explorer.world(), TopicPartition::new(SHARE_STATE_TOPIC, 0));
-        assert_eq!(leaders_log(world, &tp).unwrap().log_start_offset(), 0);
+        assert_eq!(leader_log(world, &tp).unwrap().log_start_offset(), 0);
         assert!(world.replica(2, &tp).unwrap().log_start_offset() > 0);
-        assert_eq!(replicas(world), [""; 0]);
+        assert_eq!(replica_problems(world), [""; 0]);
     }
 
     #[test]
@@ -516,8 +515,8 @@ run 5s
 heal
 run 60s",
         );
-        let mut explorer = after(&mut script, 1);
-        assert_eq!(groups(explorer.world()), ["t-1 has 0 owners in group g"]);
+        let mut explorer = explorer_after(&mut script, 1);
+        assert_eq!(group_problems(explorer.world()), ["t-1 has 0 owners in group g"]);
         assert_eq!(heal(&mut explorer), [""; 0]);
         assert_eq!(script.matches("restart broker").count(), 1);
     }
@@ -548,7 +547,7 @@ run 15s";
         let mut overlaps = 0;
         for seed in 1..=12 {
             let mut script = SCRIPT.to_owned();
-            let mut explorer = after(&mut script, seed);
+            let mut explorer = explorer_after(&mut script, seed);
             let epochs = explorer.take_trace().into_iter().filter_map(|event| match event.kind {
                 TraceKind::Fact(Fact::PartitionsAssigned { generation, added, .. }) if !added.is_empty() => {
                     Some(generation)
@@ -557,7 +556,7 @@ run 15s";
             });
             // Depending on a random backoff, `c` gets the partition in epoch 4 before `a` applies epoch 3.
             overlaps += usize::from(epochs.collect::<Vec<_>>().ends_with(&[4, 3]));
-            assert_eq!(laws(explorer.world()), [""; 0], "seed {seed}");
+            assert_eq!(guarantee_problems(explorer.world()), [""; 0], "seed {seed}");
         }
         assert!(overlaps > 0);
     }

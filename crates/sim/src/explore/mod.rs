@@ -1,6 +1,6 @@
 //! Tests the engine with random clusters, workloads, and faults, all derived from one seed.
 //!
-//! The seed picks a cluster with its topics and clients (`setting`), then injects faults one at a time (`walk`). Each
+//! The seed picks a cluster with its topics and clients (`random_setup`), then injects faults one at a time (`walk`). Each
 //! fault must fit the current state: a running broker is never started, for example. Finally, all faults end and the
 //! cluster must recover (`healing`): every partition has a leader and a full ISR, every record is acknowledged or
 //! failed, every consumer is caught up, and all replicas match. The guarantees must hold throughout. Records may only
@@ -13,23 +13,15 @@
 
 pub mod experiment;
 mod healing;
-mod patience;
+mod recovery_time;
 mod search;
-mod setting;
+mod random_setup;
 mod shares;
-mod sick;
+mod incident;
 mod walk;
 
-pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, promises};
-#[deprecated(note = "renamed to `SearchGoal`")]
-pub type Promise = SearchGoal;
-#[deprecated(note = "renamed to `Counterexample`")]
-pub type Found = Counterexample;
-#[deprecated(note = "renamed to `IncidentCause`")]
-pub use self::IncidentCause as Sickness;
-pub use sick::{Clue, IncidentCase, IncidentCause, Verdict, judge_durability};
-#[deprecated(note = "renamed to `IncidentCase`")]
-pub type Case = IncidentCase;
+pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
+pub use incident::{Clue, IncidentCase, IncidentCause, Verdict, check_durability};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
@@ -37,10 +29,10 @@ use crate::sim::{History, TraceEvent, World};
 use walk::Walk;
 
 /// Seeds that end in this digit get a ZooKeeper cluster.
-const ON_ZOOKEEPER: u64 = 6;
+const ZOOKEEPER_SEED_DIGIT: u64 = 6;
 
 /// Seeds that end in these digits get share groups.
-const WITH_SHARE_GROUPS: [u64; 2] = [0, 7];
+const SHARE_GROUP_SEED_DIGITS: [u64; 2] = [0, 7];
 
 /// The result of exploring one seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,22 +59,22 @@ pub(crate) struct Explorer<'a> {
 /// Explores one seed. Each action is appended to `script` right away, so the script survives an engine panic.
 pub fn explore(seed: u64, script: &mut String) -> Finding {
     let mut rng = Rng::stream(seed, "explore");
-    *script = setting::setting(&mut rng, seed % 10 == ON_ZOOKEEPER);
-    if WITH_SHARE_GROUPS.contains(&(seed % 10)) {
-        shares::add(&mut rng, script);
+    *script = random_setup::random_setup(&mut rng, seed % 10 == ZOOKEEPER_SEED_DIGIT);
+    if SHARE_GROUP_SEED_DIGITS.contains(&(seed % 10)) {
+        shares::add_share_groups(&mut rng, script);
     }
-    let setting = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
-    let mut runner = Runner::new(setting, seed);
+    let setup = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
+    let mut runner = Runner::new(setup, seed);
     runner.finish();
     let mut explorer = Explorer { runner, script, history: History::default() };
-    let began = explorer.world().now();
+    let started_at = explorer.world().now();
     let walk = Walk::new(&mut rng, &mut explorer);
-    walk.go();
+    walk.run();
     let mut problems = healing::heal(&mut explorer);
     if problems.is_empty() {
         problems = explorer.miscounted_losses();
     }
-    explorer.end(began, problems)
+    explorer.finish(started_at, problems)
 }
 
 impl Explorer<'_> {
@@ -104,8 +96,8 @@ impl Explorer<'_> {
         let world = self.runner.world();
         let mut problems = Vec::new();
         // A consumer recognizes a record by its value, so it can't count losses where values repeat.
-        for topic in world.topics().iter().filter(|it| !it.name.starts_with("__") && &*it.name != shares::JOBS) {
-            let (name, counted) = (&topic.name, world.law_state().lost_in(&topic.name).unwrap_or(0));
+        for topic in world.topics().iter().filter(|it| !it.name.starts_with("__") && &*it.name != shares::JOBS_TOPIC) {
+            let (name, counted) = (&topic.name, world.guarantee_state().lost_in(&topic.name).unwrap_or(0));
             match self.history.missing(world, name, topic.partitions) {
                 Some(missing) if !missing.contains(&counted) => {
                     problems.push(format!("lost({name}) is {counted}, but a consumer finds {missing:?} missing"));
@@ -116,28 +108,28 @@ impl Explorer<'_> {
         problems
     }
 
-    fn pass(&mut self, span: SimDuration) {
+    fn advance_by(&mut self, span: SimDuration) {
         let until = self.world().now() + span;
         self.runner.advance_to(until);
     }
 
     /// Runs a command and appends it to the script. Returns `false` if this build can't parse it.
-    fn act(&mut self, line: &str) -> bool {
+    fn run_command(&mut self, line: &str) -> bool {
         let Ok(parsed) = Line::parse(line) else { return false };
         let is_tool = matches!(parsed.kind, Statement::Tool(_));
         // Process the events due at this instant first, as a replay does before it runs an `at` line.
-        self.pass(SimDuration::ZERO);
+        self.advance_by(SimDuration::ZERO);
         let now = self.world().now().since(SimTime::ZERO);
-        let done = self.runner.type_line(&parsed);
-        if let (Err(error), false) = (done, is_tool) {
+        let result = self.runner.type_line(&parsed);
+        if let (Err(error), false) = (result, is_tool) {
             panic!("{line} at {now}: {error}\n{}", self.script);
         }
         *self.script += &format!("at {now} {line}\n");
         true
     }
 
-    fn end(self, began: SimTime, problems: Vec<String>) -> Finding {
-        let span = self.world().now().since(began);
+    fn finish(self, started_at: SimTime, problems: Vec<String>) -> Finding {
+        let span = self.world().now().since(started_at);
         *self.script += &format!("run {span}\nstatus\n");
         let world = self.world();
         Finding {
@@ -166,12 +158,12 @@ fn client_hosts(world: &World) -> SortedSet<HostId> {
 }
 
 /// Formats a count with its noun: `1 try`, `2 tries`.
-fn counted(count: usize, one: &str, many: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { many })
+fn format_count(count: usize, singular: &str, plural: &str) -> String {
+    format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-fn one_of<'a, T: ?Sized>(rng: &mut Rng, all: &[&'a T]) -> &'a T {
-    all[rng.below(all.len() as u64) as usize]
+fn pick_random<'a, T: ?Sized>(rng: &mut Rng, choices: &[&'a T]) -> &'a T {
+    choices[rng.below(choices.len() as u64) as usize]
 }
 
 /// Returns `true` with a probability of `percent`%.

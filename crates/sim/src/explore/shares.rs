@@ -1,19 +1,19 @@
 //! Adds share groups to a random cluster, and checks that they recover.
 
-use super::healing::leaders_log;
-use super::{chance, one_of};
+use super::healing::leader_log;
+use super::{chance, pick_random};
 use crate::base::{Rng, SimDuration};
 use crate::sim::World;
 use crate::storage::Log;
 
 /// The maximum number of hops from one ShareFetch to the next, which waits for the share coordinator's followers.
-const HOPS_OF_FETCH: u64 = 10;
+const HOPS_PER_FETCH: u64 = 10;
 
 /// A topic whose values repeat, so that consumers can fail on one of them.
-pub(super) const JOBS: &str = "jobs";
+pub(super) const JOBS_TOPIC: &str = "jobs";
 
-/// Adds one or two share groups on the topics `t0` and [`JOBS`], and their settings, to a setup script.
-pub(super) fn add(rng: &mut Rng, script: &mut String) {
+/// Adds one or two share groups on the topics `t0` and [`JOBS_TOPIC`], and their settings, to a setup script.
+pub(super) fn add_share_groups(rng: &mut Rng, script: &mut String) {
     let mut settings = format!(
         " --set share.coordinator.state.topic.num.partitions={} --set group.share.min.record.lock.duration.ms=1000",
         1 + rng.below(3)
@@ -37,7 +37,7 @@ pub(super) fn add(rng: &mut Rng, script: &mut String) {
                 producer q --topic jobs --rate 5/s --value-size 4 --keys uniform:20 \
                 --producer-property delivery.timeout.ms=20000 --producer-property request.timeout.ms=4000\n";
     for group in 0..1 + rng.below(2) {
-        let mut configs = format!("share.auto.offset.reset={}", one_of(rng, &["earliest", "earliest", "latest"]));
+        let mut configs = format!("share.auto.offset.reset={}", pick_random(rng, &["earliest", "earliest", "latest"]));
         for config in [
             "share.record.lock.duration.ms=3000",
             "share.delivery.count.limit=2",
@@ -52,13 +52,13 @@ pub(super) fn add(rng: &mut Rng, script: &mut String) {
         }
         *script +=
             &format!("kafka-configs.sh --alter --entity-type groups --entity-name s{group} --add-config {configs}\n");
-        let failure = one_of(rng, &["", "release", "release", "reject"]);
+        let failure = pick_random(rng, &["", "release", "release", "reject"]);
         for member in 0..1 + rng.below(4) {
-            *script += &format!("consumer s{group}m{member} --topic t0,{JOBS} --group s{group} --share");
-            *script += one_of(rng, &["", " --work 2ms", " --work 20ms", " --work 20ms --renew 1s"]);
-            *script += one_of(rng, &["", "", " --commit sync", " --commit async", " --commit each"]);
-            *script += one_of(rng, &["", " --command-property max.poll.records=5"]);
-            *script += one_of(rng, &["", " --command-property share.acquire.mode=record_limit"]);
+            *script += &format!("consumer s{group}m{member} --topic t0,{JOBS_TOPIC} --group s{group} --share");
+            *script += pick_random(rng, &["", " --work 2ms", " --work 20ms", " --work 20ms --renew 1s"]);
+            *script += pick_random(rng, &["", "", " --commit sync", " --commit async", " --commit each"]);
+            *script += pick_random(rng, &["", " --command-property max.poll.records=5"]);
+            *script += pick_random(rng, &["", " --command-property share.acquire.mode=record_limit"]);
             if !failure.is_empty() {
                 *script += &format!(" --fail-on \"q #1\" --on-failure {failure}");
             }
@@ -68,8 +68,8 @@ pub(super) fn add(rng: &mut Rng, script: &mut String) {
 }
 
 /// Picks an admin's command for a share group.
-pub(super) fn admin(rng: &mut Rng) -> String {
-    let command = one_of(
+pub(super) fn random_admin_command(rng: &mut Rng) -> String {
+    let command = pick_random(
         rng,
         &[
             "kafka-share-groups.sh --describe --all-groups",
@@ -88,10 +88,10 @@ pub(super) fn admin(rng: &mut Rng) -> String {
 /// A group can be stuck permanently if a coordinator's topic lost records, was deleted, or got more partitions, which
 /// moves keys away from their state. As in Kafka, the group coordinator never initializes a partition twice, and a share
 /// coordinator rejects a group whose epoch has started over.
-pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
+pub(super) fn lag_problems(world: &World, script: &str) -> Vec<String> {
     let is_damaged = |topic: &&str| {
-        let was = |verb| script.contains(&format!("--{verb} --topic {topic}"));
-        world.law_state().may_have_lost(topic) || was("delete") || was("alter")
+        let script_ran = |verb| script.contains(&format!("--{verb} --topic {topic}"));
+        world.guarantee_state().may_have_lost(topic) || script_ran("delete") || script_ran("alter")
     };
     let mut problems = Vec::new();
     if ["__consumer_offsets", "__share_group_state"].iter().any(is_damaged) {
@@ -101,7 +101,7 @@ pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
         let group = consumer.group().unwrap_or_default();
         for tp in world.all_partitions().into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
             let start = world.share_partition(group, &tp).map(|info| info.start_offset);
-            let end = leaders_log(world, &tp).map(Log::high_watermark);
+            let end = leader_log(world, &tp).map(Log::high_watermark);
             let problem = format!("share group {group} is at {start:?} in {tp}, which ends at {end:?}");
             if start < end && !problems.contains(&problem) {
                 problems.push(problem);
@@ -114,5 +114,5 @@ pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
 /// Returns the time that share groups need to finish their records, if each takes its own fetch.
 pub(super) fn time_to_finish(world: &World) -> SimDuration {
     let (network, lag) = (world.spec().network, world.share_partitions().iter().map(|info| info.lag).sum::<i64>());
-    ((network.latency + network.jitter) * HOPS_OF_FETCH + SimDuration::from_millis(20)) * lag as u64
+    ((network.latency + network.jitter) * HOPS_PER_FETCH + SimDuration::from_millis(20)) * lag as u64
 }

@@ -1,17 +1,16 @@
 //! Injects a random sequence of faults and admin operations.
 
-use super::{Explorer, chance, client_hosts, has_disk, node_hosts, one_of, shares};
+use super::{Explorer, chance, client_hosts, has_disk, node_hosts, pick_random, shares};
 use crate::base::{EventId, Rng, SimDuration, uuid_text};
 use crate::machine::TransactionCall;
 use crate::sim::TraceKind;
 
-/// The ID of the first controller added to a running cluster.
-const FIRST_TO_JOIN: i32 = 201;
+const FIRST_ADDED_CONTROLLER_ID: i32 = 201;
 
 const MAX_STEPS: u64 = 30;
 
 /// Commands an operator runs to diagnose a cluster. Each must terminate, whatever state the cluster is in.
-const LOOKS: [&str; 10] = [
+const DIAGNOSTIC_COMMANDS: [&str; 10] = [
     "kafka-topics.sh --describe",
     "kafka-consumer-groups.sh --describe --all-groups",
     "kafka-get-offsets.sh",
@@ -25,16 +24,16 @@ const LOOKS: [&str; 10] = [
 ];
 
 /// The traditional way to force a controller election on ZooKeeper.
-const DEPOSE: &str = "zookeeper-shell.sh localhost:2181 delete /controller";
+const FORCE_CONTROLLER_ELECTION: &str = "zookeeper-shell.sh localhost:2181 delete /controller";
 
 /// A random walk through a cluster's states.
 pub(super) struct Walk<'a, 'b> {
     rng: &'a mut Rng,
     explorer: &'a mut Explorer<'b>,
     /// The maximum time between two steps.
-    longest_ms: u64,
+    max_gap_ms: u64,
     /// The fault kinds this walk uses. Walks with only a few kinds find different bugs than walks with all of them.
-    kinds: Vec<Kind>,
+    kinds: Vec<StepKind>,
     /// The number to use in the next new topic's name.
     next_topic: u64,
     /// Clients that the walk has crashed.
@@ -42,7 +41,7 @@ pub(super) struct Walk<'a, 'b> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum StepKind {
     Crash,
     PowerLoss,
     Stop,
@@ -59,7 +58,7 @@ enum Kind {
     Disk,
     Client,
     Admin,
-    Look,
+    Diagnose,
     Transaction,
     Voters,
     Reassign,
@@ -68,97 +67,97 @@ enum Kind {
     Share,
 }
 
-const KINDS: [Kind; 21] = [
-    Kind::Crash,
-    Kind::PowerLoss,
-    Kind::Stop,
-    Kind::Start,
-    Kind::Pause,
-    Kind::Resume,
-    Kind::Cut,
-    Kind::Heal,
-    Kind::SlowLink,
-    Kind::Reset,
-    Kind::Message,
-    Kind::Skew,
-    Kind::Slow,
-    Kind::Disk,
-    Kind::Client,
-    Kind::Admin,
-    Kind::Look,
-    Kind::Transaction,
-    Kind::Voters,
-    Kind::Reassign,
-    Kind::Quota,
+const STEP_KINDS: [StepKind; 21] = [
+    StepKind::Crash,
+    StepKind::PowerLoss,
+    StepKind::Stop,
+    StepKind::Start,
+    StepKind::Pause,
+    StepKind::Resume,
+    StepKind::Cut,
+    StepKind::Heal,
+    StepKind::SlowLink,
+    StepKind::Reset,
+    StepKind::Message,
+    StepKind::Skew,
+    StepKind::Slow,
+    StepKind::Disk,
+    StepKind::Client,
+    StepKind::Admin,
+    StepKind::Diagnose,
+    StepKind::Transaction,
+    StepKind::Voters,
+    StepKind::Reassign,
+    StepKind::Quota,
 ];
 
 impl<'a, 'b> Walk<'a, 'b> {
     pub(super) fn new(rng: &'a mut Rng, explorer: &'a mut Explorer<'b>) -> Self {
-        let longest_ms = [200, 1_000, 3_000, 8_000][rng.below(4) as usize];
-        let share = [30, 60, 100][rng.below(3) as usize];
+        let max_gap_ms = [200, 1_000, 3_000, 8_000][rng.below(4) as usize];
+        let percent = [30, 60, 100][rng.below(3) as usize];
         // Every walk includes the steps that end faults.
-        let ends = [Kind::Start, Kind::Resume, Kind::Heal];
-        let chosen = KINDS.into_iter().filter(|kind| ends.contains(kind) || chance(rng, share));
-        let mut kinds: Vec<Kind> = chosen.collect();
+        let recovery_kinds = [StepKind::Start, StepKind::Resume, StepKind::Heal];
+        let chosen = STEP_KINDS.into_iter().filter(|kind| recovery_kinds.contains(kind) || chance(rng, percent));
+        let mut kinds: Vec<StepKind> = chosen.collect();
         if explorer.world().consumers().any(|(_, consumer)| consumer.is_share()) {
-            kinds.extend([Kind::Share, Kind::Share, Kind::Client]);
+            kinds.extend([StepKind::Share, StepKind::Share, StepKind::Client]);
         }
-        Self { rng, explorer, longest_ms, kinds, next_topic: 10, crashed: Vec::new() }
+        Self { rng, explorer, max_gap_ms, kinds, next_topic: 10, crashed: Vec::new() }
     }
 
     /// Runs the walk to completion.
-    pub(super) fn go(mut self) {
-        self.explorer.pass(SimDuration::from_millis(self.rng.below(3_000)));
+    pub(super) fn run(mut self) {
+        self.explorer.advance_by(SimDuration::from_millis(self.rng.below(3_000)));
         for _ in 0..5 + self.rng.below(MAX_STEPS - 4) {
             self.step();
-            let span = SimDuration(self.rng.below(self.longest_ms * 1_000));
-            self.explorer.pass(span);
+            let gap = SimDuration(self.rng.below(self.max_gap_ms * 1_000));
+            self.explorer.advance_by(gap);
         }
     }
 
     fn step(&mut self) {
         let kind = self.kinds[self.rng.below(self.kinds.len() as u64) as usize];
         let line = match kind {
-            Kind::Crash => self.node_in("running").map(|node| format!("crash {node}")),
-            Kind::PowerLoss => self.node_in("running").map(|node| format!("power-loss {node}")),
-            Kind::Stop => self.node_in("running").map(|node| format!("stop {node}")),
-            Kind::Start => self.node_that_is_down().map(|node| format!("start {node}")),
-            Kind::Pause => self.node_in("running").map(|node| format!("pause {node}")),
-            Kind::Resume => self.node_in("paused").map(|node| format!("resume {node}")),
-            Kind::Cut => self.pair().map(|(a, b)| format!("cut {a} {b}{}", one_of(self.rng, &["", "", " --one-way"]))),
-            Kind::Heal if chance(self.rng, 50) => Some("heal".into()),
-            Kind::Heal => self.pair().map(|(a, b)| format!("heal {a} {b}")),
-            Kind::SlowLink => self.pair().map(|(a, b)| {
-                let latency = one_of(self.rng, &["100ms", "500ms", "2s", "6s"]);
+            StepKind::Crash => self.pick_node_in("running").map(|node| format!("crash {node}")),
+            StepKind::PowerLoss => self.pick_node_in("running").map(|node| format!("power-loss {node}")),
+            StepKind::Stop => self.pick_node_in("running").map(|node| format!("stop {node}")),
+            StepKind::Start => self.pick_down_node().map(|node| format!("start {node}")),
+            StepKind::Pause => self.pick_node_in("running").map(|node| format!("pause {node}")),
+            StepKind::Resume => self.pick_node_in("paused").map(|node| format!("resume {node}")),
+            StepKind::Cut => self.pick_link().map(|(a, b)| format!("cut {a} {b}{}", pick_random(self.rng, &["", "", " --one-way"]))),
+            StepKind::Heal if chance(self.rng, 50) => Some("heal".into()),
+            StepKind::Heal => self.pick_link().map(|(a, b)| format!("heal {a} {b}")),
+            StepKind::SlowLink => self.pick_link().map(|(a, b)| {
+                let latency = pick_random(self.rng, &["100ms", "500ms", "2s", "6s"]);
                 format!("slow link {a} {b} --latency {latency}")
             }),
-            Kind::Reset => self.pair().map(|(a, b)| format!("reset {a} {b}")),
-            Kind::Message => self.message().map(|message| match self.rng.below(2) {
+            StepKind::Reset => self.pick_link().map(|(a, b)| format!("reset {a} {b}")),
+            StepKind::Message => self.pick_in_flight_message().map(|message| match self.rng.below(2) {
                 0 => format!("drop {}", message.0),
                 _ => format!("delay {} {}ms", message.0, self.rng.below(5_000)),
             }),
-            Kind::Skew => {
-                let by = one_of(self.rng, &["+500ms", "-500ms", "+30s", "-30s"]);
-                self.node_in("running").map(|node| format!("skew {node} {by}"))
+            StepKind::Skew => {
+                let offset = pick_random(self.rng, &["+500ms", "-500ms", "+30s", "-30s"]);
+                self.pick_node_in("running").map(|node| format!("skew {node} {offset}"))
             }
-            Kind::Slow => {
-                let (what, by) = (one_of(self.rng, &["disk", "cpu"]), one_of(self.rng, &["x10", "x100", "x1000"]));
-                let node = self.node_in("running").filter(|node| what == "cpu" || has_disk(node));
-                node.map(|node| format!("slow {what} {node} {by}"))
+            StepKind::Slow => {
+                let (resource, factor) = (pick_random(self.rng, &["disk", "cpu"]), pick_random(self.rng, &["x10", "x100", "x1000"]));
+                let node = self.pick_node_in("running").filter(|node| resource == "cpu" || has_disk(node));
+                node.map(|node| format!("slow {resource} {node} {factor}"))
             }
-            Kind::Disk => self.disk(),
-            Kind::Client => self.client(),
-            Kind::Look => Some(one_of(self.rng, &LOOKS).to_owned()),
-            Kind::Admin => self.admin(),
-            Kind::Transaction => self.transaction(),
-            Kind::Voters if self.explorer.world().spec().has_zookeeper() => Some(DEPOSE.to_owned()),
-            Kind::Voters => self.voters(),
-            Kind::Reassign => self.reassign(),
-            Kind::Quota => self.quota(),
-            Kind::Share => self.share(),
+            StepKind::Disk => self.disk_command(),
+            StepKind::Client => self.client_command(),
+            StepKind::Diagnose => Some(pick_random(self.rng, &DIAGNOSTIC_COMMANDS).to_owned()),
+            StepKind::Admin => self.admin_command(),
+            StepKind::Transaction => self.transaction_command(),
+            StepKind::Voters if self.explorer.world().spec().has_zookeeper() => Some(FORCE_CONTROLLER_ELECTION.to_owned()),
+            StepKind::Voters => self.voter_command(),
+            StepKind::Reassign => self.reassign_command(),
+            StepKind::Quota => self.quota_command(),
+            StepKind::Share => self.share_group_command(),
         };
         if let Some(line) = line {
-            self.explorer.act(&line);
+            self.explorer.run_command(&line);
         }
     }
 
@@ -169,18 +168,18 @@ impl<'a, 'b> Walk<'a, 'b> {
         nodes.map(|host| world.host_name(host).to_owned()).collect()
     }
 
-    fn node_in(&mut self, state: &str) -> Option<String> {
+    fn pick_node_in(&mut self, state: &str) -> Option<String> {
         let nodes = self.nodes_in(&[state]);
         nodes.get(self.rng.below(nodes.len() as u64) as usize).cloned()
     }
 
-    fn node_that_is_down(&mut self) -> Option<String> {
+    fn pick_down_node(&mut self) -> Option<String> {
         let nodes = self.nodes_in(&["crashed", "dark", "closed"]);
         nodes.get(self.rng.below(nodes.len() as u64) as usize).cloned()
     }
 
     /// Picks the two ends of a link: usually two nodes, sometimes a node and a client.
-    fn pair(&mut self) -> Option<(String, String)> {
+    fn pick_link(&mut self) -> Option<(String, String)> {
         let mut hosts = self.nodes_in(&["running", "paused", "crashed", "dark", "closed"]);
         let first = hosts.remove(self.rng.below(hosts.len() as u64) as usize);
         if chance(self.rng, 20) {
@@ -196,10 +195,10 @@ impl<'a, 'b> Walk<'a, 'b> {
     }
 
     /// Fails, fills, repairs, or replaces a disk.
-    fn disk(&mut self) -> Option<String> {
-        let (node, verb) = match self.node_that_is_down().filter(|_| chance(self.rng, 50)) {
-            Some(node) => (node, one_of(self.rng, &["repair", "replace"])),
-            None => (self.node_in("running")?, one_of(self.rng, &["fail", "fill", "repair"])),
+    fn disk_command(&mut self) -> Option<String> {
+        let (node, verb) = match self.pick_down_node().filter(|_| chance(self.rng, 50)) {
+            Some(node) => (node, pick_random(self.rng, &["repair", "replace"])),
+            None => (self.pick_node_in("running")?, pick_random(self.rng, &["fail", "fill", "repair"])),
         };
         let world = self.explorer.world();
         let (host, server) = world.servers().find(|(host, _)| world.host_name(*host) == node)?;
@@ -207,25 +206,24 @@ impl<'a, 'b> Walk<'a, 'b> {
         let verb = if verb == "replace" && server.controller_listener().is_some() { "repair" } else { verb };
         let dirs = world.log_dirs(host);
         let dir = &dirs.get(self.rng.below(dirs.len() as u64) as usize)?.path;
-        let free = if verb == "fill" { one_of(self.rng, &["", " --free 3000"]) } else { "" };
+        let free = if verb == "fill" { pick_random(self.rng, &["", " --free 3000"]) } else { "" };
         Some(format!("{verb} disk {node} --dir {dir}{free}"))
     }
 
-    /// Picks a message that is in flight.
-    fn message(&mut self) -> Option<EventId> {
+    fn pick_in_flight_message(&mut self) -> Option<EventId> {
         let now = self.explorer.world().now();
         let trace = self.explorer.take_trace();
-        let under_way: Vec<EventId> = trace
+        let sent: Vec<EventId> = trace
             .iter()
             .filter(|event| matches!(&event.kind, TraceKind::Sent { packet, .. } if packet.arrives > now))
             .map(|event| event.id)
             .collect();
-        let gone = |id: &&EventId| !self.explorer.world().is_under_way(**id);
-        let under_way: Vec<EventId> = under_way.iter().filter(|id| !gone(id)).copied().collect();
-        under_way.get(self.rng.below(under_way.len() as u64) as usize).copied()
+        let is_gone = |id: &&EventId| !self.explorer.world().is_in_flight(**id);
+        let in_flight: Vec<EventId> = sent.iter().filter(|id| !is_gone(id)).copied().collect();
+        in_flight.get(self.rng.below(in_flight.len() as u64) as usize).copied()
     }
 
-    fn client(&mut self) -> Option<String> {
+    fn client_command(&mut self) -> Option<String> {
         let clients = self.clients();
         let client = clients.get(self.rng.below(clients.len() as u64) as usize)?;
         let world = self.explorer.world();
@@ -249,11 +247,11 @@ impl<'a, 'b> Walk<'a, 'b> {
     }
 
     /// Picks a transaction call that a producer's current state allows.
-    fn transaction(&mut self) -> Option<String> {
+    fn transaction_command(&mut self) -> Option<String> {
         let world = self.explorer.world();
         // A copier makes these calls automatically.
-        let is_asked = |host| !world.is_paused(host) && world.host_name(host).starts_with("producer ");
-        let running = world.producers().filter(|(host, _)| is_asked(*host));
+        let is_running_producer = |host| !world.is_paused(host) && world.host_name(host).starts_with("producer ");
+        let running = world.producers().filter(|(host, _)| is_running_producer(*host));
         let lines = running.flat_map(|(_, producer)| {
             producer.transaction_calls().iter().map(|call| {
                 let verb = match call {
@@ -270,31 +268,31 @@ impl<'a, 'b> Walk<'a, 'b> {
 
     /// Adds or removes a controller in a dynamic quorum. The initial controllers stay voters, because every node relies
     /// on them to find the leader.
-    fn voters(&mut self) -> Option<String> {
+    fn voter_command(&mut self) -> Option<String> {
         let world = self.explorer.world();
         let replicas = world.servers().filter_map(|(_, server)| server.raft().map(|raft| raft.replica()));
         let voters =
             replicas.max_by_key(|replica| replica.log().end_offset()).filter(|replica| replica.is_dynamic())?;
         let voters: Vec<i32> = voters.voters().keys().copied().collect();
-        let all: Vec<i32> = world.controllers().iter().map(|controller| controller.id).collect();
-        let joined = |id: &&i32| **id >= FIRST_TO_JOIN;
+        let controller_ids: Vec<i32> = world.controllers().iter().map(|controller| controller.id).collect();
+        let was_added = |id: &&i32| **id >= FIRST_ADDED_CONTROLLER_ID;
         let (tool, number) = ("kafka-metadata-quorum.sh", self.rng.below(4));
-        let last = all.iter().filter(joined).max();
+        let last = controller_ids.iter().filter(was_added).max();
         match (number, last) {
             (0, Some(id)) if voters.contains(id) => {
                 let directory = world.servers().find(|(_, server)| server.id() == *id)?.1.directory_id();
                 let directory = uuid_text(directory);
                 Some(format!("{tool} remove-controller --controller-id {id} --controller-directory-id {directory}"))
             }
-            (1, None) => Some(format!("controller {FIRST_TO_JOIN}")),
-            (1, Some(id)) if *id < FIRST_TO_JOIN + 2 => Some(format!("controller {}", id + 1)),
+            (1, None) => Some(format!("controller {FIRST_ADDED_CONTROLLER_ID}")),
+            (1, Some(id)) if *id < FIRST_ADDED_CONTROLLER_ID + 2 => Some(format!("controller {}", id + 1)),
             (_, Some(id)) => Some(format!("{tool} --command-config controller-{id}.properties add-controller")),
             _ => None,
         }
     }
 
     /// Starts or cancels a partition reassignment.
-    fn reassign(&mut self) -> Option<String> {
+    fn reassign_command(&mut self) -> Option<String> {
         let world = self.explorer.world();
         let (topics, mut brokers) =
             (world.topics(), world.brokers().map(|(_, server)| server.id()).collect::<Vec<i32>>());
@@ -306,59 +304,59 @@ impl<'a, 'b> Walk<'a, 'b> {
         let (name, replicas) = (&topic.name, replicas.join(","));
         let plan =
             format!(r#"{{"partitions":[{{"topic":"{name}","partition":{partition},"replicas":[{replicas}]}}]}}"#);
-        self.explorer.act(&format!("echo '{plan}' > plan.json"));
-        let what = match self.rng.below(5) {
+        self.explorer.run_command(&format!("echo '{plan}' > plan.json"));
+        let action = match self.rng.below(5) {
             0 => "--cancel",
             1 => "--execute --additional --throttle 20000",
             _ => "--execute --additional",
         };
-        Some(format!("kafka-reassign-partitions.sh {what} --reassignment-json-file plan.json"))
+        Some(format!("kafka-reassign-partitions.sh {action} --reassignment-json-file plan.json"))
     }
 
     /// Sets a quota for one client, a default for each client, or one shared by all clients.
-    fn quota(&mut self) -> Option<String> {
+    fn quota_command(&mut self) -> Option<String> {
         let clients = self.clients();
         let (_, name) = clients.get(self.rng.below(clients.len() as u64) as usize)?.split_once(' ')?;
-        let whom = match self.rng.below(3) {
+        let entity = match self.rng.below(3) {
             0 => &format!("--client {name}"),
             1 => "--client-defaults",
             _ => "--user-defaults",
         };
-        let rate = one_of(self.rng, &["300", "1000", "5000"]);
+        let rate = pick_random(self.rng, &["300", "1000", "5000"]);
         let quota = match self.rng.below(5) {
             0 => "controller_mutation_rate=0.2",
             1 | 2 => &format!("producer_byte_rate={rate}"),
             _ => &format!("consumer_byte_rate={rate}"),
         };
-        Some(format!("kafka-configs.sh --alter {whom} --add-config {quota}"))
+        Some(format!("kafka-configs.sh --alter {entity} --add-config {quota}"))
     }
 
     /// Picks a command for a share group. Most need an empty group, so its members sometimes crash and time out first.
-    fn share(&mut self) -> Option<String> {
+    fn share_group_command(&mut self) -> Option<String> {
         let is_member = |client: &String| client.starts_with("consumer s0m");
         match self.rng.below(4) {
             0 => {
                 for member in self.clients().into_iter().filter(is_member) {
-                    self.explorer.act(&format!("crash {member}"));
+                    self.explorer.run_command(&format!("crash {member}"));
                     self.crashed.push(member);
                 }
-                self.explorer.pass(SimDuration::from_secs(50));
-                self.explorer.act(&shares::admin(self.rng));
-                self.explorer.pass(SimDuration::from_millis(self.rng.below(3_000)));
+                self.explorer.advance_by(SimDuration::from_secs(50));
+                self.explorer.run_command(&shares::random_admin_command(self.rng));
+                self.explorer.advance_by(SimDuration::from_millis(self.rng.below(3_000)));
                 for member in self.crashed.extract_if(.., |client| is_member(client)) {
-                    self.explorer.act(&format!("restart {member}"));
+                    self.explorer.run_command(&format!("restart {member}"));
                 }
                 None
             }
-            _ => Some(shares::admin(self.rng)),
+            _ => Some(shares::random_admin_command(self.rng)),
         }
     }
 
     /// Picks a random admin operation.
-    fn admin(&mut self) -> Option<String> {
+    fn admin_command(&mut self) -> Option<String> {
         let topics = self.explorer.world().topics();
         let topic = topics.get(self.rng.below(topics.len() as u64) as usize);
-        let fresh = format!("t{}", self.next_topic);
+        let new_topic = format!("t{}", self.next_topic);
         self.next_topic += 1;
         Some(match (self.rng.below(7), topic) {
             (0, Some(topic)) => {
@@ -367,11 +365,11 @@ impl<'a, 'b> Walk<'a, 'b> {
             }
             (1, Some(topic)) if topics.len() > 1 => format!("kafka-topics.sh --delete --topic {}", topic.name),
             (2, Some(_)) => {
-                let kind = one_of(self.rng, &["preferred", "unclean"]);
+                let kind = pick_random(self.rng, &["preferred", "unclean"]);
                 format!("kafka-leader-election.sh --election-type {kind} --all-topic-partitions")
             }
             (3, Some(topic)) => {
-                let config = one_of(
+                let config = pick_random(
                     self.rng,
                     &["min.insync.replicas=1", "min.insync.replicas=2", "unclean.leader.election.enable=true"],
                 );
@@ -382,7 +380,7 @@ impl<'a, 'b> Walk<'a, 'b> {
                 let replicas = 1 + self.rng.below(3);
                 let partitions = 1 + self.rng.below(3);
                 format!(
-                    "kafka-topics.sh --create --topic {fresh} --partitions {partitions} --replication-factor {replicas}"
+                    "kafka-topics.sh --create --topic {new_topic} --partitions {partitions} --replication-factor {replicas}"
                 )
             }
         })

@@ -18,7 +18,7 @@ pub enum Access {
 }
 
 /// The arguments that make a tool change the cluster.
-const CHANGING: [&str; 15] = [
+const MUTATING_ARGS: [&str; 15] = [
     "--alter",
     "--cancel",
     "--create",
@@ -38,51 +38,51 @@ const CHANGING: [&str; 15] = [
 
 pub fn access(statement: &Statement) -> Access {
     match statement {
-        Statement::Tool(tool) => of_tool(tool),
-        Statement::Shell(line) => of_shell(line),
+        Statement::Tool(tool) => tool_access(tool),
+        Statement::Shell(line) => shell_access(line),
         Statement::Input(_) | Statement::Front(_) | Statement::Run(_) | Statement::Note(_) => Access::Reads,
         Statement::Roll(_) | Statement::Fault(Fault::StartAll) => Access::Changes,
         Statement::Change(Command::Close { .. } | Command::Broker(_) | Command::Controller(_)) => Access::Changes,
-        Statement::Change(Command::Restart(restart)) if only_configures(restart) => Access::Changes,
+        Statement::Change(Command::Restart(restart)) if changes_only_config(restart) => Access::Changes,
         Statement::Change(Command::Restart(_)) => Access::Rewrites,
         Statement::RestartGroup { flags, .. } => {
             Line::parse(&format!("restart consumer c {flags}")).map_or(Access::Rewrites, |line| access(&line.kind))
         }
         Statement::Fault(
-            Fault::Crash(it)
-            | Fault::Stop(it)
-            | Fault::Start(it)
-            | Fault::Restart(it)
-            | Fault::Disk(it, _, DiskFault::Repair | DiskFault::Replace),
-        ) if !matches!(it.node, Node::Found(_)) => Access::Changes,
+            Fault::Crash(target)
+            | Fault::Stop(target)
+            | Fault::Start(target)
+            | Fault::Restart(target)
+            | Fault::Disk(target, _, DiskFault::Repair | DiskFault::Replace),
+        ) if !matches!(target.node, Node::Found(_)) => Access::Changes,
         _ => Access::SimulatorOnly,
     }
 }
 
-fn only_configures(restart: &Restart) -> bool {
+fn changes_only_config(restart: &Restart) -> bool {
     match restart {
-        Restart::Producer(_, it) => {
-            ProducerChanges { properties: Vec::new(), topic: None, ..it.clone() } == ProducerChanges::default()
+        Restart::Producer(_, changes) => {
+            ProducerChanges { properties: Vec::new(), topic: None, ..changes.clone() } == ProducerChanges::default()
         }
-        Restart::Consumer(_, it) => {
-            ConsumerChanges { properties: Vec::new(), group: None, reads: None, ..it.clone() }
+        Restart::Consumer(_, changes) => {
+            ConsumerChanges { properties: Vec::new(), group: None, reads: None, ..changes.clone() }
                 == ConsumerChanges::default()
         }
-        Restart::Copier(_, it) => *it == Default::default(),
+        Restart::Copier(_, changes) => *changes == Default::default(),
     }
 }
 
-fn of_tool(tool: &Invocation) -> Access {
-    let has = |flag: &str| tool.args.iter().any(|it| it.split('=').next() == Some(flag));
-    let joins_group = tool.tool.ends_with("consumer") && has("--group");
-    let changes = joins_group || tool.tool.contains("producer") || CHANGING.into_iter().any(has);
-    if changes && !has("--help") { Access::Changes } else { Access::Reads }
+fn tool_access(tool: &Invocation) -> Access {
+    let has_flag = |flag: &str| tool.args.iter().any(|arg| arg.split('=').next() == Some(flag));
+    let joins_group = tool.tool.ends_with("consumer") && has_flag("--group");
+    let is_mutating = joins_group || tool.tool.contains("producer") || MUTATING_ARGS.into_iter().any(has_flag);
+    if is_mutating && !has_flag("--help") { Access::Changes } else { Access::Reads }
 }
 
-fn of_shell(line: &[Pipeline]) -> Access {
-    let of_part = |part: &Part| match part {
-        Part::Tool(tool, _) => of_tool(tool),
-        Part::Subshell(inner) => of_shell(inner),
+fn shell_access(line: &[Pipeline]) -> Access {
+    let part_access = |part: &Part| match part {
+        Part::Tool(tool, _) => tool_access(tool),
+        Part::Subshell(inner) => shell_access(inner),
         Part::Command(ScriptCommand::Metrics) => Access::Reads,
         Part::Containers(_)
         | Part::Command(
@@ -92,9 +92,9 @@ fn of_shell(line: &[Pipeline]) -> Access {
             | ScriptCommand::Rollout(_),
         ) => Access::Changes,
         Part::Command(_) => Access::SimulatorOnly,
-        Part::Small(_) | Part::Skipped(_) | Part::Omitted(_) | Part::Launch(_) | Part::Logs(_) | Part::Sleep(_) => {
+        Part::Utility(_) | Part::Skipped(_) | Part::Omitted(_) | Part::Launch(_) | Part::Logs(_) | Part::Sleep(_) => {
             Access::Reads
         }
     };
-    line.iter().flat_map(|pipeline| &pipeline.parts).map(of_part).max().unwrap_or(Access::Reads)
+    line.iter().flat_map(|pipeline| &pipeline.parts).map(part_access).max().unwrap_or(Access::Reads)
 }

@@ -66,7 +66,7 @@ impl Line {
     /// # Errors
     /// Fails if `text` isn't exactly one valid command or note.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        super::grammar::typed(text)
+        super::grammar::typed_command(text)
     }
 }
 
@@ -260,7 +260,7 @@ impl Fault {
     ///
     /// # Errors
     /// Fails if a host doesn't exist.
-    pub(super) fn in_world(&self, world: &World) -> Result<crate::sim::Fault, Error> {
+    pub(super) fn resolve(&self, world: &World) -> Result<crate::sim::Fault, Error> {
         use crate::sim::Fault as InWorld;
         Ok(match self {
             Self::Crash(node) => InWorld::Crash(node.host(world)?),
@@ -278,7 +278,7 @@ impl Fault {
                 InWorld::LimitLink { from: from.host(world)?, to: to.host(world)?, limits: *limits }
             }
             Self::Reset(a, b) => InWorld::Reset(a.host(world)?, b.host(world)?),
-            Self::Delay(message, by) => InWorld::Delay(*message, *by),
+            Self::Delay(message, delay) => InWorld::Delay(*message, *delay),
             Self::Skew(node, micros) => InWorld::Skew(node.host(world)?, *micros),
             Self::PowerLoss(node) => InWorld::PowerLoss(node.host(world)?),
             Self::Stop(node) => InWorld::Stop(node.host(world)?),

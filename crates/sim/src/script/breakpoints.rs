@@ -35,7 +35,7 @@ pub(super) enum BreakTrigger {
     IsrShrinks(Option<String>),
     LeaderChanges(Option<String>),
     GroupRebalances(Option<String>),
-    LawBreaks(Option<String>),
+    GuaranteeBreaks(Option<String>),
     KeyIsRead(String),
     True(Box<Expression>),
 }
@@ -57,10 +57,10 @@ pub enum BreakCommand {
 #[derive(Clone, Debug, Default)]
 pub struct Breakpoints {
     /// Each breakpoint, and whether its expression was true at the last check.
-    all: Vec<(Breakpoint, bool)>,
+    entries: Vec<(Breakpoint, bool)>,
     /// The last known leader and ISR of each partition. Events only carry the new values.
     partitions: OrdMap<TopicPartition, PartitionLeadership>,
-    broken_laws: Vec<String>,
+    broken_guarantees: Vec<String>,
     /// The ID of the first event that hasn't been checked.
     next_event: u64,
 }
@@ -81,8 +81,8 @@ impl Breakpoint {
 
     fn is_true(&self, world: &World) -> bool {
         let BreakTrigger::True(expression) = &self.when else { return false };
-        let found = expression.evaluate(world);
-        found.value == Value::Truth(true) && found.missing.is_empty()
+        let evaluated = expression.evaluate(world);
+        evaluated.value == Value::Truth(true) && evaluated.missing.is_empty()
     }
 
     /// Explains why the breakpoint might not trigger as soon as expected. An unknown name is only a warning, because it
@@ -90,7 +90,7 @@ impl Breakpoint {
     fn warning(&self, world: &World) -> Option<String> {
         match &self.when {
             BreakTrigger::IsrShrinks(scope @ Some(name)) | BreakTrigger::LeaderChanges(scope @ Some(name)) => {
-                let exists = world.all_partitions().iter().any(|tp| covers(scope, tp));
+                let exists = world.all_partitions().iter().any(|tp| is_in_scope(scope, tp));
                 (!exists).then(|| format!("No topic or partition named {name} exists yet."))
             }
             BreakTrigger::GroupRebalances(Some(name)) => {
@@ -111,27 +111,27 @@ impl Breakpoint {
 impl Breakpoints {
     /// Returns all breakpoints, oldest first.
     pub fn all(&self) -> impl Iterator<Item = &Breakpoint> {
-        self.all.iter().map(|(breakpoint, _)| breakpoint)
+        self.entries.iter().map(|(breakpoint, _)| breakpoint)
     }
 
     pub fn is_empty(&self) -> bool {
-        self.all.is_empty()
+        self.entries.is_empty()
     }
 
     /// Replaces all breakpoints.
-    pub fn set(&mut self, all: Vec<Breakpoint>, world: &World) {
-        self.all = all.into_iter().map(|breakpoint| (breakpoint, false)).collect();
+    pub fn set(&mut self, breakpoints: Vec<Breakpoint>, world: &World) {
+        self.entries = breakpoints.into_iter().map(|breakpoint| (breakpoint, false)).collect();
         self.reset(world);
     }
 
     /// Takes the current state as the baseline, so only later changes trigger a hit. Call this after jumping in time.
     pub fn reset(&mut self, world: &World) {
-        for (breakpoint, was_true) in &mut self.all {
+        for (breakpoint, was_true) in &mut self.entries {
             *was_true = breakpoint.is_true(world);
         }
-        let led = |tp: TopicPartition| world.partition(&tp).map(|info| (tp, (info.leader, info.isr)));
-        self.partitions = world.all_partitions().into_iter().filter_map(led).collect();
-        self.broken_laws = world.laws().into_iter().filter(|law| law.breach.is_some()).map(|law| law.name).collect();
+        let leadership = |tp: TopicPartition| world.partition(&tp).map(|info| (tp, (info.leader, info.isr)));
+        self.partitions = world.all_partitions().into_iter().filter_map(leadership).collect();
+        self.broken_guarantees = world.guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee.name).collect();
         self.next_event = world.event_count();
     }
 
@@ -142,74 +142,74 @@ impl Breakpoints {
     pub fn command(&mut self, command: &BreakCommand, world: &World) -> Result<String, String> {
         match command {
             BreakCommand::Add(new) => {
-                let known = self.all().position(|breakpoint| breakpoint == new);
-                if known.is_none() {
-                    self.all.push((new.clone(), false));
+                let existing_index = self.all().position(|breakpoint| breakpoint == new);
+                if existing_index.is_none() {
+                    self.entries.push((new.clone(), false));
                     self.reset(world);
                 }
                 let warning = new.warning(world).map(|warning| format!(" {warning}")).unwrap_or_default();
-                Ok(format!("Breakpoint {}: {new}.{warning}", known.map_or(self.all.len(), |index| index + 1)))
+                Ok(format!("Breakpoint {}: {new}.{warning}", existing_index.map_or(self.entries.len(), |index| index + 1)))
             }
             BreakCommand::List if self.is_empty() => {
                 Ok("No breakpoints are set. Try `break when leader changes`.".into())
             }
             BreakCommand::List => {
-                Ok(self.all().zip(1..).map(|(one, n)| format!("{n}  {one}")).collect::<Vec<_>>().join("\n"))
+                Ok(self.all().zip(1..).map(|(breakpoint, n)| format!("{n}  {breakpoint}")).collect::<Vec<_>>().join("\n"))
             }
-            BreakCommand::Remove(number) if (1..=self.all.len()).contains(number) => {
-                Ok(format!("Removed breakpoint {number}: {}.", self.all.remove(number - 1).0))
+            BreakCommand::Remove(number) if (1..=self.entries.len()).contains(number) => {
+                Ok(format!("Removed breakpoint {number}: {}.", self.entries.remove(number - 1).0))
             }
             BreakCommand::Remove(number) => {
                 Err(format!("unknown breakpoint {number}: use `break list` to see their numbers"))
             }
             BreakCommand::RemoveAll => {
-                self.all.clear();
+                self.entries.clear();
                 Ok("Removed all breakpoints.".into())
             }
         }
     }
 
     /// Checks a turn's events and the resulting state for a hit. Skips events that it has already seen.
-    pub fn look(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> {
+    pub fn check(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> {
         if self.is_empty() {
             return None;
         }
-        let mut noticed = Vec::new();
+        let mut triggered = Vec::new();
         for event in &events[events.partition_point(|event| event.id.0 < self.next_event)..] {
-            self.look_at_event(event, world, &mut noticed);
+            self.check_event(event, world, &mut triggered);
         }
         self.next_event = world.event_count();
-        self.look_at_laws(world, &mut noticed);
-        for (index, (breakpoint, was_true)) in self.all.iter_mut().enumerate() {
+        self.check_guarantees(world, &mut triggered);
+        for (index, (breakpoint, was_true)) in self.entries.iter_mut().enumerate() {
             let is_true = breakpoint.is_true(world);
-            if let (false, true, BreakTrigger::True(it)) =
+            if let (false, true, BreakTrigger::True(expression)) =
                 (std::mem::replace(was_true, is_true), is_true, &breakpoint.when)
             {
-                noticed.push((index, None, format!("{} became true: {}.", it.text, it.findings(world))));
+                triggered.push((index, None, format!("{} became true: {}.", expression.text, expression.findings(world))));
             }
         }
-        let (index, event, _) = noticed.first()?;
-        let (breakpoint, sentence) = (self.all[*index].0.clone(), self.sentence(&noticed));
+        let (index, event, _) = triggered.first()?;
+        let (breakpoint, sentence) = (self.entries[*index].0.clone(), self.describe_hits(&triggered));
         Some(Hit { at: world.now(), steps: world.steps(), event: *event, breakpoint, sentence })
     }
 
     /// Describes only the first trigger of each breakpoint, because one crash can change many partitions in a single
     /// step.
-    fn sentence(&self, noticed: &[Triggered]) -> String {
-        let of = |index: usize| {
-            let mut own = noticed.iter().filter(|one| one.0 == index);
-            let (_, _, first) = own.next()?;
-            Some(match own.count() {
+    fn describe_hits(&self, triggered: &[Triggered]) -> String {
+        let describe = |index: usize| {
+            let mut hits = triggered.iter().filter(|hit| hit.0 == index);
+            let (_, _, first) = hits.next()?;
+            Some(match hits.count() {
                 0 => first.clone(),
                 more => format!("{first} ({more} more like it.)"),
             })
         };
-        let mut sentences: Vec<String> = (0..self.all.len()).filter_map(of).collect();
+        let mut sentences: Vec<String> = (0..self.entries.len()).filter_map(describe).collect();
         sentences.dedup();
         sentences.join(" ")
     }
 
-    fn look_at_event(&mut self, event: &TraceEvent, world: &World, noticed: &mut Vec<Triggered>) {
+    fn check_event(&mut self, event: &TraceEvent, world: &World, triggered: &mut Vec<Triggered>) {
         let TraceKind::Fact(fact) = &event.kind else { return };
         let before = match fact {
             Fact::PartitionChanged { partition, leader, isr, partition_epoch, .. } => {
@@ -220,44 +220,47 @@ impl Breakpoints {
         };
         let host = event.host.map_or("", |host| world.host_name(host));
         for (index, breakpoint) in self.all().enumerate() {
-            let sentence = breakpoint.when.notices(fact, before.as_ref(), host, world);
-            noticed.extend(sentence.map(|sentence| (index, Some(event.id), sentence)));
+            let sentence = breakpoint.when.describe_match(fact, before.as_ref(), host, world);
+            triggered.extend(sentence.map(|sentence| (index, Some(event.id), sentence)));
         }
     }
 
-    fn look_at_laws(&mut self, world: &World, noticed: &mut Vec<Triggered>) {
-        if !self.all().any(|one| matches!(one.when, BreakTrigger::LawBreaks(_))) || world.laws_hold() {
+    fn check_guarantees(&mut self, world: &World, triggered: &mut Vec<Triggered>) {
+        if !self.all().any(|breakpoint| matches!(breakpoint.when, BreakTrigger::GuaranteeBreaks(_))) || world.guarantees_hold() {
             return;
         }
-        for law in world.laws() {
-            let Some(breach) = law.breach.filter(|_| !self.broken_laws.contains(&law.name)) else { continue };
-            let waits =
-                |one: &Breakpoint| matches!(&one.when, BreakTrigger::LawBreaks(name) if is_meant(name, &law.name));
-            let sentence = format!("The {} guarantee was broken: {}.", law.name, breach.what);
-            noticed.extend(self.all().position(waits).map(|index| (index, Some(breach.event), sentence)));
-            self.broken_laws.push(law.name);
+        for guarantee in world.guarantees() {
+            let Some(breach) = guarantee.breach.filter(|_| !self.broken_guarantees.contains(&guarantee.name)) else { continue };
+            let watches =
+                |breakpoint: &Breakpoint| matches!(&breakpoint.when, BreakTrigger::GuaranteeBreaks(name) if matches_filter(name, &guarantee.name));
+            let sentence = format!("The {} guarantee was broken: {}.", guarantee.name, breach.what);
+            triggered.extend(self.all().position(watches).map(|index| (index, Some(breach.event), sentence)));
+            self.broken_guarantees.push(guarantee.name);
         }
     }
+
+    #[deprecated(note = "renamed to `check`")]
+    pub fn look(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> { self.check(events, world) }
 }
 
 impl BreakTrigger {
     /// Describes a fact from `host` if it triggers this breakpoint.
-    fn notices(&self, fact: &Fact, before: Option<&PartitionLeadership>, host: &str, world: &World) -> Option<String> {
+    fn describe_match(&self, fact: &Fact, before: Option<&PartitionLeadership>, host: &str, world: &World) -> Option<String> {
         let set = |ids: &[i32]| Value::Set(ids.iter().map(|id| Value::Number(i64::from(*id))).collect());
         let broker = |id: &Option<i32>| id.map_or("none".into(), |id| format!("broker {id}"));
         match (self, fact) {
-            (Self::IsrShrinks(scope), Fact::PartitionChanged { partition, isr, .. }) if covers(scope, partition) => {
+            (Self::IsrShrinks(scope), Fact::PartitionChanged { partition, isr, .. }) if is_in_scope(scope, partition) => {
                 let (_, old) = before.filter(|(_, old)| old.len() > isr.len())?;
                 Some(format!("The ISR of {partition} shrank from {} to {}.", set(old), set(isr)))
             }
             (Self::LeaderChanges(scope), Fact::PartitionChanged { partition, leader, .. }) => {
-                let (old, _) = before.filter(|(old, _)| old != leader && covers(scope, partition))?;
+                let (old, _) = before.filter(|(old, _)| old != leader && is_in_scope(scope, partition))?;
                 Some(format!("The leader of {partition} changed from {} to {}.", broker(old), broker(leader)))
             }
-            (Self::GroupRebalances(name), Fact::GroupRebalancing { group, reason, .. }) if is_meant(name, group) => {
+            (Self::GroupRebalances(name), Fact::GroupRebalancing { group, reason, .. }) if matches_filter(name, group) => {
                 Some(format!("Group {group} is rebalancing: {}.", reason.trim_end_matches('.')))
             }
-            (Self::GroupRebalances(name), Fact::GroupTargeted { group, epoch, .. }) if is_meant(name, group) => Some(
+            (Self::GroupRebalances(name), Fact::GroupTargeted { group, epoch, .. }) if matches_filter(name, group) => Some(
                 format!("Group {group} is rebalancing: its coordinator computed the assignment for epoch {epoch}."),
             ),
             (Self::KeyIsRead(key), Fact::Polled { partition, first_offset, last_offset, .. }) => {
@@ -269,12 +272,12 @@ impl BreakTrigger {
     }
 }
 
-fn is_meant(wanted: &Option<String>, name: &str) -> bool {
-    wanted.as_deref().is_none_or(|wanted| wanted == name)
+fn matches_filter(filter: &Option<String>, name: &str) -> bool {
+    filter.as_deref().is_none_or(|filter| filter == name)
 }
 
 /// Internal topics only match when named explicitly, because their 50 partitions would drown out the others.
-fn covers(scope: &Option<String>, tp: &TopicPartition) -> bool {
+fn is_in_scope(scope: &Option<String>, tp: &TopicPartition) -> bool {
     scope.as_ref().map_or(!tp.topic.starts_with("__"), |name| **name == *tp.topic || *name == tp.to_string())
 }
 
@@ -284,8 +287,8 @@ fn offset_of_key(world: &World, tp: &TopicPartition, (first, last): (i64, i64), 
     let mut logs = info.leader.iter().chain(&info.replicas).filter_map(|broker| world.replica(*broker, tp));
     let batches = logs.find(|log| log.log_end_offset() > last)?.batches_from(first);
     let batches = batches.take_while(|batch| batch.base_offset <= last);
-    let mut all = batches.flat_map(|batch| records::decode(&batch.bytes).unwrap_or_default());
-    all.find(|(offset, record)| (first..=last).contains(offset) && record.key.as_deref() == Some(key.as_bytes()))
+    let mut decoded = batches.flat_map(|batch| records::decode(&batch.bytes).unwrap_or_default());
+    decoded.find(|(offset, record)| (first..=last).contains(offset) && record.key.as_deref() == Some(key.as_bytes()))
         .map(|(offset, _)| offset)
 }
 

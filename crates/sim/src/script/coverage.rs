@@ -11,20 +11,20 @@ const CONSUMER_GUARANTEES: [&str; 4] = ["one-owner", "committed-within-polled", 
 const HIDDEN_PROCESSING: &str = "brokers can't see what a real consumer does with its records and partitions";
 
 /// Returns the reason if real clients make a query's value unknowable.
-pub(super) fn why_unknown(query: &Query, world: &World) -> Option<String> {
+pub(super) fn unknown_reason(query: &Query, world: &World) -> Option<String> {
     let real = &world.real_clients;
     if !real.has_consumers() && !real.has_producers() {
         return None;
     }
-    let of_group = |group: &str, function: &str, purpose: &str| {
+    let group_reason = |group: &str, function: &str, purpose: &str| {
         let is_real = real.has_group(&world.trace_name(group));
         is_real.then(|| format!("{HIDDEN_PROCESSING}. Use `{function}({group})` {purpose}"))
     };
     match query {
-        Query::Duplicates(group) => of_group(group, "refetched", "for an upper bound"),
-        Query::Unprocessed(group) | Query::Skipped(group) => of_group(group, "lag", "to check its commits"),
-        Query::Revoked(group) => of_group(group, "generation", "to count rebalances"),
-        Query::Rebalancing(group) => of_group(group, "state", "for the coordinator's view"),
+        Query::Duplicates(group) => group_reason(group, "refetched", "for an upper bound"),
+        Query::Unprocessed(group) | Query::Skipped(group) => group_reason(group, "lag", "to check its commits"),
+        Query::Revoked(group) => group_reason(group, "generation", "to count rebalances"),
+        Query::Rebalancing(group) => group_reason(group, "state", "for the coordinator's view"),
         Query::MirrorDuplicates(group) | Query::MirrorSkipped(group) => {
             let is_real = real.groups().any(|real| world.split_name(real).1 == world.split_name(group).1);
             is_real.then(|| HIDDEN_PROCESSING.into())
@@ -50,7 +50,7 @@ pub(super) fn why_unknown(query: &Query, world: &World) -> Option<String> {
 }
 
 /// Returns the reason if a query found no simulated client because it names a real one.
-pub(super) fn why_client_is_unknown(query: &Query, world: &World) -> Option<String> {
+pub(super) fn unknown_client_reason(query: &Query, world: &World) -> Option<String> {
     let (Query::Acked(name)
     | Query::Failed(name)
     | Query::Lost(Some(name))
@@ -74,9 +74,9 @@ pub(super) fn why_client_is_unknown(query: &Query, world: &World) -> Option<Stri
 }
 
 /// Returns the reason if a guarantee that hasn't been seen to break may still be broken.
-pub(super) fn why_unchecked(guarantee: &str, world: &World) -> Option<&'static str> {
+pub(super) fn unchecked_reason(guarantee: &str, world: &World) -> Option<&'static str> {
     let is_hidden = world.real_clients.has_consumers() && CONSUMER_GUARANTEES.contains(&guarantee);
-    (is_hidden && world.laws().iter().any(|law| law.name == guarantee && law.breach.is_none()))
+    (is_hidden && world.guarantees().iter().any(|report| report.name == guarantee && report.breach.is_none()))
         .then_some(HIDDEN_PROCESSING)
 }
 
@@ -90,9 +90,9 @@ pub fn loss_note(expression: &Expression, world: &World) -> Option<String> {
 }
 
 fn acks_zero_note(world: &World, producer_or_topic: Option<&str>) -> Option<String> {
-    let sent = world.law_state().records_without_acks().filter(|((host, topic), _)| {
+    let sent = world.guarantee_state().records_without_acks().filter(|((host, topic), _)| {
         producer_or_topic.is_none_or(|name| {
-            *topic == world.trace_name(name) || world.producers().any(|(id, it)| id == *host && it.name() == name)
+            *topic == world.trace_name(name) || world.producers().any(|(id, producer)| id == *host && producer.name() == name)
         })
     });
     let records = match sent.map(|(_, count)| count).sum::<u64>() {
@@ -107,7 +107,7 @@ fn acks_zero_note(world: &World, producer_or_topic: Option<&str>) -> Option<Stri
 pub fn coverage_notes(world: &World) -> Vec<String> {
     let mut notes: Vec<String> = acks_zero_note(world, None).into_iter().collect();
     for topic in world.real_clients.written_topics() {
-        if let Err(reason) = world.law_state().duplicate_writes(topic, world) {
+        if let Err(reason) = world.guarantee_state().duplicate_writes(topic, world) {
             notes.push(format!("Duplicate writes to {topic} aren't counted: {reason}."));
         }
     }

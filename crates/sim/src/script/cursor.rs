@@ -17,7 +17,7 @@ impl Word {
     }
 
     /// Returns the word without its first `skip` characters. The position is only accurate if they weren't quoted.
-    pub(super) fn behind(&self, skip: usize) -> Self {
+    pub(super) fn skip_chars(&self, skip: usize) -> Self {
         let text = self.text.chars().skip(skip).collect();
         Self { text, at: Position { line: self.at.line, column: self.at.column + skip as u32 } }
     }
@@ -30,7 +30,7 @@ pub(super) enum Token {
     /// Quoted text, which is always a name.
     Quoted(String),
     /// An operator, parenthesis, brace, or comma.
-    Sign(&'static str),
+    Symbol(&'static str),
     /// The end of the command.
     End,
 }
@@ -42,13 +42,13 @@ pub(super) struct Cursor<'a> {
     next: usize,
 }
 
-const SIGNS: [&str; 14] = ["!=", "<=", ">=", "==", "=", "<", ">", "(", ")", "{", "}", ",", "+", "*"];
+const SYMBOLS: [&str; 14] = ["!=", "<=", ">=", "==", "=", "<", ">", "(", ")", "{", "}", ",", "+", "*"];
 
 /// Characters that end a shell word.
-const SHELL_ENDS: &str = "|&;<>";
+const SHELL_DELIMITERS: &str = "|&;<>";
 
 /// Shell operators. Longer ones come before their prefixes so that they match first.
-const SHELL_SIGNS: [&str; 10] = ["&&", "&>", "||", ">>", "<<<", "|", "&", ";", "<", ">"];
+const SHELL_OPERATORS: [&str; 10] = ["&&", "&>", "||", ">>", "<<<", "|", "&", ";", "<", ">"];
 
 /// Returns `true` if `c` can be part of a name, number, or duration in an expression.
 fn is_word_char(c: char) -> bool {
@@ -69,7 +69,7 @@ impl<'a> Cursor<'a> {
         self.source.chars.get(self.next).copied()
     }
 
-    fn skip_blanks(&mut self) {
+    fn skip_whitespace(&mut self) {
         while self.peek_char().is_some_and(|c| c.c.is_whitespace()) {
             self.next += 1;
         }
@@ -77,19 +77,19 @@ impl<'a> Cursor<'a> {
 
     /// Returns the position of the next non-whitespace character, or the end of the command.
     pub(super) fn position(&mut self) -> Position {
-        self.skip_blanks();
+        self.skip_whitespace();
         self.peek_char().map_or(self.source.end, |c| c.at)
     }
 
     /// Returns the rest of the command without consuming it.
     pub(super) fn rest(&mut self) -> String {
-        self.skip_blanks();
+        self.skip_whitespace();
         self.source.chars[self.next..].iter().map(|c| c.c).collect()
     }
 
     /// Returns the text up to the next `|`, `;`, or `&&`, without consuming it.
     pub(super) fn program_text(&mut self) -> String {
-        self.skip_blanks();
+        self.skip_whitespace();
         let mut ahead = *self;
         ahead.skip_to(&["|", ";", "&&"]);
         ahead.text_since(*self)
@@ -109,20 +109,19 @@ impl<'a> Cursor<'a> {
     }
 
     pub(super) fn is_at_end(&mut self) -> bool {
-        self.skip_blanks();
+        self.skip_whitespace();
         self.next == self.source.chars.len()
     }
 
-    /// Returns the next shell operator, if there is one, without consuming it.
-    pub(super) fn shell_sign(&mut self) -> Option<&'static str> {
-        self.skip_blanks();
-        let here = &self.source.chars[self.next..];
-        let starts = |sign: &&&str| sign.chars().eq(here.iter().take(sign.len()).map(|c| c.c));
-        SHELL_SIGNS.iter().find(starts).copied()
+    pub(super) fn peek_shell_operator(&mut self) -> Option<&'static str> {
+        self.skip_whitespace();
+        let remaining = &self.source.chars[self.next..];
+        let is_next = |operator: &&&str| operator.chars().eq(remaining.iter().take(operator.len()).map(|c| c.c));
+        SHELL_OPERATORS.iter().find(is_next).copied()
     }
 
     /// Returns `true` if `c` comes next, with no whitespace before it.
-    pub(super) fn touches(&self, c: char) -> bool {
+    pub(super) fn is_next_char(&self, c: char) -> bool {
         self.peek_char().is_some_and(|next| next.c == c)
     }
 
@@ -131,12 +130,12 @@ impl<'a> Cursor<'a> {
         self.skip_to(&[";", "&&"]);
     }
 
-    fn skip_to(&mut self, signs: &[&str]) {
+    fn skip_to(&mut self, operators: &[&str]) {
         loop {
-            match self.shell_sign() {
-                Some(sign) if signs.contains(&sign) => return,
-                Some(sign) => self.skip(sign.len()),
-                None if self.scan_word(SHELL_ENDS).is_none() => return,
+            match self.peek_shell_operator() {
+                Some(operator) if operators.contains(&operator) => return,
+                Some(operator) => self.skip(operator.len()),
+                None if self.scan_word(SHELL_DELIMITERS).is_none() => return,
                 None => {}
             }
         }
@@ -156,8 +155,8 @@ impl<'a> Cursor<'a> {
     /// # Errors
     /// Fails if a shell would expand part of the word, because variables aren't supported.
     pub(super) fn shell_word(&mut self) -> Result<Option<Word>, Error> {
-        let Some((word, filled_in)) = self.scan_word(SHELL_ENDS) else { return Ok(None) };
-        match filled_in {
+        let Some((word, expansion)) = self.scan_word(SHELL_DELIMITERS) else { return Ok(None) };
+        match expansion {
             Some(at) => Err(Error::new(
                 at,
                 format!("cannot expand `{}`: variables aren't supported, so use a literal value", word.text),
@@ -166,40 +165,40 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Reads a word, up to whitespace or a character in `ends`. Also returns the position of the first shell expansion
+    /// Reads a word, up to whitespace or a character in `delimiters`. Also returns the position of the first shell expansion
     /// in it.
-    fn scan_word(&mut self, ends: &str) -> Option<(Word, Option<Position>)> {
-        self.skip_blanks();
+    fn scan_word(&mut self, delimiters: &str) -> Option<(Word, Option<Position>)> {
+        self.skip_whitespace();
         let (at, start) = (self.peek_char()?.at, self.next);
-        let (mut text, mut quote, mut filled_in) = (String::new(), None, None);
+        let (mut text, mut quote, mut expansion) = (String::new(), None, None);
         while let Some(Char { c, at }) = self.peek_char() {
             match (quote, c) {
-                (None, c) if c.is_whitespace() || ends.contains(c) => break,
+                (None, c) if c.is_whitespace() || delimiters.contains(c) => break,
                 (None, '"' | '\'') => quote = Some(c),
                 (Some(open), c) if open == c => quote = None,
                 (None | Some('"'), '\\') => {
                     // A shell also unescapes `$` and a backtick in double quotes.
                     let next = self.source.chars.get(self.next + 1).map(|next| next.c);
-                    let is_special = !ends.is_empty() && matches!(next, Some('$' | '`'));
-                    text.push_str(&self.escaped(quote.is_some() && !is_special));
+                    let is_special = !delimiters.is_empty() && matches!(next, Some('$' | '`'));
+                    text.push_str(&self.read_escape(quote.is_some() && !is_special));
                 }
                 (_, c) => {
                     let after = self.source.chars.get(self.next + 1).map_or(' ', |next| next.c);
                     let is_variable = c == '$' && (after.is_ascii_alphabetic() || "_{(".contains(after));
                     if quote != Some('\'') && (is_variable || c == '`') {
-                        filled_in.get_or_insert(at);
+                        expansion.get_or_insert(at);
                     }
                     text.push(c);
                 }
             }
             self.next += 1;
         }
-        (self.next > start).then_some((Word { text, at }, filled_in))
+        (self.next > start).then_some((Word { text, at }, expansion))
     }
 
     /// Decodes a backslash escape and leaves the cursor on its second character. As in a shell, a backslash inside
     /// double quotes is literal unless it escapes a quote or another backslash.
-    fn escaped(&mut self, in_quotes: bool) -> String {
+    fn read_escape(&mut self, in_quotes: bool) -> String {
         let Some(next) = self.source.chars.get(self.next + 1) else { return "\\".into() };
         self.next += 1;
         match next.c {
@@ -208,10 +207,10 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Reads a required word. `what` describes it in the error, after "expected".
-    pub(super) fn expect_word(&mut self, what: &str) -> Result<Word, Error> {
+    /// Reads a required word. `expected` describes it in the error, after "expected".
+    pub(super) fn expect_word(&mut self, expected: &str) -> Result<Word, Error> {
         let at = self.position();
-        self.word().ok_or_else(|| Error::new(at, format!("missing argument: expected {what}")))
+        self.word().ok_or_else(|| Error::new(at, format!("missing argument: expected {expected}")))
     }
 
     /// Consumes the next word if it equals `text`.
@@ -223,7 +222,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Fails if any words remain. `after` follows "expected the end of" in the error.
-    pub(super) fn end(&mut self, after: &str) -> Result<(), Error> {
+    pub(super) fn expect_end(&mut self, after: &str) -> Result<(), Error> {
         match self.word() {
             Some(word) => Err(word.error(format!("expected the end of {after}, found `{}`", word.text))),
             None => Ok(()),
@@ -235,15 +234,15 @@ impl<'a> Cursor<'a> {
         let at = self.position();
         let Some(Char { c, .. }) = self.peek_char() else { return Ok((Token::End, at)) };
         if matches!(c, '"' | '\'') {
-            return Ok((Token::Quoted(self.quoted(c)), at));
+            return Ok((Token::Quoted(self.read_quoted(c)), at));
         }
-        let here = &self.source.chars[self.next..];
-        let sign = SIGNS.iter().find(|sign| sign.chars().eq(here.iter().take(sign.len()).map(|c| c.c)));
-        if let Some(sign) = sign {
-            self.next += sign.len();
-            return Ok((Token::Sign(sign), at));
+        let remaining = &self.source.chars[self.next..];
+        let symbol = SYMBOLS.iter().find(|symbol| symbol.chars().eq(remaining.iter().take(symbol.len()).map(|c| c.c)));
+        if let Some(symbol) = symbol {
+            self.next += symbol.len();
+            return Ok((Token::Symbol(symbol), at));
         }
-        let word: String = here.iter().map(|c| c.c).take_while(|c| is_word_char(*c)).collect();
+        let word: String = remaining.iter().map(|c| c.c).take_while(|c| is_word_char(*c)).collect();
         if word.is_empty() {
             return Err(Error::new(at, format!("invalid character `{c}` in an expression")));
         }
@@ -252,7 +251,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Reads a quoted string, starting at its opening quote.
-    fn quoted(&mut self, quote: char) -> String {
+    fn read_quoted(&mut self, quote: char) -> String {
         let mut text = String::new();
         self.next += 1;
         while let Some(Char { c, .. }) = self.peek_char() {
@@ -261,7 +260,7 @@ impl<'a> Cursor<'a> {
                 c if c == quote => break,
                 '\\' if quote == '"' => {
                     self.next -= 1;
-                    text.push_str(&self.escaped(true));
+                    text.push_str(&self.read_escape(true));
                     self.next += 1;
                 }
                 c => text.push(c),
@@ -276,10 +275,10 @@ impl<'a> Cursor<'a> {
         ahead.token()
     }
 
-    /// Consumes `sign` if it comes next.
-    pub(super) fn take_sign(&mut self, sign: &str) -> bool {
+    /// Consumes `symbol` if it comes next.
+    pub(super) fn take_symbol(&mut self, symbol: &str) -> bool {
         let mut ahead = *self;
-        let taken = matches!(ahead.token(), Ok((Token::Sign(found), _)) if found == sign);
+        let taken = matches!(ahead.token(), Ok((Token::Symbol(found), _)) if found == symbol);
         if taken {
             *self = ahead;
         }
@@ -296,13 +295,13 @@ impl<'a> Cursor<'a> {
         taken
     }
 
-    /// Consumes `sign`, or fails. `why` follows the sign in the error.
-    pub(super) fn expect_sign(&mut self, sign: &str, why: &str) -> Result<(), Error> {
-        if self.take_sign(sign) {
+    /// Consumes `symbol`, or fails. `context` follows the sign in the error.
+    pub(super) fn expect_symbol(&mut self, symbol: &str, context: &str) -> Result<(), Error> {
+        if self.take_symbol(symbol) {
             return Ok(());
         }
         let (found, at) = self.token()?;
-        Err(Error::new(at, format!("expected `{sign}` {why}, found {found}")))
+        Err(Error::new(at, format!("expected `{symbol}` {context}, found {found}")))
     }
 }
 
@@ -312,7 +311,7 @@ impl std::fmt::Display for Token {
         match self {
             Self::Word(word) => write!(f, "`{word}`"),
             Self::Quoted(text) => write!(f, "\"{text}\""),
-            Self::Sign(sign) => write!(f, "`{sign}`"),
+            Self::Symbol(symbol) => write!(f, "`{symbol}`"),
             Self::End => f.write_str("the end of the command"),
         }
     }

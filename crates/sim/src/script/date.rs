@@ -8,18 +8,18 @@ pub(super) fn parse_utc(text: &str) -> Option<i64> {
         None => (text, "00:00:00"),
     };
     let (seconds, millis) = match time.split_once('.') {
-        Some((seconds, millis)) => (seconds, digits(millis, 3)?),
+        Some((seconds, millis)) => (seconds, parse_digits(millis, 3)?),
         None => (time, 0),
     };
-    let [year, month, date] = numbers(day, '-', [4, 2, 2])?;
-    let [hour, minute, second] = numbers(seconds, ':', [2, 2, 2])?;
+    let [year, month, date] = parse_fields(day, '-', [4, 2, 2])?;
+    let [hour, minute, second] = parse_fields(seconds, ':', [2, 2, 2])?;
     let in_range =
         (1970..=9999).contains(&year) && (1..=12).contains(&month) && hour < 24 && minute < 60 && second < 60;
-    if !in_range || !(1..=days_in(year, month)).contains(&date) {
+    if !in_range || !(1..=days_in_month(year, month)).contains(&date) {
         return None;
     }
     let days: i64 =
-        (1970..year).map(days_of).sum::<i64>() + (1..month).map(|m| days_in(year, m)).sum::<i64>() + date - 1;
+        (1970..year).map(days_in_year).sum::<i64>() + (1..month).map(|m| days_in_month(year, m)).sum::<i64>() + date - 1;
     Some((((days * 24 + hour) * 60 + minute) * 60 + second) * 1_000 + millis)
 }
 
@@ -27,41 +27,41 @@ pub(super) fn parse_utc(text: &str) -> Option<i64> {
 pub fn format_utc(ms: i64) -> String {
     let (mut days, rest) = (ms.div_euclid(86_400_000), ms.rem_euclid(86_400_000));
     let (mut year, mut month) = (1970, 1);
-    while days >= days_of(year) {
-        days -= days_of(year);
+    while days >= days_in_year(year) {
+        days -= days_in_year(year);
         year += 1;
     }
-    while days >= days_in(year, month) {
-        days -= days_in(year, month);
+    while days >= days_in_month(year, month) {
+        days -= days_in_month(year, month);
         month += 1;
     }
     let (hour, minute, second, millis) = (rest / 3_600_000, rest / 60_000 % 60, rest / 1_000 % 60, rest % 1_000);
     format!("{year:04}-{month:02}-{:02}T{hour:02}:{minute:02}:{second:02}.{millis:03}Z", days + 1)
 }
 
-fn numbers(text: &str, separator: char, widths: [usize; 3]) -> Option<[i64; 3]> {
+fn parse_fields(text: &str, separator: char, widths: [usize; 3]) -> Option<[i64; 3]> {
     let mut parts = text.split(separator);
-    let mut next = |width| digits(parts.next()?, width);
-    let all = [next(widths[0])?, next(widths[1])?, next(widths[2])?];
-    parts.next().is_none().then_some(all)
+    let mut next = |width| parse_digits(parts.next()?, width);
+    let fields = [next(widths[0])?, next(widths[1])?, next(widths[2])?];
+    parts.next().is_none().then_some(fields)
 }
 
-fn digits(text: &str, width: usize) -> Option<i64> {
-    let fits = text.len() == width && text.bytes().all(|b| b.is_ascii_digit());
-    fits.then(|| text.parse().ok())?
+fn parse_digits(text: &str, width: usize) -> Option<i64> {
+    let is_valid = text.len() == width && text.bytes().all(|b| b.is_ascii_digit());
+    is_valid.then(|| text.parse().ok())?
 }
 
-fn is_leap(year: i64) -> bool {
+fn is_leap_year(year: i64) -> bool {
     year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
 }
 
-fn days_of(year: i64) -> i64 {
-    if is_leap(year) { 366 } else { 365 }
+fn days_in_year(year: i64) -> i64 {
+    if is_leap_year(year) { 366 } else { 365 }
 }
 
-fn days_in(year: i64, month: i64) -> i64 {
+fn days_in_month(year: i64, month: i64) -> i64 {
     match month {
-        2 if is_leap(year) => 29,
+        2 if is_leap_year(year) => 29,
         2 => 28,
         4 | 6 | 9 | 11 => 30,
         _ => 31,

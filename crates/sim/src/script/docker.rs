@@ -8,22 +8,21 @@ use crate::base::SimDuration;
 /// How long `docker stop` waits by default before it kills the process.
 const STOP_TIMEOUT: SimDuration = SimDuration::from_secs(10);
 
-/// Subcommands that only display something.
-const LOOKING: &str = "ps inspect images ls port stats top events info version config get describe";
+const READ_ONLY_SUBCOMMANDS: &str = "ps inspect images ls port stats top events info version config get describe";
 
 /// What a call does in the simulation.
-pub(super) enum Meaning {
+pub(super) enum CallKind {
     /// It runs the rest of its line in a container.
-    Runs,
+    Exec,
     /// It downloads or prepares something, or opens a shell.
-    Prepares,
+    Prepare,
     /// It starts a new Kafka or ZooKeeper container.
-    Launches,
+    Launch,
     /// It displays something that isn't simulated. This is the reply.
-    Looks(String),
+    Inspect(String),
     /// Prints the logs of containers.
     Logs,
-    Manages(Action),
+    Lifecycle(Action),
 }
 
 /// A change to the state of a container.
@@ -56,36 +55,36 @@ pub(super) struct Lifecycle {
 ///
 /// # Errors
 /// Fails if the call would change something in a way that isn't simulated.
-pub(super) fn meaning(call: &ContainerCall<'_>, at: Position) -> Result<Meaning, Error> {
+pub(super) fn classify(call: &ContainerCall<'_>, at: Position) -> Result<CallKind, Error> {
     let ContainerCall { engine, is_compose, verb, target, rest } = *call;
     let name = format!("{engine}{} {verb}", if is_compose && !engine.ends_with("compose") { " compose" } else { "" });
     let object = rest.split_whitespace().next().unwrap_or_default();
-    let is_looking = |verb: &str| LOOKING.split(' ').any(|known| known == verb);
+    let is_read_only = |verb: &str| READ_ONLY_SUBCOMMANDS.split(' ').any(|known| known == verb);
     let is_resource = matches!(verb, "network" | "volume" | "image");
     let advice = match verb {
         "" => return Err(Error::new(at, format!("missing subcommand after `{}`, such as `stop`", name.trim_end()))),
-        "exec" | "run" if !rest.is_empty() && !rest.starts_with('-') => return Ok(Meaning::Runs),
-        "run" if rest.is_empty() && is_node_image(target) => return Ok(Meaning::Launches),
+        "exec" | "run" if !rest.is_empty() && !rest.starts_with('-') => return Ok(CallKind::Exec),
+        "run" if rest.is_empty() && is_node_image(target) => return Ok(CallKind::Launch),
         "exec" | "run" => "put a Kafka tool or `bash -c` after the container's name",
-        "logs" if !matches!(engine, "kubectl" | "oc") => return Ok(Meaning::Logs),
+        "logs" if !matches!(engine, "kubectl" | "oc") => return Ok(CallKind::Logs),
         "logs" => {
-            return Ok(Meaning::Looks(format!(
+            return Ok(CallKind::Inspect(format!(
                 "`{name}` isn't simulated. Use `logs NAME`, such as `logs broker 1`.\n"
             )));
         }
-        "pull" | "build" | "login" => return Ok(Meaning::Prepares),
-        _ if is_resource && matches!(object, "create" | "pull") => return Ok(Meaning::Prepares),
-        _ if is_looking(verb) || (is_resource && is_looking(object)) => {
-            return Ok(Meaning::Looks(format!("`{name}` isn't simulated. Use `status` to see the cluster's nodes.\n")));
+        "pull" | "build" | "login" => return Ok(CallKind::Prepare),
+        _ if is_resource && matches!(object, "create" | "pull") => return Ok(CallKind::Prepare),
+        _ if is_read_only(verb) || (is_resource && is_read_only(object)) => {
+            return Ok(CallKind::Inspect(format!("`{name}` isn't simulated. Use `status` to see the cluster's nodes.\n")));
         }
-        "stop" => return Ok(Meaning::Manages(Action::Stop)),
-        "kill" => return Ok(Meaning::Manages(Action::Kill)),
-        "restart" => return Ok(Meaning::Manages(Action::Restart)),
-        "pause" => return Ok(Meaning::Manages(Action::Pause)),
-        "unpause" => return Ok(Meaning::Manages(Action::Unpause)),
-        "start" => return Ok(Meaning::Manages(Action::Start)),
-        "up" if is_compose => return Ok(Meaning::Manages(Action::Up)),
-        "down" if is_compose => return Ok(Meaning::Manages(Action::Down)),
+        "stop" => return Ok(CallKind::Lifecycle(Action::Stop)),
+        "kill" => return Ok(CallKind::Lifecycle(Action::Kill)),
+        "restart" => return Ok(CallKind::Lifecycle(Action::Restart)),
+        "pause" => return Ok(CallKind::Lifecycle(Action::Pause)),
+        "unpause" => return Ok(CallKind::Lifecycle(Action::Unpause)),
+        "start" => return Ok(CallKind::Lifecycle(Action::Start)),
+        "up" if is_compose => return Ok(CallKind::Lifecycle(Action::Up)),
+        "down" if is_compose => return Ok(CallKind::Lifecycle(Action::Down)),
         "down" | "rm" | "delete" => "use `stop broker 1` to stop a node, and `replace disk broker 1` to erase its data",
         "network" => "use `cut` and `heal` to disconnect and reconnect nodes",
         "scale" => "use `broker 4` to add a broker",
@@ -104,8 +103,8 @@ fn is_node_image(image: &str) -> bool {
 
 impl Lifecycle {
     /// Parses the words after the subcommand.
-    pub(super) fn read(action: Action, is_compose: bool, words: &[Word], at: Position) -> Result<Self, Error> {
-        let mut read = Self { action, names: Vec::new(), is_compose, timeout: STOP_TIMEOUT };
+    pub(super) fn parse(action: Action, is_compose: bool, words: &[Word], at: Position) -> Result<Self, Error> {
+        let mut lifecycle = Self { action, names: Vec::new(), is_compose, timeout: STOP_TIMEOUT };
         let mut words = words.iter();
         while let Some(word) = words.next() {
             let (flag, attached) = match word.text.split_at_checked(2) {
@@ -114,10 +113,10 @@ impl Lifecycle {
             };
             let mut value = || attached.or_else(|| words.next().map(|word| &*word.text)).unwrap_or_default();
             match (action, flag) {
-                _ if !flag.starts_with('-') => read.names.push(word.text.clone()),
+                _ if !flag.starts_with('-') => lifecycle.names.push(word.text.clone()),
                 (Action::Stop | Action::Down | Action::Restart, "-t" | "--time" | "--timeout") => {
                     let invalid = |_| word.error(format!("invalid `{flag}`: expected a number of seconds, such as 30"));
-                    read.timeout = SimDuration::from_secs(value().parse::<u32>().map_err(invalid)?.into());
+                    lifecycle.timeout = SimDuration::from_secs(value().parse::<u32>().map_err(invalid)?.into());
                 }
                 (Action::Kill, "-s" | "--signal") => {
                     if !matches!(value().to_uppercase().trim_start_matches("SIG"), "KILL" | "9") {
@@ -129,9 +128,9 @@ impl Lifecycle {
                 _ => return Err(word.error(format!("the option `{flag}` isn't simulated"))),
             }
         }
-        if read.names.is_empty() && !is_compose {
+        if lifecycle.names.is_empty() && !is_compose {
             return Err(Error::new(at, "missing container name, such as `kafka-1`"));
         }
-        Ok(read)
+        Ok(lifecycle)
     }
 }

@@ -34,18 +34,18 @@ impl Node {
     /// # Errors
     /// Fails if there is no such host.
     pub(super) fn host(&self, world: &World) -> Result<HostId, String> {
-        let mut looker = Evaluator::new(world);
-        let host = looker.host(self, Position { line: 0, column: 0 });
-        host.ok_or_else(|| looker.missing.swap_remove(0).1)
+        let mut evaluator = Evaluator::new(world);
+        let host = evaluator.host(self, Position { line: 0, column: 0 });
+        host.ok_or_else(|| evaluator.missing.swap_remove(0).1)
     }
 }
 
 impl Expression {
     /// Evaluates the expression against the current state of `world`.
     pub fn evaluate(&self, world: &World) -> Evaluated {
-        let mut looker = Evaluator::new(world);
-        let value = looker.value(self);
-        Evaluated { value: if looker.is_unknown { Value::None } else { value }, missing: looker.missing }
+        let mut evaluator = Evaluator::new(world);
+        let value = evaluator.value(self);
+        Evaluated { value: if evaluator.is_unknown { Value::None } else { value }, missing: evaluator.missing }
     }
 
     /// Returns `true` if the expression is currently true.
@@ -54,7 +54,7 @@ impl Expression {
     }
 
     /// Returns `true` if the expression evaluates to the ID of a ZooKeeper server.
-    pub(super) fn names_zookeeper(&self) -> bool {
+    pub(super) fn is_zookeeper_id(&self) -> bool {
         self.kind == ExpressionKind::Query(Query::ZooKeeper(ZooKeeperQuery::Leader))
     }
 
@@ -65,25 +65,25 @@ impl Expression {
 
     /// Lists the value of every function call in the expression, to explain an unexpected result.
     pub fn findings(&self, world: &World) -> String {
-        let mut found = Vec::new();
-        self.collect_findings(world, &mut found);
-        found.dedup();
-        match found.is_empty() {
+        let mut findings = Vec::new();
+        self.collect_findings(world, &mut findings);
+        findings.dedup();
+        match findings.is_empty() {
             true => "it doesn't call any functions".into(),
-            false => found.join(", "),
+            false => findings.join(", "),
         }
     }
 
-    fn collect_findings(&self, world: &World, found: &mut Vec<String>) {
+    fn collect_findings(&self, world: &World, findings: &mut Vec<String>) {
         match &self.kind {
             ExpressionKind::Literal(_) => {}
             ExpressionKind::Query(_) => {
                 let Evaluated { value, missing } = self.evaluate(world);
-                found.push(match missing.into_iter().next() {
+                findings.push(match missing.into_iter().next() {
                     Some((_, message)) => message,
                     None => match value {
                         // Rounding more could make a failed comparison look true.
-                        Value::Duration(span) => format!("{} is {}", self.text, SimTime::ZERO + span),
+                        Value::Duration(duration) => format!("{} is {}", self.text, SimTime::ZERO + duration),
                         _ => format!("{} is {value}", self.text),
                     },
                 });
@@ -92,15 +92,15 @@ impl Expression {
             | ExpressionKind::Compute { left, right, .. }
             | ExpressionKind::And(left, right)
             | ExpressionKind::Or(left, right) => {
-                left.collect_findings(world, found);
-                right.collect_findings(world, found);
+                left.collect_findings(world, findings);
+                right.collect_findings(world, findings);
             }
-            ExpressionKind::Not(inner) => inner.collect_findings(world, found),
-            ExpressionKind::LawsHold => found.extend(broken_laws(world)),
-            ExpressionKind::LawHolds(name) if coverage::why_unchecked(name, world).is_some() => {
-                found.extend(self.evaluate(world).missing.into_iter().map(|(_, message)| message));
+            ExpressionKind::Not(inner) => inner.collect_findings(world, findings),
+            ExpressionKind::LawsHold => findings.extend(broken_guarantees(world)),
+            ExpressionKind::LawHolds(name) if coverage::unchecked_reason(name, world).is_some() => {
+                findings.extend(self.evaluate(world).missing.into_iter().map(|(_, message)| message));
             }
-            ExpressionKind::LawHolds(name) => found.push(law_finding(world, name)),
+            ExpressionKind::LawHolds(name) => findings.push(guarantee_finding(world, name)),
         }
     }
 
@@ -111,15 +111,15 @@ impl Expression {
             ExpressionKind::Compare { left, right, .. } => {
                 let sides = [left, right];
                 let durations = sides.iter().filter_map(|side| match side.kind {
-                    ExpressionKind::Literal(Value::Duration(span)) => Some(SimTime::ZERO + span),
+                    ExpressionKind::Literal(Value::Duration(duration)) => Some(SimTime::ZERO + duration),
                     _ => None,
                 });
-                durations.flat_map(|moment| [moment, moment + SimDuration(1)]).collect()
+                durations.flat_map(|time| [time, time + SimDuration(1)]).collect()
             }
             ExpressionKind::And(left, right) | ExpressionKind::Or(left, right) => {
-                let mut all = left.moments();
-                all.extend(right.moments());
-                all
+                let mut times = left.moments();
+                times.extend(right.moments());
+                times
             }
             ExpressionKind::Not(inner) => inner.moments(),
             _ => Vec::new(),
@@ -127,32 +127,32 @@ impl Expression {
     }
 }
 
-fn names<'a>(names: impl Iterator<Item = &'a str>) -> Value {
+fn name_set<'a>(names: impl Iterator<Item = &'a str>) -> Value {
     let mut names: Vec<&str> = names.collect();
     names.order_by(|a, b| natural_order(a, b));
     Value::Set(names.into_iter().map(|name| Value::Name(name.to_owned())).collect())
 }
 
-fn broken_laws(world: &World) -> Vec<String> {
-    let laws = world.laws();
-    if laws.iter().all(|law| law.breach.is_none()) {
+fn broken_guarantees(world: &World) -> Vec<String> {
+    let guarantees = world.guarantees();
+    if guarantees.iter().all(|guarantee| guarantee.breach.is_none()) {
         return vec!["all guarantees hold".into()];
     }
-    laws.iter().filter(|law| law.breach.is_some()).map(|law| law_finding(world, &law.name)).collect()
+    guarantees.iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee_finding(world, &guarantee.name)).collect()
 }
 
-fn law_finding(world: &World, name: &str) -> String {
-    match world.laws().into_iter().find(|law| law.name == name) {
-        None => no_law(world, name),
-        Some(law) => match law.breach {
+fn guarantee_finding(world: &World, name: &str) -> String {
+    match world.guarantees().into_iter().find(|guarantee| guarantee.name == name) {
+        None => no_such_guarantee(world, name),
+        Some(guarantee) => match guarantee.breach {
             None => format!("guarantee {name} holds"),
             Some(breach) => format!("guarantee {name} was broken at event {}: {}", breach.event.0, breach.what),
         },
     }
 }
 
-fn no_law(world: &World, name: &str) -> String {
-    let names: Vec<_> = world.laws().iter().map(|law| law.name.to_string()).collect();
+fn no_such_guarantee(world: &World, name: &str) -> String {
+    let names: Vec<_> = world.guarantees().iter().map(|guarantee| guarantee.name.to_string()).collect();
     no_such("guarantee", name, &names)
 }
 
@@ -191,44 +191,44 @@ impl<'a> Evaluator<'a> {
                 operator.compute(&left, &right)
             }
             // Don't short-circuit, so `missing` doesn't depend on the value of the other operand.
-            ExpressionKind::And(left, right) => Value::Truth(self.truth(left) & self.truth(right)),
-            ExpressionKind::Or(left, right) => Value::Truth(self.truth(left) | self.truth(right)),
-            ExpressionKind::Not(inner) => Value::Truth(!self.truth(inner)),
-            ExpressionKind::LawsHold => Value::Truth(self.world.laws_hold()),
-            ExpressionKind::LawHolds(name) if let Some(reason) = coverage::why_unchecked(name, self.world) => {
-                self.unknown(expression.at, &format!("law({name})"), reason)
+            ExpressionKind::And(left, right) => Value::Truth(self.is_true(left) & self.is_true(right)),
+            ExpressionKind::Or(left, right) => Value::Truth(self.is_true(left) | self.is_true(right)),
+            ExpressionKind::Not(inner) => Value::Truth(!self.is_true(inner)),
+            ExpressionKind::LawsHold => Value::Truth(self.world.guarantees_hold()),
+            ExpressionKind::LawHolds(name) if let Some(reason) = coverage::unchecked_reason(name, self.world) => {
+                self.report_unknown(expression.at, &format!("law({name})"), reason)
             }
             // Fast path for searches, which evaluate this after every step. The parser has already checked the name.
-            ExpressionKind::LawHolds(_) if self.world.laws_hold() => Value::Truth(true),
-            ExpressionKind::LawHolds(name) => self.law(name, expression.at),
+            ExpressionKind::LawHolds(_) if self.world.guarantees_hold() => Value::Truth(true),
+            ExpressionKind::LawHolds(name) => self.guarantee(name, expression.at),
         }
     }
 
-    fn truth(&mut self, expression: &Expression) -> bool {
+    fn is_true(&mut self, expression: &Expression) -> bool {
         self.value(expression) == Value::Truth(true)
     }
 
-    fn law(&mut self, name: &str, at: Position) -> Value {
-        match self.world.laws().iter().find(|law| law.name == name) {
-            Some(law) => Value::Truth(law.breach.is_none()),
-            None => self.miss(at, no_law(self.world, name)),
+    fn guarantee(&mut self, name: &str, at: Position) -> Value {
+        match self.world.guarantees().iter().find(|guarantee| guarantee.name == name) {
+            Some(guarantee) => Value::Truth(guarantee.breach.is_none()),
+            None => self.report_missing(at, no_such_guarantee(self.world, name)),
         }
     }
 
-    fn miss(&mut self, at: Position, message: String) -> Value {
+    fn report_missing(&mut self, at: Position, message: String) -> Value {
         self.missing.push((at, message));
         Value::None
     }
 
-    fn unknown(&mut self, at: Position, call: &str, reason: &str) -> Value {
+    fn report_unknown(&mut self, at: Position, call: &str, reason: &str) -> Value {
         self.is_unknown = true;
-        self.miss(at, format!("{call} is unknown: {reason}"))
+        self.report_missing(at, format!("{call} is unknown: {reason}"))
     }
 
     /// Evaluates a function call, unless real clients hide its value.
     fn call(&mut self, query: &Query, call: &Expression) -> Value {
-        if let Some(reason) = coverage::why_unknown(query, self.world) {
-            return self.unknown(call.at, &call.text, &reason);
+        if let Some(reason) = coverage::unknown_reason(query, self.world) {
+            return self.report_unknown(call.at, &call.text, &reason);
         }
         if let Some(value) = real_clients::value(query, self.world) {
             return value;
@@ -236,10 +236,10 @@ impl<'a> Evaluator<'a> {
         let errors = self.missing.len();
         let value = self.query(query, call.at);
         if self.missing.len() > errors
-            && let Some(reason) = coverage::why_client_is_unknown(query, self.world)
+            && let Some(reason) = coverage::unknown_client_reason(query, self.world)
         {
             self.missing.truncate(errors);
-            return self.unknown(call.at, &call.text, &reason);
+            return self.report_unknown(call.at, &call.text, &reason);
         }
         match (value, self.world.traffic_scale()) {
             (Value::Number(records), scale @ 2..) if counts_records(&call.text) => {
@@ -252,28 +252,28 @@ impl<'a> Evaluator<'a> {
     fn extended(&mut self, query: &ExtendedQuery, at: Position) -> Value {
         let world = self.world;
         match query {
-            ExtendedQuery::Streams(query) => query.value(world).unwrap_or_else(|missing| self.miss(at, missing)),
+            ExtendedQuery::Streams(query) => query.value(world).unwrap_or_else(|missing| self.report_missing(at, missing)),
             ExtendedQuery::Refetched(group) => world
                 .refetched(group)
-                .map_or_else(|reason| self.unknown(at, &format!("refetched({group})"), reason), count),
+                .map_or_else(|reason| self.report_unknown(at, &format!("refetched({group})"), reason), count),
             ExtendedQuery::PendingFaults => count(world.pending_faults().map(|fault| u64::from(fault.times)).sum()),
             ExtendedQuery::Brokers(metric) => count(metric.of_cluster(world)),
             ExtendedQuery::PartitionOf(topic, value) => {
                 let mut partitions = world.all_partitions();
                 partitions.retain(|tp| *tp.topic == **topic);
                 if partitions.is_empty() {
-                    return self.miss(at, no_topic(world, topic));
+                    return self.report_missing(at, no_such_topic(world, topic));
                 }
                 let found = partitions.iter().find(|tp| has_value(world, tp, value));
                 found.map_or(Value::None, |tp| number(tp.partition))
             }
             ExtendedQuery::DuplicateWrites(name) => {
                 let topic = world.trace_name(name);
-                let found = match world.law_state().topic_id(&topic) {
-                    Some(_) => world.law_state().duplicate_writes(&topic, world).map_err(String::from),
-                    None => Err(no_topic(world, name)),
+                let found = match world.guarantee_state().topic_id(&topic) {
+                    Some(_) => world.guarantee_state().duplicate_writes(&topic, world).map_err(String::from),
+                    None => Err(no_such_topic(world, name)),
                 };
-                found.map_or_else(|reason| self.unknown(at, &format!("duplicate-writes({name})"), &reason), count)
+                found.map_or_else(|reason| self.report_unknown(at, &format!("duplicate-writes({name})"), &reason), count)
             }
         }
     }
@@ -281,9 +281,9 @@ impl<'a> Evaluator<'a> {
     fn query(&mut self, query: &Query, at: Position) -> Value {
         match query {
             Query::Leader(tp) => self.partition(tp, at, |p| p.leader.map_or(Value::None, number)),
-            Query::Isr(tp) => self.partition(tp, at, |p| ids(&p.isr)),
-            Query::Elr(tp) => self.partition(tp, at, |p| ids(&p.elr)),
-            Query::Replicas(tp) => self.partition(tp, at, |p| ids(&p.replicas)),
+            Query::Isr(tp) => self.partition(tp, at, |p| id_set(&p.isr)),
+            Query::Elr(tp) => self.partition(tp, at, |p| id_set(&p.elr)),
+            Query::Replicas(tp) => self.partition(tp, at, |p| id_set(&p.replicas)),
             Query::Epoch(tp) => self.partition(tp, at, |p| number(p.leader_epoch)),
             Query::PartitionEpoch(tp) => self.partition(tp, at, |p| number(p.partition_epoch)),
             Query::HighWatermark(tp, None) if let Some((_, hw)) = committed_log(self.world, tp) => Value::Number(hw),
@@ -302,7 +302,7 @@ impl<'a> Evaluator<'a> {
             Query::LastError(name) => {
                 match self.world.last_error(name).or_else(|| self.world.application_error(name)) {
                     Some(error) => error.map_or(Value::None, |error| Value::Name(error.into())),
-                    None => self.miss(at, no_client(self.world, name)),
+                    None => self.report_missing(at, no_such_client(self.world, name)),
                 }
             }
             Query::ProducerId(name) => self.producer(name, at, |p| p.producer_id().map_or(Value::None, Value::Number)),
@@ -313,22 +313,22 @@ impl<'a> Evaluator<'a> {
             Query::Lost(None) => count(self.world.lost()),
             Query::Lost(Some(name)) => match self.world.lost_of(name).or_else(|| lost_in(self.world, name)) {
                 Some(lost) => count(lost),
-                None => self.miss(at, format!("{}; {}", no_producer(self.world, name), no_topic(self.world, name))),
+                None => self.report_missing(at, format!("{}; {}", no_such_producer(self.world, name), no_such_topic(self.world, name))),
             },
             Query::LostIn(name) => {
-                lost_in(self.world, name).map_or_else(|| self.miss(at, no_topic(self.world, name)), count)
+                lost_in(self.world, name).map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count)
             }
             Query::Requests(api, None) => count(self.world.requests(*api)),
             Query::Requests(api, Some(name)) => match self.world.requests_of(*api, name) {
                 Some(requests) => count(requests),
-                None => self.miss(at, no_client(self.world, name)),
+                None => self.report_missing(at, no_such_client(self.world, name)),
             },
             Query::Unread(tp) => {
                 let unread = self.world.unread(tp).map_or(Value::None, Value::Duration);
                 self.partition(tp, at, |_| unread)
             }
             Query::Versions(subject) => {
-                let count = self.world.registry().map_or(0, |(_, it)| it.store().versions(subject, false).len());
+                let count = self.world.registry().map_or(0, |(_, registry)| registry.store().versions(subject, false).len());
                 Value::Number(count as i64)
             }
             Query::Record(tp, offset) => match self.world.partition(tp) {
@@ -336,11 +336,11 @@ impl<'a> Evaluator<'a> {
                     let log = info.leader.and_then(|leader| self.world.replica(leader, tp));
                     log.and_then(|log| record(self.world, log, *offset)).map_or(Value::None, Value::Name)
                 }
-                None => self.miss(at, no_partition(self.world, tp)),
+                None => self.report_missing(at, no_such_partition(self.world, tp)),
             },
             Query::Delivered(name) => match self.world.consumer(name) {
                 Some(consumer) => count(consumer.delivered()),
-                None => self.miss(at, no_consumer(self.world, name)),
+                None => self.report_missing(at, no_such_consumer(self.world, name)),
             },
             Query::Sequence(name) => self.sequence(name, at),
             Query::NodeState(node) => self.state(node, at),
@@ -348,10 +348,10 @@ impl<'a> Evaluator<'a> {
             Query::Controller => self.world.active_controller().map_or(Value::None, number),
             Query::ControllerOf(name) => match self.world.cluster_named(name) {
                 Ok(cluster) => self.world.active_controller_of(cluster).map_or(Value::None, number),
-                Err(error) => self.miss(at, error.0),
+                Err(error) => self.report_missing(at, error.0),
             },
             Query::MirrorLag(name) => {
-                self.world.mirror_lag(name).map_or_else(|| self.miss(at, no_topic(self.world, name)), count)
+                self.world.mirror_lag(name).map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count)
             }
             Query::MirrorDuplicates(group) => count(self.world.failover(group).duplicates),
             Query::MirrorSkipped(group) => count(self.world.failover(group).skipped),
@@ -360,29 +360,29 @@ impl<'a> Evaluator<'a> {
                     let name = |tp: TopicPartition| Value::Name(tp.to_string());
                     Value::Set(consumer.assigned().into_iter().map(name).collect())
                 }
-                None => self.miss(at, no_consumer(self.world, name)),
+                None => self.report_missing(at, no_such_consumer(self.world, name)),
             },
             Query::Topics(name) => match self.world.known_topics(name) {
-                Some(topics) => names(topics.into_iter()),
-                None => self.miss(at, no_client(self.world, name)),
+                Some(topics) => name_set(topics.into_iter()),
+                None => self.report_missing(at, no_such_client(self.world, name)),
             },
             Query::Worked(name) => match self.world.consumer(name) {
-                Some(consumer) => count(consumer.worked()),
-                None => self.miss(at, no_consumer(self.world, name)),
+                Some(consumer) => count(consumer.processed()),
+                None => self.report_missing(at, no_such_consumer(self.world, name)),
             },
             Query::Position(name, tp) => match self.world.consumer(name) {
                 Some(consumer) => {
                     let positions = consumer.positions().into_iter();
                     positions
                         .filter(|(known, _)| *known == *self.world.split_partition(tp).1)
-                        .map(|(_, at)| Value::Number(at))
+                        .map(|(_, offset)| Value::Number(offset))
                         .next()
                         .unwrap_or(Value::None)
                 }
-                None => self.miss(at, no_consumer(self.world, name)),
+                None => self.report_missing(at, no_such_consumer(self.world, name)),
             },
             Query::Streams(query) => self.extended(query, at),
-            Query::ZooKeeper(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
+            Query::ZooKeeper(query) => query.value(self.world).unwrap_or_else(|missing| self.report_missing(at, missing)),
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
             Query::ConnectorTasks(name, state) => count(self.world.connector_tasks(name, state) as u64),
@@ -396,7 +396,7 @@ impl<'a> Evaluator<'a> {
             Query::Offline => count(self.world.offline_partitions()),
             Query::Rebalancing(group) => {
                 let members = self.world.group_consumers(group);
-                count(members.filter(|(_, it)| !it.is_settled(self.world.now())).count() as u64)
+                count(members.filter(|(_, consumer)| !consumer.is_settled(self.world.now())).count() as u64)
             }
             Query::Metric(measure) => match (self.world.measure(*measure), measure.quantity().unit) {
                 (NEVER, _) => Value::None,
@@ -406,7 +406,7 @@ impl<'a> Evaluator<'a> {
             Query::Revoked(group) => count(self.world.revoked(group)),
             Query::Skipped(group) => count(self.world.skipped(group)),
             Query::Share(query, group, tp) => {
-                query.value(self.world, group, tp.as_ref()).unwrap_or_else(|missing| self.miss(at, missing))
+                query.value(self.world, group, tp.as_ref()).unwrap_or_else(|missing| self.report_missing(at, missing))
             }
             Query::Lag(group, tp) if !self.world.share_progress(group).is_empty() => {
                 ShareQuery::Lag.value(self.world, group, tp.as_ref()).unwrap_or(Value::None)
@@ -416,8 +416,8 @@ impl<'a> Evaluator<'a> {
                 self.group(group, at, |world, info| committed(world, info, tp).map_or(Value::None, Value::Number))
             }
             Query::Members(group) => match self.world.group(group) {
-                Some(info) => names(info.members.iter().map(|member| &*member.client)),
-                None => self.miss(at, no_group(self.world, group)),
+                Some(info) => name_set(info.members.iter().map(|member| &*member.client)),
+                None => self.report_missing(at, no_such_group(self.world, group)),
             },
             Query::Generation(group) => self.group(group, at, |_, info| number(info.generation)),
             Query::GroupState(group) => self.group(group, at, |_, info| Value::Name(info.state.into())),
@@ -429,57 +429,57 @@ impl<'a> Evaluator<'a> {
         &mut self,
         tp: &TopicPartition,
         at: Position,
-        look: impl FnOnce(crate::sim::PartitionInfo) -> Value,
+        read: impl FnOnce(crate::sim::PartitionInfo) -> Value,
     ) -> Value {
         match self.world.partition(tp) {
-            Some(info) => look(info),
-            None => self.miss(at, no_partition(self.world, tp)),
+            Some(info) => read(info),
+            None => self.report_missing(at, no_such_partition(self.world, tp)),
         }
     }
 
     /// Reads a value from the given broker's replica, or from the leader's by default.
-    fn log(&mut self, tp: &TopicPartition, broker: Option<i32>, at: Position, look: fn(&Log) -> i64) -> Value {
+    fn log(&mut self, tp: &TopicPartition, broker: Option<i32>, at: Position, read: fn(&Log) -> i64) -> Value {
         let Some(info) = self.world.partition(tp) else {
-            return self.miss(at, no_partition(self.world, tp));
+            return self.report_missing(at, no_such_partition(self.world, tp));
         };
         let Some(id) = broker.or(info.leader) else { return Value::None };
         match self.world.replica(id, tp) {
-            Some(log) => Value::Number(look(log)),
-            None => self.miss(at, format!("broker {id} has no replica of {tp} (replicas: {})", ids(&info.replicas))),
+            Some(log) => Value::Number(read(log)),
+            None => self.report_missing(at, format!("broker {id} has no replica of {tp} (replicas: {})", id_set(&info.replicas))),
         }
     }
 
-    fn group(&mut self, name: &str, at: Position, look: impl FnOnce(&World, &GroupInfo) -> Value) -> Value {
+    fn group(&mut self, name: &str, at: Position, read: impl FnOnce(&World, &GroupInfo) -> Value) -> Value {
         match self.world.group_without_members(name) {
-            Some(info) => look(self.world, &info),
-            None => self.miss(at, no_group(self.world, name)),
+            Some(info) => read(self.world, &info),
+            None => self.report_missing(at, no_such_group(self.world, name)),
         }
     }
 
-    fn producer(&mut self, name: &str, at: Position, look: impl FnOnce(&crate::client::Producer) -> Value) -> Value {
+    fn producer(&mut self, name: &str, at: Position, read: impl FnOnce(&crate::client::Producer) -> Value) -> Value {
         match self.world.producer(name) {
-            Some(producer) => look(producer),
-            None => self.miss(at, no_producer(self.world, name)),
+            Some(producer) => read(producer),
+            None => self.report_missing(at, no_such_producer(self.world, name)),
         }
     }
 
     /// Returns the values of the records delivered to a consumer's application, in order.
     fn sequence(&mut self, name: &str, at: Position) -> Value {
-        let Some(consumer) = self.world.consumer(name) else { return self.miss(at, no_consumer(self.world, name)) };
+        let Some(consumer) = self.world.consumer(name) else { return self.report_missing(at, no_such_consumer(self.world, name)) };
         let value = |value: &Option<Arc<str>>| value.as_ref().map_or(Value::None, |text| Value::Name((**text).into()));
         match consumer.sequence() {
             Some(values) => Value::Sequence(values.iter().map(value).collect()),
-            None => self.miss(at, format!("{name} has received more records than `sequence` keeps")),
+            None => self.report_missing(at, format!("{name} has received more records than `sequence` keeps")),
         }
     }
 
     fn state(&mut self, node: &Node, at: Position) -> Value {
         match self.host(node, at) {
             Some(host) => {
-                let works = self.world.is_running(host) && !self.world.is_paused(host);
-                let own = self.world.instance(host).filter(|_| works).map(|instance| instance.state().name());
-                let role = self.world.zookeeper_server(host).filter(|_| works).map(|server| server.role().to_string());
-                Value::Name(own.map(str::to_lowercase).or(role).unwrap_or_else(|| self.world.host_state(host).into()))
+                let is_active = self.world.is_running(host) && !self.world.is_paused(host);
+                let instance_state = self.world.instance(host).filter(|_| is_active).map(|instance| instance.state().name());
+                let role = self.world.zookeeper_server(host).filter(|_| is_active).map(|server| server.role().to_string());
+                Value::Name(instance_state.map(str::to_lowercase).or(role).unwrap_or_else(|| self.world.host_state(host).into()))
             }
             None => Value::None,
         }
@@ -489,11 +489,11 @@ impl<'a> Evaluator<'a> {
         let (name, missing) = match node {
             Node::Broker(id) => (format!("broker {id}"), no_such("broker", &id.to_string(), &broker_ids(self.world))),
             Node::Controller(id) if self.world.spec().has_zookeeper() => {
-                let why = "in ZooKeeper mode, a broker acts as the controller, so use `controller()`";
-                (String::new(), format!("there is no controller {id}: {why}"))
+                let reason = "in ZooKeeper mode, a broker acts as the controller, so use `controller()`";
+                (String::new(), format!("there is no controller {id}: {reason}"))
             }
             Node::ZooKeeper(id) => {
-                let known: Vec<_> = self.world.zookeeper_servers().map(|(_, it)| it.id().to_string()).collect();
+                let known: Vec<_> = self.world.zookeeper_servers().map(|(_, server)| server.id().to_string()).collect();
                 let missing = no_such("ZooKeeper server", &id.to_string(), &known);
                 (format!("zookeeper {id}"), if known.is_empty() { NO_ZOOKEEPER.into() } else { missing })
             }
@@ -501,8 +501,8 @@ impl<'a> Evaluator<'a> {
                 let known: Vec<_> = self.world.controllers().iter().map(|c| c.id.to_string()).collect();
                 (controller_host(self.world, *id), no_such("controller", &id.to_string(), &known))
             }
-            Node::Producer(name) => (format!("producer {name}"), no_producer(self.world, name)),
-            Node::Consumer(name) => (format!("consumer {name}"), no_consumer(self.world, name)),
+            Node::Producer(name) => (format!("producer {name}"), no_such_producer(self.world, name)),
+            Node::Consumer(name) => (format!("consumer {name}"), no_such_consumer(self.world, name)),
             Node::Copier(name) => (format!("copier {name}"), format!("there is no copier {name}")),
             Node::Program(name) => (format!("program {name}"), format!("there is no program {name}")),
             Node::Registry => (REGISTRY.into(), NO_REGISTRY.into()),
@@ -514,7 +514,7 @@ impl<'a> Evaluator<'a> {
             Node::Found(function) => match self.value(function) {
                 Value::Number(id) => {
                     let id = i32::try_from(id).ok()?;
-                    if function.names_zookeeper() {
+                    if function.is_zookeeper_id() {
                         return self.host(&Node::ZooKeeper(id), at);
                     }
                     let is_broker = self.world.brokers().any(|(_, server)| server.id() == id);
@@ -528,7 +528,7 @@ impl<'a> Evaluator<'a> {
             _ => None,
         });
         if host.is_none() {
-            self.miss(at, missing);
+            self.report_missing(at, missing);
         }
         host
     }
@@ -542,45 +542,45 @@ fn controller_host(world: &World, id: i32) -> String {
     known.map(|controller| world.host_name(controller.host).to_owned()).unwrap_or_default()
 }
 
-fn no_producer(world: &World, name: &str) -> String {
+fn no_such_producer(world: &World, name: &str) -> String {
     let names: Vec<_> = world.producers().map(|(_, producer)| producer.name().to_owned()).collect();
     real_clients::no_such_client(world, "producer", name, &names)
 }
 
 /// Returns the number of acknowledged records that a topic has lost, or `None` if the topic doesn't exist.
 fn lost_in(world: &World, topic: &str) -> Option<u64> {
-    world.law_state().lost_in(&world.trace_name(topic))
+    world.guarantee_state().lost_in(&world.trace_name(topic))
 }
 
-fn no_topic(world: &World, name: &str) -> String {
+fn no_such_topic(world: &World, name: &str) -> String {
     let names: Vec<_> = world.topics().iter().map(|topic| topic.name.to_string()).collect();
     no_such("topic", name, &names)
 }
 
-fn no_consumer(world: &World, name: &str) -> String {
+fn no_such_consumer(world: &World, name: &str) -> String {
     let names: Vec<_> = world.consumers().map(|(_, consumer)| consumer.name().to_owned()).collect();
     real_clients::no_such_client(world, "consumer", name, &names)
 }
 
-fn no_client(world: &World, name: &str) -> String {
+fn no_such_client(world: &World, name: &str) -> String {
     let producers = world.producers().map(|(_, producer)| producer.name().to_owned());
     let names: Vec<_> = producers.chain(world.consumers().map(|(_, consumer)| consumer.name().to_owned())).collect();
     real_clients::no_such_client(world, "client", name, &names)
 }
 
-fn no_group(world: &World, name: &str) -> String {
+fn no_such_group(world: &World, name: &str) -> String {
     let groups: Vec<String> = world.groups().iter().map(|group| group.id.to_string()).collect();
     no_such("group", name, &groups)
 }
 
 /// Compares partitions without their cluster prefix, because the group already determines the cluster.
-pub(super) fn is_same(world: &World, own: &TopicPartition, named: &TopicPartition) -> bool {
-    world.split_partition(own).1 == world.split_partition(named).1
+pub(super) fn is_same_partition(world: &World, actual: &TopicPartition, named: &TopicPartition) -> bool {
+    world.split_partition(actual).1 == world.split_partition(named).1
 }
 
 /// Returns a group's committed offset for a partition.
 fn committed(world: &World, group: &GroupInfo, tp: &TopicPartition) -> Option<i64> {
-    group.committed.iter().find(|(partition, _)| is_same(world, partition, tp)).map(|(_, offset)| *offset)
+    group.committed.iter().find(|(partition, _)| is_same_partition(world, partition, tp)).map(|(_, offset)| *offset)
 }
 
 /// Returns the leader's log and the partition's high watermark, which doesn't fall back to a checkpoint when the leader
@@ -594,9 +594,9 @@ fn committed_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<(&'a Log, 
 /// Returns the distance from a group's committed offset to the leader's high watermark, for `tp` or summed over all
 /// partitions with a committed offset. Returns `none` if nothing has been committed.
 fn lag(world: &World, group: &GroupInfo, tp: Option<&TopicPartition>) -> Value {
-    let of = |(partition, offset): &(TopicPartition, i64)| Some(committed_log(world, partition)?.1 - offset);
-    let asked = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same(world, partition, tp)));
-    let lags: Vec<Option<i64>> = asked.map(of).collect();
+    let partition_lag = |(partition, offset): &(TopicPartition, i64)| Some(committed_log(world, partition)?.1 - offset);
+    let selected = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same_partition(world, partition, tp)));
+    let lags: Vec<Option<i64>> = selected.map(partition_lag).collect();
     match lags.is_empty() {
         true => Value::None,
         false => lags.into_iter().sum::<Option<i64>>().map_or(Value::None, Value::Number),
@@ -619,15 +619,15 @@ fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
 fn has_value(world: &World, tp: &TopicPartition, value: &str) -> bool {
     let log = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
     let batches = log.into_iter().flat_map(|log| log.batches_from(log.log_start_offset()));
-    let mut all = batches.filter_map(|batch| records::decode(&batch.bytes).ok()).flatten();
-    all.any(|(_, record)| record.value.as_deref() == Some(value.as_bytes()))
+    let mut decoded = batches.filter_map(|batch| records::decode(&batch.bytes).ok()).flatten();
+    decoded.any(|(_, record)| record.value.as_deref() == Some(value.as_bytes()))
 }
 
 fn broker_ids(world: &World) -> Vec<String> {
     world.brokers().map(|(_, broker)| broker.id().to_string()).collect()
 }
 
-fn no_partition(world: &World, tp: &TopicPartition) -> String {
+fn no_such_partition(world: &World, tp: &TopicPartition) -> String {
     let topics: Vec<_> = world
         .topics()
         .iter()
@@ -645,15 +645,15 @@ fn number(n: i32) -> Value {
 
 /// Returns whether a call's result is a number of records, which `scale traffic` scales back up. Offsets aren't.
 fn counts_records(call: &str) -> bool {
-    let all = "lag acked failed lost duplicate-writes delivered worked duplicates unprocessed skipped acquired accepted archived redelivered";
-    call.split_once('(').is_some_and(|(name, _)| all.split(' ').any(|known| known == name.trim()))
+    let functions = "lag acked failed lost duplicate-writes delivered worked duplicates unprocessed skipped acquired accepted archived redelivered";
+    call.split_once('(').is_some_and(|(name, _)| functions.split(' ').any(|known| known == name.trim()))
 }
 
 fn count(n: u64) -> Value {
     Value::Number(i64::try_from(n).unwrap_or(i64::MAX))
 }
 
-fn ids(ids: &[i32]) -> Value {
+fn id_set(ids: &[i32]) -> Value {
     Value::Set(ids.iter().copied().map(number).collect())
 }
 

@@ -225,7 +225,7 @@ impl Value {
     /// Formats the value for people. It differs from `Display` only in rounding durations.
     pub fn rounded(&self) -> String {
         match self {
-            Self::Duration(span) => span.rounded(),
+            Self::Duration(duration) => duration.rounded(),
             other => other.to_string(),
         }
     }
@@ -337,15 +337,14 @@ impl Expression {
         }
     }
 
-    /// Returns `true` if the expression refers to a guarantee.
-    pub fn asks_laws(&self) -> bool {
+    pub fn refers_to_guarantees(&self) -> bool {
         match &self.kind {
             ExpressionKind::LawsHold | ExpressionKind::LawHolds(_) => true,
             ExpressionKind::Compare { left, right, .. }
             | ExpressionKind::Compute { left, right, .. }
             | ExpressionKind::And(left, right)
-            | ExpressionKind::Or(left, right) => left.asks_laws() || right.asks_laws(),
-            ExpressionKind::Not(inner) => inner.asks_laws(),
+            | ExpressionKind::Or(left, right) => left.refers_to_guarantees() || right.refers_to_guarantees(),
+            ExpressionKind::Not(inner) => inner.refers_to_guarantees(),
             ExpressionKind::Literal(_) | ExpressionKind::Query(_) => false,
         }
     }
@@ -359,6 +358,9 @@ impl Expression {
             _ => Kind::Truth,
         }
     }
+
+    #[deprecated(note = "renamed to `refers_to_guarantees`")]
+    pub fn asks_laws(&self) -> bool { self.refers_to_guarantees() }
 }
 
 impl Operator {
@@ -378,7 +380,7 @@ impl Operator {
     pub fn compute(self, left: &Value, right: &Value) -> Value {
         let number = |value: &Value| match value {
             Value::Number(n) => Some(*n),
-            Value::Duration(span) => i64::try_from(span.0).ok(),
+            Value::Duration(duration) => i64::try_from(duration.0).ok(),
             _ => None,
         };
         let (Some(a), Some(b)) = (number(left), number(right)) else { return Value::None };

@@ -93,7 +93,7 @@ pub const FUNCTIONS: [Function; 72] = [
 ];
 
 /// The functions that aren't in [`FUNCTIONS`], each with the name of the one that it's listed after.
-const EXTENDED: &[(&str, Function)] = &[
+const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
     (
         "offline",
         function(
@@ -141,7 +141,7 @@ const EXTENDED: &[(&str, Function)] = &[
 /// Returns every function, with related ones together.
 pub fn all_functions() -> impl Iterator<Item = &'static Function> {
     FUNCTIONS.iter().flat_map(|core| {
-        let related = EXTENDED.iter().filter(|(after, _)| *after == core.name).map(|(_, function)| function);
+        let related = EXTENDED_FUNCTIONS.iter().filter(|(after, _)| *after == core.name).map(|(_, function)| function);
         std::iter::once(core).chain(related)
     })
 }

@@ -2,11 +2,11 @@
 
 use super::cursor::Word;
 use super::error::Error;
-use super::programs::MAX_TEXT;
+use super::shell_utilities::MAX_TEXT_BYTES;
 use crate::base::{Json, Sort};
 
 /// The supported syntax, for error messages.
-const HAS: &str =
+const SUPPORTED_SYNTAX: &str =
     "the simulation supports ., .name, .[0], .[], |, commas, {name: …}, […], keys, length, tojson, and fromjson";
 
 const FUNCTIONS: [&str; 5] = ["keys", "length", "tojson", "tostring", "fromjson"];
@@ -18,7 +18,7 @@ const MAX_DEPTH: usize = 16;
 const MAX_VALUES: usize = 100_000;
 
 /// The limit on the bytes of all the values that a filter creates for one input. Each `| [., .]` doubles them.
-const MAX_CREATED: usize = 200 << 20;
+const MAX_CREATED_BYTES: usize = 200 << 20;
 
 /// The nesting limit for values, which are copied and printed recursively.
 const MAX_VALUE_DEPTH: usize = 256;
@@ -51,8 +51,8 @@ enum Filter {
 
 impl Jq {
     /// Parses the arguments. Also returns the remaining words, which are file names.
-    pub(super) fn read(words: &[Word]) -> Result<(Self, Vec<Word>), Error> {
-        let (flags, mut others): (Vec<Word>, Vec<Word>) =
+    pub(super) fn parse(words: &[Word]) -> Result<(Self, Vec<Word>), Error> {
+        let (flags, mut positional): (Vec<Word>, Vec<Word>) =
             words.iter().cloned().partition(|word| word.text.len() > 1 && word.text.starts_with('-'));
         let mut jq = Self { filter: Filter::Pipe(Vec::new()), raw: false, compact: false };
         for flag in &flags {
@@ -67,29 +67,29 @@ impl Jq {
             jq.raw |= letters.contains('r');
             jq.compact |= letters.contains('c');
         }
-        if !others.is_empty() {
-            let word = others.remove(0);
-            let mut reader = Reader { rest: &word.text, depth: 0 };
-            let filter = if word.text.trim().is_empty() { Some(jq.filter) } else { reader.pipe() };
-            let filter = filter.filter(|_| reader.rest.trim().is_empty());
-            jq.filter = filter.ok_or_else(|| word.error(format!("unsupported `jq` filter `{}`: {HAS}", word.text)))?;
+        if !positional.is_empty() {
+            let word = positional.remove(0);
+            let mut parser = FilterParser { rest: &word.text, depth: 0 };
+            let filter = if word.text.trim().is_empty() { Some(jq.filter) } else { parser.pipe() };
+            let filter = filter.filter(|_| parser.rest.trim().is_empty());
+            jq.filter = filter.ok_or_else(|| word.error(format!("unsupported `jq` filter `{}`: {SUPPORTED_SYNTAX}", word.text)))?;
         }
-        Ok((jq, others))
+        Ok((jq, positional))
     }
 
     /// Runs the filter on each JSON value in `text` and returns the output.
     pub(super) fn run(&self, text: &str) -> Result<String, String> {
         let mut out = String::new();
-        for value in Json::parse_all(text).map_err(|why| format!("parse error: {why}"))? {
-            for value in self.filter.apply(&value, &mut { MAX_CREATED }).map_err(|why| format!("error: {why}"))? {
+        for value in Json::parse_all(text).map_err(|reason| format!("parse error: {reason}"))? {
+            for value in self.filter.apply(&value, &mut { MAX_CREATED_BYTES }).map_err(|reason| format!("error: {reason}"))? {
                 out += &match value {
                     Json::Text(text) if self.raw => text,
                     value if self.compact => value.to_string(),
                     value => value.pretty(),
                 };
                 out.push('\n');
-                if out.len() > MAX_TEXT {
-                    return Err(format!("error: cannot print more than {} MiB", MAX_TEXT >> 20));
+                if out.len() > MAX_TEXT_BYTES {
+                    return Err(format!("error: cannot print more than {} MiB", MAX_TEXT_BYTES >> 20));
                 }
             }
         }
@@ -98,70 +98,70 @@ impl Jq {
 }
 
 impl Filter {
-    /// Returns the results, and subtracts their size from `room`.
-    fn apply(&self, value: &Json, room: &mut usize) -> Result<Vec<Json>, String> {
+    /// Returns the results, and subtracts their size from `budget`.
+    fn apply(&self, value: &Json, budget: &mut usize) -> Result<Vec<Json>, String> {
         let values = match (self, value) {
             (Self::Pipe(filters), _) => {
-                charge(value, 0, room)?;
+                charge(value, 0, budget)?;
                 return filters.iter().try_fold(vec![value.clone()], |values, filter| {
-                    joined(&mut values.iter().map(|value| filter.apply(value, room)))
+                    concat_results(&mut values.iter().map(|value| filter.apply(value, budget)))
                 });
             }
-            (Self::Comma(filters), _) => return joined(&mut filters.iter().map(|filter| filter.apply(value, room))),
+            (Self::Comma(filters), _) => return concat_results(&mut filters.iter().map(|filter| filter.apply(value, budget))),
             (Self::Field(_) | Self::Index(_), Json::Null) => vec![Json::Null],
             (Self::Field(name), Json::Object(_)) => vec![value.field(name).cloned().unwrap_or(Json::Null)],
             (Self::Field(name), _) => return Err(format!("Cannot index {} with \"{name}\"", value.kind())),
-            (Self::Index(index), Json::Array(all)) => {
-                let index = if *index < 0 { index + all.len() as i64 } else { *index };
-                vec![usize::try_from(index).ok().and_then(|index| all.get(index)).cloned().unwrap_or(Json::Null)]
+            (Self::Index(index), Json::Array(items)) => {
+                let index = if *index < 0 { index + items.len() as i64 } else { *index };
+                vec![usize::try_from(index).ok().and_then(|index| items.get(index)).cloned().unwrap_or(Json::Null)]
             }
             (Self::Index(_), _) => return Err(format!("Cannot index {} with number", value.kind())),
-            (Self::Each, Json::Array(all)) => all.clone(),
+            (Self::Each, Json::Array(items)) => items.clone(),
             (Self::Each, Json::Object(fields)) => fields.iter().map(|(_, value)| value.clone()).collect(),
             (Self::Each, _) => return Err(format!("Cannot iterate over {}", value.kind())),
-            (Self::Array(filter), _) => vec![Json::Array(filter.apply(value, room)?)],
+            (Self::Array(filter), _) => vec![Json::Array(filter.apply(value, budget)?)],
             (Self::Object(fields), _) => {
                 let mut object = Vec::new();
                 for (name, filter) in fields {
-                    let one = <[Json; 1]>::try_from(filter.apply(value, room)?);
-                    let [one] = one.map_err(|_| format!("expected exactly one value for field {name}"))?;
-                    object.push((name.clone(), one));
+                    let results = <[Json; 1]>::try_from(filter.apply(value, budget)?);
+                    let [result] = results.map_err(|_| format!("expected exactly one value for field {name}"))?;
+                    object.push((name.clone(), result));
                 }
                 vec![Json::Object(object)]
             }
             (Self::Text(text), _) => vec![text.as_str().into()],
             (Self::Function(name), _) => vec![call(name, value)?],
         };
-        values.iter().try_for_each(|value| charge(value, 0, room))?;
+        values.iter().try_for_each(|value| charge(value, 0, budget))?;
         Ok(values)
     }
 }
 
-/// Subtracts a value's approximate size from `room`. That includes its indentation when it's printed.
-fn charge(value: &Json, depth: usize, room: &mut usize) -> Result<(), String> {
-    let text = match value {
+/// Subtracts a value's approximate size from `budget`. That includes its indentation when it's printed.
+fn charge(value: &Json, depth: usize, budget: &mut usize) -> Result<(), String> {
+    let text_len = match value {
         Json::Text(text) | Json::Decimal(text) => text.len(),
         Json::Object(fields) => fields.iter().map(|(name, _)| name.len() + 24).sum(),
         _ => 0,
     };
-    let left = room.checked_sub(32 + 2 * depth + text).filter(|_| depth <= MAX_VALUE_DEPTH);
-    *room = left.ok_or("cannot produce values this large or this deeply nested")?;
+    let remaining = budget.checked_sub(32 + 2 * depth + text_len).filter(|_| depth <= MAX_VALUE_DEPTH);
+    *budget = remaining.ok_or("cannot produce values this large or this deeply nested")?;
     match value {
-        Json::Array(all) => all.iter().try_for_each(|value| charge(value, depth + 1, room)),
-        Json::Object(fields) => fields.iter().try_for_each(|(_, value)| charge(value, depth + 1, room)),
+        Json::Array(items) => items.iter().try_for_each(|value| charge(value, depth + 1, budget)),
+        Json::Object(fields) => fields.iter().try_for_each(|(_, value)| charge(value, depth + 1, budget)),
         _ => Ok(()),
     }
 }
 
-fn joined(parts: &mut dyn Iterator<Item = Result<Vec<Json>, String>>) -> Result<Vec<Json>, String> {
-    let mut all = Vec::new();
+fn concat_results(parts: &mut dyn Iterator<Item = Result<Vec<Json>, String>>) -> Result<Vec<Json>, String> {
+    let mut values = Vec::new();
     for part in parts {
-        all.extend(part?);
-        if all.len() > MAX_VALUES {
+        values.extend(part?);
+        if values.len() > MAX_VALUES {
             return Err(format!("cannot produce more than {MAX_VALUES} values"));
         }
     }
-    Ok(all)
+    Ok(values)
 }
 
 fn call(function: &str, value: &Json) -> Result<Json, String> {
@@ -172,9 +172,9 @@ fn call(function: &str, value: &Json) -> Result<Json, String> {
             names.order();
             Json::array(names)
         }
-        ("keys", Json::Array(all)) => Json::array((0..all.len()).map(count)),
+        ("keys", Json::Array(items)) => Json::array((0..items.len()).map(count)),
         ("length", Json::Object(fields)) => count(fields.len()),
-        ("length", Json::Array(all)) => count(all.len()),
+        ("length", Json::Array(items)) => count(items.len()),
         ("length", Json::Text(text)) => count(text.chars().count()),
         ("length", Json::Null) => count(0),
         ("tostring", Json::Text(_)) => value.clone(),
@@ -185,14 +185,14 @@ fn call(function: &str, value: &Json) -> Result<Json, String> {
 }
 
 /// A filter parser. Each method returns `None` for unsupported syntax.
-struct Reader<'a> {
+struct FilterParser<'a> {
     rest: &'a str,
     depth: usize,
 }
 
-impl<'a> Reader<'a> {
-    fn take(&mut self, sign: char) -> bool {
-        self.rest.trim_start().strip_prefix(sign).map(|rest| self.rest = rest).is_some()
+impl<'a> FilterParser<'a> {
+    fn take(&mut self, symbol: char) -> bool {
+        self.rest.trim_start().strip_prefix(symbol).map(|rest| self.rest = rest).is_some()
     }
 
     fn word(&mut self) -> &'a str {
@@ -212,16 +212,16 @@ impl<'a> Reader<'a> {
         Some(name.to_owned())
     }
 
-    fn list(&mut self, sign: char, read: fn(&mut Self) -> Option<Filter>) -> Option<Vec<Filter>> {
-        let mut all = vec![read(self)?];
-        while self.take(sign) {
-            all.push(read(self)?);
+    fn list(&mut self, separator: char, parse: fn(&mut Self) -> Option<Filter>) -> Option<Vec<Filter>> {
+        let mut filters = vec![parse(self)?];
+        while self.take(separator) {
+            filters.push(parse(self)?);
         }
-        Some(all)
+        Some(filters)
     }
 
     fn pipe(&mut self) -> Option<Filter> {
-        self.list('|', |reader| reader.list(',', Self::path).map(Filter::Comma)).map(Filter::Pipe)
+        self.list('|', |parser| parser.list(',', Self::path).map(Filter::Comma)).map(Filter::Pipe)
     }
 
     /// Parses a term and any fields and indexes after it.

@@ -27,8 +27,8 @@ pub(super) struct LogsRequest {
 }
 
 impl LogsRequest {
-    pub(super) fn read(command: LogsCommand, words: &[Word]) -> Result<Self, Error> {
-        let mut read = Self {
+    pub(super) fn parse(command: LogsCommand, words: &[Word]) -> Result<Self, Error> {
+        let mut request = Self {
             command,
             names: Vec::new(),
             tail: usize::MAX,
@@ -47,25 +47,25 @@ impl LogsRequest {
             let mut value = || attached.or_else(|| words.next().map(|word| &*word.text)).unwrap_or_default();
             let invalid = |expected: &str| word.error(format!("invalid `{flag}`: expected {expected}"));
             match flag {
-                _ if !flag.starts_with('-') => read.names.push(word.text.clone()),
+                _ if !flag.starts_with('-') => request.names.push(word.text.clone()),
                 "-n" | "--tail" => {
-                    read.tail = match value() {
+                    request.tail = match value() {
                         "all" | "-1" => usize::MAX,
                         lines => lines.parse::<u32>().map_err(|_| invalid("a number of lines, such as 20"))? as usize,
                     }
                 }
                 "--since" | "--until" => {
                     let age = value().parse().map_err(|_| invalid("a duration, such as `30s`"))?;
-                    *(if flag == "--since" { &mut read.since } else { &mut read.until }) = Some(age);
+                    *(if flag == "--since" { &mut request.since } else { &mut request.until }) = Some(age);
                 }
-                "-f" | "--follow" => read.follows = true,
-                "-t" | "--timestamps" => read.has_timestamps = true,
-                "-ft" | "-tf" => (read.follows, read.has_timestamps) = (true, true),
-                "--no-log-prefix" => read.hides_names = true,
+                "-f" | "--follow" => request.follows = true,
+                "-t" | "--timestamps" => request.has_timestamps = true,
+                "-ft" | "-tf" => (request.follows, request.has_timestamps) = (true, true),
+                "--no-log-prefix" => request.hides_names = true,
                 "--no-color" | "--details" => {}
                 _ => return Err(word.error(format!("unknown option `{flag}`: try `--tail 20` or `--since 30s`"))),
             }
         }
-        Ok(read)
+        Ok(request)
     }
 }

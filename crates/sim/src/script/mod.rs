@@ -9,11 +9,11 @@
 //! | `source` | Joins lines, removes comments, and tracks each character's position |
 //! | `cursor` | Scans shell words and expression tokens |
 //! | `grammar` | Parses words into statements |
-//! | `built` | Reports features that aren't implemented yet |
+//! | `unsimulated` | Reports features that aren't implemented yet |
 //! | `pasted` | Handles lines pasted from tutorials |
 //! | `shell` | Parses `\|`, `;`, `&&`, `<`, and `>` around tools |
 //! | `docker` | Parses commands such as `docker stop` |
-//! | `programs` | Implements shell utilities such as `grep` and `echo` |
+//! | `shell_utilities` | Implements shell utilities such as `grep` and `echo` |
 //! | `files` | Stores the files that those programs read and write |
 //! | `tools` | Passes Kafka's command-line tools to [`crate::tools`] |
 //! | `functions` | Lists the functions that expressions can call |
@@ -25,7 +25,7 @@
 mod access;
 mod ast;
 mod breakpoints;
-mod built;
+mod unsimulated;
 mod coverage;
 mod cursor;
 mod date;
@@ -39,7 +39,7 @@ mod jq;
 mod logs;
 mod output;
 mod overrides;
-mod programs;
+mod shell_utilities;
 mod real_clients;
 mod runner;
 mod shares;
@@ -54,12 +54,6 @@ use crate::base::syntax::{error, pasted, source};
 pub use crate::tools::ToolOutput;
 pub use access::{Access, access};
 pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
-#[deprecated(note = "renamed to `ExplicitSettings`")]
-pub type Stated = ExplicitSettings;
-#[deprecated(note = "renamed to `LocatedNode`")]
-pub type Named = LocatedNode;
-#[deprecated(note = "renamed to `CommandResult`")]
-pub use self::CommandResult as Said;
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
 pub use coverage::{coverage_notes, loss_note};
 pub use date::format_utc;
@@ -67,18 +61,14 @@ pub use error::{Error, Position};
 pub use evaluate::Evaluated;
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 pub use functions::{FUNCTIONS, Function, all_functions};
-pub(crate) use grammar::ACCURATE_WORK;
+pub(crate) use grammar::MAX_ACCURATE_WORK;
 pub use output::{CommandResult, Origin, Output, Summary};
-pub use programs::Program;
+pub use shell_utilities::Program;
 pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};
-#[deprecated(note = "renamed to `NodeChoice`")]
-pub type Chosen = NodeChoice;
-#[deprecated(note = "renamed to `ReadOffsets`")]
-pub type Seen = ReadOffsets;
 pub use shares::ShareQuery;
 pub use shell::{
     Pipeline, is_omitted, only_reads_text, partition_healed_by, partition_set_by, request_fault_of, with_heredoc,
 };
-pub use source::{Continuation, MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};
+pub use source::{Continuation, MAX_SCRIPT_BYTES, is_incomplete, quoted, text_of_file};
 pub use verbs::{VERBS, Verb};
 pub use zookeeper::ZooKeeperQuery;

@@ -50,20 +50,20 @@ impl Output {
     /// Formats the command, followed by its output. Returns `None` for expectations, because the summary counts the
     /// successful ones and the others are reported as errors.
     pub fn printed(&self) -> Option<String> {
-        let said = match &self.said {
-            CommandResult::Tool(tool) => tool.said(),
+        let output = match &self.said {
+            CommandResult::Tool(tool) => tool.combined_output(),
             CommandResult::Value(value) => format!("{}\n", value.rounded()),
             CommandResult::Status(text) => text.clone(),
             CommandResult::Refused(message) => format!("{message}\n"),
             CommandResult::Met | CommandResult::Failed(_) => return None,
         };
-        let moment = match self.origin {
+        let time_prefix = match self.origin {
             Origin::Script | Origin::Typed(_) => String::new(),
             Origin::At => format!("at {} ", self.time.since(SimTime::ZERO)),
         };
         // curl's output doesn't end with a newline.
-        let end = if said.is_empty() || said.ends_with('\n') { "" } else { "\n" };
-        Some(format!("{moment}{}\n{said}{end}", self.text))
+        let end = if output.is_empty() || output.ends_with('\n') { "" } else { "\n" };
+        Some(format!("{time_prefix}{}\n{output}{end}", self.text))
     }
 }
 
@@ -99,12 +99,12 @@ impl Summary {
 impl std::fmt::Display for Summary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { seed, time, messages, met, failed, laws_broken, trace_hash } = self;
-        let laws = match laws_broken.is_empty() {
+        let guarantees = match laws_broken.is_empty() {
             true => "laws hold".to_owned(),
             false => format!("laws broken: {}", laws_broken.join(", ")),
         };
-        let all = met + failed;
-        writeln!(f, "seed {seed} · {time} · {messages} messages · {met} of {all} expectations · {laws}")?;
+        let total = met + failed;
+        writeln!(f, "seed {seed} · {time} · {messages} messages · {met} of {total} expectations · {guarantees}")?;
         write!(f, "trace {trace_hash:016x}")
     }
 }

@@ -16,14 +16,14 @@ impl Override {
     /// Changes a command, if it starts a matching client.
     pub(super) fn apply(&self, command: &mut Command) -> Result<(), ConfigError> {
         match (self, command) {
-            (Self::Producer(wanted, changes), Command::Producer { name, topic, config, workload })
-                if wanted == name =>
+            (Self::Producer(target, changes), Command::Producer { name, topic, config, workload })
+                if target == name =>
             {
                 (*config, *workload) = (changes.config(config)?, changes.workload(workload.as_ref())?);
                 changes.topic.iter().for_each(|new| topic.clone_from(new));
             }
             (Self::Consumer(_, changes) | Self::Group(_, changes), Command::Consumer { name, reads, config })
-                if self.is_for(name, config) =>
+                if self.applies_to(name, config) =>
             {
                 // Unlike a restart, this keeps a planned crash.
                 let changes = ConsumerChanges { dies: changes.dies.or(config.application.dies), ..changes.clone() };
@@ -35,7 +35,7 @@ impl Override {
         Ok(())
     }
 
-    fn is_for(&self, consumer: &str, config: &ConsumerConfig) -> bool {
+    fn applies_to(&self, consumer: &str, config: &ConsumerConfig) -> bool {
         match (self, &config.group_id) {
             (Self::Consumer(name, _), _) => name == consumer,
             (Self::Group(name, _), Some(id)) => {

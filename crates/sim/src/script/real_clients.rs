@@ -6,7 +6,7 @@ use super::expression::{Query, Value};
 use crate::sim::World;
 
 /// How many IDs an error lists.
-const MAX_LISTED: usize = 20;
+const MAX_LISTED_IDS: usize = 20;
 
 /// Returns a query's value if it's about a real client, and brokers can see it. A simulated client's name comes first.
 pub(super) fn value(query: &Query, world: &World) -> Option<Value> {
@@ -40,7 +40,7 @@ pub(super) fn no_such_client(world: &World, kind: &str, name: &str, simulated: &
     if world.producers().any(|(_, producer)| producer.name() == name) {
         return format!("there is no {kind} {name}: it's a simulated producer, so use `producer {name}`");
     }
-    let real = world.external_clients().map(|(id, _)| id).take(MAX_LISTED);
+    let real = world.external_clients().map(|(id, _)| id).take(MAX_LISTED_IDS);
     let known: Vec<&str> = simulated.iter().map(String::as_str).chain(real).collect();
     let known = if known.is_empty() { "none".into() } else { known.join(", ") };
     format!(

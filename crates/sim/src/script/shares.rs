@@ -1,6 +1,6 @@
 //! Expression functions for share groups.
 
-use super::evaluate::is_same;
+use super::evaluate::is_same_partition;
 use super::expression::Value;
 use crate::base::TopicPartition;
 use crate::base::reports::ShareRecordState;
@@ -27,13 +27,13 @@ pub enum ShareQuery {
 
 impl ShareQuery {
     /// Evaluates the query, or says what is missing.
-    pub(super) fn value(self, world: &World, group: &str, only: Option<&TopicPartition>) -> Result<Value, String> {
+    pub(super) fn value(self, world: &World, group: &str, partition_filter: Option<&TopicPartition>) -> Result<Value, String> {
         if !world.is_share_group(group) {
             let known = world.groups().into_iter().filter(|it| world.is_share_group(&it.id));
             let known: Vec<String> = known.map(|it| it.id.to_string()).collect();
             return Err(super::evaluate::no_such("share group", group, &known));
         }
-        let of = |(tp, progress): (&TopicPartition, &ShareProgress)| match self {
+        let partition_value = |(tp, progress): (&TopicPartition, &ShareProgress)| match self {
             Self::Lag => world.share_lag(tp, progress),
             Self::StartOffset => progress.start_offset().map(|offset| offset as u64),
             Self::Acquired => {
@@ -46,9 +46,9 @@ impl ShareQuery {
             Self::Redelivered => Some(progress.redelivered()),
             Self::Deliveries(offset) => Some(progress.deliveries(offset)),
         };
-        let asked =
-            world.share_progress(group).into_iter().filter(|(tp, _)| only.is_none_or(|it| is_same(world, tp, it)));
-        let sum = asked.filter_map(of).reduce(|a, b| a + b);
+        let selected =
+            world.share_progress(group).into_iter().filter(|(tp, _)| partition_filter.is_none_or(|it| is_same_partition(world, tp, it)));
+        let sum = selected.filter_map(partition_value).reduce(|a, b| a + b);
         // A count is 0 before the group has any state, but an offset and a lag are unknown.
         let sum = sum.or((!matches!(self, Self::Lag | Self::StartOffset)).then_some(0));
         Ok(sum.map_or(Value::None, |sum| Value::Number(sum as i64)))

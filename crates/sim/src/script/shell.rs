@@ -5,10 +5,10 @@
 
 use super::ast::Statement;
 use super::cursor::{Cursor, Word};
-use super::docker::{self, Action, Lifecycle, Meaning};
+use super::docker::{self, Action, Lifecycle, CallKind};
 use super::error::{Error, Position};
 use super::logs::{LogsCommand, LogsRequest};
-use super::programs::Program;
+use super::shell_utilities::Program;
 use super::source::{self, Item};
 use super::{pasted, tools};
 use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
@@ -22,7 +22,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pipeline {
     /// Whether this pipeline follows `&&`, and so only runs if the previous one succeeded.
-    pub(super) if_good: bool,
+    pub(super) requires_success: bool,
     pub(super) parts: Vec<Part>,
     /// The first program's standard input.
     pub(super) input: Option<Source>,
@@ -38,7 +38,7 @@ pub(super) enum Part {
     /// A Kafka tool and its portion of the line's text.
     Tool(Invocation, Arc<str>),
     /// A shell utility such as `grep`.
-    Small(Program),
+    Utility(Program),
     /// A setup step, or a look at containers, which only gets this reply.
     Skipped(String),
     /// A part of a pasted tutorial that doesn't run, and the notice about it.
@@ -125,29 +125,29 @@ pub(super) struct Target {
 }
 
 /// Parses a shell line.
-pub(super) fn read(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+pub(super) fn parse(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     pipelines(cursor).map(statement)
 }
 
 fn pipelines(cursor: &mut Cursor<'_>) -> Result<Vec<Pipeline>, Error> {
     let mut line: Vec<Pipeline> = Vec::new();
-    let mut if_good = false;
+    let mut requires_success = false;
     loop {
         let start = cursor.position();
-        let mut pipeline = Pipeline { if_good, ..Pipeline::default() };
-        pipeline.read(cursor, line.is_empty())?;
+        let mut pipeline = Pipeline { requires_success, ..Pipeline::default() };
+        pipeline.parse_parts(cursor, line.is_empty())?;
         let (end, is_last) = (cursor.position(), cursor.is_at_end());
         let is_here = |at: &Position| *at >= start && (*at < end || is_last);
         if let Some((_, text)) = cursor.stdin().filter(|(at, _)| is_here(at)) {
             pipeline.input = Some(Source::Text(text.clone()));
         }
         line.push(pipeline);
-        match cursor.shell_sign() {
+        match cursor.peek_shell_operator() {
             None => return Ok(line),
-            Some(sign @ (";" | "&&")) => {
-                cursor.skip(sign.len());
-                if_good = sign == "&&";
-                if cursor.is_at_end() && !if_good {
+            Some(operator @ (";" | "&&")) => {
+                cursor.skip(operator.len());
+                requires_success = operator == "&&";
+                if cursor.is_at_end() && !requires_success {
                     return Ok(line);
                 }
             }
@@ -157,10 +157,10 @@ fn pipelines(cursor: &mut Cursor<'_>) -> Result<Vec<Pipeline>, Error> {
                     "unsupported operator `&`: the simulated shell can't run commands in the background",
                 ));
             }
-            Some(sign) => {
+            Some(operator) => {
                 return Err(Error::new(
                     end,
-                    format!("unsupported operator `{sign}`: use `;` or `&&` to join commands"),
+                    format!("unsupported operator `{operator}`: use `;` or `&&` to join commands"),
                 ));
             }
         }
@@ -176,7 +176,7 @@ fn statement(line: Vec<Pipeline>) -> Statement {
     };
     match &line[..] {
         [pipeline] if is_alone(pipeline) => match &pipeline.parts[..] {
-            [Part::Sleep(span)] => Statement::Run(*span),
+            [Part::Sleep(duration)] => Statement::Run(*duration),
             [Part::Tool(invocation, _)] => {
                 let stdin = match &pipeline.input {
                     Some(Source::Text(text)) => Some(text.clone()),
@@ -252,8 +252,8 @@ pub fn with_heredoc(line: &super::Line) -> Option<String> {
         },
         _ => return None,
     };
-    let taken: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
-    let tag = (0..=taken.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !taken.contains(&tag.as_str()))?;
+    let used_tags: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
+    let tag = (0..=used_tags.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !used_tags.contains(&tag.as_str()))?;
     Some(format!("{} <<{tag}\n{input}{tag}", line.text))
 }
 
@@ -280,8 +280,8 @@ pub fn is_omitted(line: &super::Line) -> bool {
 /// Returns whether a statement only prints logs or files, possibly through filters such as `grep`.
 pub fn only_reads_text(statement: &Statement) -> bool {
     let reads = |pipeline: &Pipeline| match &pipeline.parts[..] {
-        [Part::Logs(_) | Part::Small(_), filters @ ..] if pipeline.output.is_none() && pipeline.errors.is_none() => {
-            filters.iter().all(|part| matches!(part, Part::Small(_)))
+        [Part::Logs(_) | Part::Utility(_), filters @ ..] if pipeline.output.is_none() && pipeline.errors.is_none() => {
+            filters.iter().all(|part| matches!(part, Part::Utility(_)))
         }
         _ => false,
     };
@@ -290,16 +290,16 @@ pub fn only_reads_text(statement: &Statement) -> bool {
 
 impl Pipeline {
     /// Creates a pipeline with just one tool.
-    pub(super) fn of(tool: &Invocation, text: Arc<str>) -> Self {
+    pub(super) fn from_tool(tool: &Invocation, text: Arc<str>) -> Self {
         let input = tool.stdin.clone().map(Source::Text);
         Self { parts: vec![Part::Tool(tool.clone(), text)], input, ..Self::default() }
     }
 
-    fn read(&mut self, cursor: &mut Cursor<'_>, is_first: bool) -> Result<(), Error> {
+    fn parse_parts(&mut self, cursor: &mut Cursor<'_>, is_first: bool) -> Result<(), Error> {
         loop {
-            let part = self.part(cursor, is_first)?;
+            let part = self.parse_part(cursor, is_first)?;
             self.parts.push(part);
-            if cursor.shell_sign() != Some("|") {
+            if cursor.peek_shell_operator() != Some("|") {
                 return Ok(());
             }
             cursor.skip(1);
@@ -307,10 +307,10 @@ impl Pipeline {
     }
 
     /// Parses one program and its arguments, up to the next operator.
-    fn part(&mut self, cursor: &mut Cursor<'_>, is_first: bool) -> Result<Part, Error> {
+    fn parse_part(&mut self, cursor: &mut Cursor<'_>, is_first: bool) -> Result<Part, Error> {
         let text = cursor.program_text();
         let (mut rest, at) = (text.as_str(), cursor.position());
-        let mut place = match (self.parts.is_empty(), is_first) {
+        let mut context = match (self.parts.is_empty(), is_first) {
             (false, _) => "after `|`",
             (true, false) => "after `;` or `&&`",
             (true, true) => "in a shell",
@@ -321,26 +321,26 @@ impl Pipeline {
         };
         if let Some(call) = pasted::container_call(rest) {
             cursor.skip(rest.chars().count() - call.rest.chars().count());
-            match docker::meaning(&call, at)? {
-                Meaning::Runs => (rest, place) = (call.rest, "in a container"),
-                Meaning::Prepares => return skip(cursor, Part::Skipped(pasted::nothing_to_do(rest).into())),
-                Meaning::Launches => return skip(cursor, Part::Launch(pasted::nothing_to_do(rest))),
-                Meaning::Looks(reply) => return skip(cursor, Part::Skipped(reply)),
-                Meaning::Logs => {
+            match docker::classify(&call, at)? {
+                CallKind::Exec => (rest, context) = (call.rest, "in a container"),
+                CallKind::Prepare => return skip(cursor, Part::Skipped(pasted::setup_command_reply(rest).into())),
+                CallKind::Launch => return skip(cursor, Part::Launch(pasted::setup_command_reply(rest))),
+                CallKind::Inspect(reply) => return skip(cursor, Part::Skipped(reply)),
+                CallKind::Logs => {
                     let command = if call.is_compose { LogsCommand::Compose } else { LogsCommand::Docker };
                     return match check_docker_logs(command, *cursor) {
-                        Ok(()) => LogsRequest::read(command, &self.words(cursor)?).map(Part::Logs),
+                        Ok(()) => LogsRequest::parse(command, &self.parse_arguments(cursor)?).map(Part::Logs),
                         // Looking at logs never stops a pasted tutorial.
                         Err(error) => skip(cursor, Part::Skipped(error.message + "\n")),
                     };
                 }
-                Meaning::Manages(action) => {
-                    return Lifecycle::read(action, call.is_compose, &self.words(cursor)?, at).map(Part::Containers);
+                CallKind::Lifecycle(action) => {
+                    return Lifecycle::parse(action, call.is_compose, &self.parse_arguments(cursor)?, at).map(Part::Containers);
                 }
             }
         }
-        if pasted::sets_up(rest) {
-            let (reply, launches) = (pasted::nothing_to_do(rest), rest.contains("-server-start"));
+        if pasted::is_setup_command(rest) {
+            let (reply, launches) = (pasted::setup_command_reply(rest), rest.contains("-server-start"));
             return skip(cursor, if launches { Part::Launch(reply) } else { Part::Skipped(reply.into()) });
         }
         cursor.skip(pasted::before_command(rest));
@@ -348,13 +348,13 @@ impl Pipeline {
         let at = cursor.position();
         let missing = || Error::new(at, "expected a command, such as `grep`");
         let verb = cursor.shell_word()?.ok_or_else(missing)?;
-        let words = self.words(cursor)?;
+        let words = self.parse_arguments(cursor)?;
         if let Some(name) = tool_named(&verb.text) {
-            let invocation = tools::read(name, &verb, &words)?;
+            let invocation = tools::parse(name, &verb, &words)?;
             return Ok(Part::Tool(invocation, cursor.text_since(start).into()));
         }
         if verb.text == "logs" {
-            return LogsRequest::read(LogsCommand::Script, &words).map(Part::Logs);
+            return LogsRequest::parse(LogsCommand::Script, &words).map(Part::Logs);
         }
         if verb.text == "sleep" {
             return sleep(&verb, &words);
@@ -363,24 +363,24 @@ impl Pipeline {
             let has_input = cursor.stdin().is_some() || self.input.is_some() || !self.parts.is_empty();
             return subshell(&verb, &words, has_input);
         }
-        match Program::read(&verb, &words)? {
-            Some(program) => Ok(Part::Small(program)),
-            None => Err(unknown(&verb, place)),
+        match Program::parse(&verb, &words)? {
+            Some(program) => Ok(Part::Utility(program)),
+            None => Err(unknown_program(&verb, context)),
         }
     }
 
     /// Parses the arguments up to the next operator. Redirections are recorded on the pipeline instead.
-    fn words(&mut self, cursor: &mut Cursor<'_>) -> Result<Vec<Word>, Error> {
+    fn parse_arguments(&mut self, cursor: &mut Cursor<'_>) -> Result<Vec<Word>, Error> {
         let mut words: Vec<Word> = Vec::new();
         loop {
-            match cursor.shell_sign() {
-                Some(sign @ ("<" | "<<<" | ">" | ">>" | "&>")) => self.redirect(sign, false, cursor)?,
+            match cursor.peek_shell_operator() {
+                Some(operator @ ("<" | "<<<" | ">" | ">>" | "&>")) => self.redirect(operator, false, cursor)?,
                 Some(_) => return Ok(words),
                 None => match cursor.shell_word()? {
                     // `2>` redirects stderr, and `1>` redirects stdout.
-                    Some(word) if matches!(word.text.as_str(), "1" | "2") && cursor.touches('>') => {
-                        let sign = cursor.shell_sign().expect("a `>`");
-                        self.redirect(sign, word.text == "2", cursor)?;
+                    Some(word) if matches!(word.text.as_str(), "1" | "2") && cursor.is_next_char('>') => {
+                        let operator = cursor.peek_shell_operator().expect("a `>`");
+                        self.redirect(operator, word.text == "2", cursor)?;
                     }
                     Some(word) => words.push(word),
                     None => return Ok(words),
@@ -389,26 +389,26 @@ impl Pipeline {
         }
     }
 
-    fn redirect(&mut self, sign: &str, is_of_errors: bool, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn redirect(&mut self, operator: &str, is_stderr: bool, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let at = cursor.position();
-        cursor.skip(sign.len());
+        cursor.skip(operator.len());
         // Ignore `2>&1`, because stdout and stderr are displayed together anyway.
-        if sign == ">" && cursor.shell_sign() == Some("&") {
+        if operator == ">" && cursor.peek_shell_operator() == Some("&") {
             cursor.skip(1);
             cursor.shell_word()?;
             return Ok(());
         }
-        let missing = || Error::new(at, format!("missing file name after `{sign}`"));
+        let missing = || Error::new(at, format!("missing file name after `{operator}`"));
         let name = cursor.shell_word()?.ok_or_else(missing)?.text;
         if name.starts_with("--") {
-            return Err(Error::new(at, format!("expected a file name after `{sign}`, found the option `{name}`")));
+            return Err(Error::new(at, format!("expected a file name after `{operator}`, found the option `{name}`")));
         }
-        let target = Target { path: name.clone(), appends: sign == ">>" };
-        match sign {
+        let target = Target { path: name.clone(), appends: operator == ">>" };
+        match operator {
             "<" => self.input = Some(Source::File(name)),
             "<<<" => self.input = Some(Source::Text(name + "\n")),
             "&>" => (self.output, self.errors) = (Some(target), Some(Target { path: name, appends: true })),
-            _ if is_of_errors => self.errors = Some(target),
+            _ if is_stderr => self.errors = Some(target),
             _ => self.output = Some(target),
         }
         Ok(())
@@ -418,8 +418,8 @@ impl Pipeline {
 /// Parses the argument of `sleep`, which is in seconds unless it has a unit.
 fn sleep(verb: &Word, words: &[Word]) -> Result<Part, Error> {
     let [word] = words else { return Err(verb.error("expected one duration after `sleep`, such as `sleep 5`")) };
-    let span = word.text.parse().or_else(|_| format!("{}s", word.text).parse());
-    span.map(Part::Sleep)
+    let duration = word.text.parse().or_else(|_| format!("{}s", word.text).parse());
+    duration.map(Part::Sleep)
         .map_err(|_| word.error(format!("invalid duration `{}`: expected seconds, such as `5`", word.text)))
 }
 
@@ -430,7 +430,7 @@ fn subshell(verb: &Word, words: &[Word], has_input: bool) -> Result<Part, Error>
     let script = match rest {
         [script] if flags.iter().any(|flag| flag.text.contains('c')) => script,
         // Later lines are typed into this shell, so they just run.
-        [] if !has_input => return Ok(Part::Skipped(pasted::nothing_to_do("").into())),
+        [] if !has_input => return Ok(Part::Skipped(pasted::setup_command_reply("").into())),
         _ => return Err(verb.error(format!("expected `{} -c 'COMMAND'`: other forms aren't simulated", verb.text))),
     };
     let mut line = Vec::new();
@@ -441,25 +441,25 @@ fn subshell(verb: &Word, words: &[Word], has_input: bool) -> Result<Part, Error>
     Ok(Part::Subshell(line.into()))
 }
 
-fn unknown(verb: &Word, place: &str) -> Error {
-    if let Some(why) = pasted::not_here(&verb.text) {
-        return verb.error(format!("cannot run `{}`: {why}", verb.text));
+fn unknown_program(verb: &Word, context: &str) -> Error {
+    if let Some(reason) = pasted::unsupported_program_hint(&verb.text) {
+        return verb.error(format!("cannot run `{}`: {reason}", verb.text));
     }
     let names = SHELL_PROGRAMS.join(", ");
-    verb.error(format!("cannot run `{}` {place}: expected a Kafka tool or one of {names}", verb.text))
+    verb.error(format!("cannot run `{}` {context}: expected a Kafka tool or one of {names}", verb.text))
 }
 
 /// Checks the arguments of `docker logs` and the rest of its pipeline, without consuming them.
 fn check_docker_logs(command: LogsCommand, mut cursor: Cursor<'_>) -> Result<(), Error> {
     let mut pipeline = Pipeline::default();
-    let request = LogsRequest::read(command, &pipeline.words(&mut cursor)?)?;
+    let request = LogsRequest::parse(command, &pipeline.parse_arguments(&mut cursor)?)?;
     pipeline.parts.push(Part::Logs(request));
-    while cursor.shell_sign() == Some("|") {
+    while cursor.peek_shell_operator() == Some("|") {
         cursor.skip(1);
         if pasted::container_call(&cursor.program_text()).is_some() {
             return Err(Error::new(cursor.position(), "cannot pipe logs to a container"));
         }
-        pipeline.part(&mut cursor, false)?;
+        pipeline.parse_part(&mut cursor, false)?;
     }
     Ok(())
 }
@@ -470,20 +470,20 @@ mod tests {
     use crate::script::{CommandResult, Line, Runner, Script};
 
     /// Types a line and waits for it to finish. Returns its output or its error.
-    fn typed(runner: &mut Runner, line: &str) -> String {
+    fn run_typed_line(runner: &mut Runner, line: &str) -> String {
         let before = runner.outputs().len();
         let reply = Line::parse(line).and_then(|line| runner.type_line(&line));
         let limit = runner.world().now() + SimDuration::from_secs(5);
         runner.advance_to(limit);
         let outputs = runner.outputs().iter().skip(before);
-        let said = outputs.map(|output| match &output.said {
-            CommandResult::Tool(tool) => tool.said(),
+        let texts = outputs.map(|output| match &output.said {
+            CommandResult::Tool(tool) => tool.combined_output(),
             other => panic!("{line}: {other:?}"),
         });
-        reply.map_or_else(|error| error.to_string(), |_| said.collect())
+        reply.map_or_else(|error| error.to_string(), |_| texts.collect())
     }
 
-    fn world() -> Runner {
+    fn runner_with_topics() -> Runner {
         let script =
             "cluster --brokers 1\nkafka-topics.sh --create --topic orders\nkafka-topics.sh --create --topic pay\n";
         let mut runner = Runner::new(Script::parse(script).expect("a script"), 1);
@@ -493,7 +493,7 @@ mod tests {
 
     #[test]
     fn shell_lines_behave_like_a_real_shell() {
-        let mut runner = world();
+        let mut runner = runner_with_topics();
         for (line, expected) in [
             ("kafka-topics.sh --list | grep ord", "orders\n"),
             ("kafka-topics.sh --list|grep -v ord|wc -l", "1\n"),
@@ -530,7 +530,7 @@ mod tests {
                  DEFAULT_CONFIG:message.max.bytes=1048588}\n",
             ),
         ] {
-            assert_eq!(typed(&mut runner, line), expected, "{line}");
+            assert_eq!(run_typed_line(&mut runner, line), expected, "{line}");
         }
     }
 
@@ -571,8 +571,8 @@ mod tests {
             ("kafka-topics.sh --create --topic \"a\n$N\"", "2:1: cannot expand `a $N`: variables aren't supported"),
             ("bin/connect-standalone.sh a.properties", "1:1: cannot run `bin/connect-standalone.sh`: use `worker w1`"),
         ] {
-            let refusal = Line::parse(line).expect_err(line).to_string();
-            assert!(refusal.starts_with(expected), "{line}: {refusal}");
+            let error = Line::parse(line).expect_err(line).to_string();
+            assert!(error.starts_with(expected), "{line}: {error}");
         }
     }
 }

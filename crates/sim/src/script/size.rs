@@ -10,12 +10,12 @@ pub(crate) const MAX_RECORDS: u64 = 2_000_000;
 
 pub(crate) const MAX_MEGABYTES: u64 = 500;
 
-const TYPICAL_SETTLE: SimDuration = SimDuration::from_secs(15);
+const TYPICAL_SETTLE_TIME: SimDuration = SimDuration::from_secs(15);
 
 #[derive(Default)]
-pub(crate) struct Size {
+pub(crate) struct SizeEstimate {
     /// The total of the `run DURATION` lines. Unlike the other fields, this is a lower bound.
-    pub(crate) least_seconds: u64,
+    pub(crate) min_seconds: u64,
     pub(crate) seconds: u64,
     pub(crate) hosts: u64,
     /// The workloads' records, and their size.
@@ -28,19 +28,19 @@ pub(crate) struct Size {
     /// How many records each simulated one stands for.
     pub(crate) scale: u64,
     /// The longest that a consumer takes for one record.
-    pub(crate) work: SimDuration,
+    pub(crate) max_work: SimDuration,
 }
 
-impl Size {
+impl SizeEstimate {
     pub(crate) fn of(script: &Script) -> Self {
         let brokers = script.spec.brokers.len() as u64;
         let (mut now, mut end, mut consumers, mut workloads) = (SimTime::ZERO, SimTime::ZERO, 0, Vec::new());
-        let (mut least, mut size) = (SimTime::ZERO, Self { scale: 1, ..Self::default() });
+        let (mut min_time, mut size) = (SimTime::ZERO, Self { scale: 1, ..Self::default() });
         for Line { kind, .. } in &script.lines {
             match kind {
-                Statement::Run(span) => {
-                    now += *span;
-                    least += *span;
+                Statement::Run(duration) => {
+                    now += *duration;
+                    min_time += *duration;
                 }
                 Statement::At { time, .. } => end = end.max(*time),
                 Statement::Roll(roll) => {
@@ -48,15 +48,15 @@ impl Size {
                 }
                 Statement::Change(Command::Consumer { config, .. }) => {
                     consumers += 1;
-                    size.work = size.work.max(config.application.work);
+                    size.max_work = size.max_work.max(config.application.work);
                 }
-                Statement::Change(Command::Producer { workload: Some(it), .. }) => {
-                    size.rate += it.interval.map_or(0, |interval| 1_000_000 / interval.0.max(1));
-                    workloads.push((now, it));
+                Statement::Change(Command::Producer { workload: Some(workload), .. }) => {
+                    size.rate += workload.interval.map_or(0, |interval| 1_000_000 / interval.0.max(1));
+                    workloads.push((now, workload));
                 }
                 _ => match kind.script_command() {
                     Some(ScriptCommand::Settle { within, .. }) => {
-                        now += size.catch_up(consumers).min(*within).max(TYPICAL_SETTLE)
+                        now += size.catch_up_time(consumers).min(*within).max(TYPICAL_SETTLE_TIME)
                     }
                     Some(ScriptCommand::Rollout(plan)) => now += plan.duration(consumers.max(1) as usize),
                     Some(ScriptCommand::Backlog(_, backlog)) => size.backlog += backlog.total(),
@@ -67,7 +67,7 @@ impl Size {
         }
         let end = end.max(now);
         size.seconds = end.0 / 1_000_000;
-        size.least_seconds = least.0 / 1_000_000;
+        size.min_seconds = min_time.0 / 1_000_000;
         size.hosts = brokers + consumers + 3;
         for (start, workload) in workloads {
             let times = |interval: SimDuration| end.since(start).0 / interval.0.max(1);
@@ -80,8 +80,8 @@ impl Size {
     }
 
     /// Returns how long the backlog keeps the consumers busy, or zero if they can't keep up anyway.
-    fn catch_up(&self, consumers: u64) -> SimDuration {
-        let spare = (consumers * 1_000_000 / self.work.0.max(1)).saturating_sub(self.rate);
-        SimDuration::from_secs((self.backlog / self.scale).checked_div(spare).unwrap_or(0))
+    fn catch_up_time(&self, consumers: u64) -> SimDuration {
+        let spare_rate = (consumers * 1_000_000 / self.max_work.0.max(1)).saturating_sub(self.rate);
+        SimDuration::from_secs((self.backlog / self.scale).checked_div(spare_rate).unwrap_or(0))
     }
 }

@@ -34,16 +34,16 @@ impl StreamsQuery {
     pub(super) fn value(&self, world: &World) -> Result<Value, String> {
         let number = match self {
             Self::Count(application, key) => {
-                let counts = world.counts(application).ok_or_else(|| no_counts(world, application))?;
+                let counts = world.counts(application).ok_or_else(|| missing_counts_error(world, application))?;
                 let found = counts.stores.iter().find_map(|store| store.number(key.as_bytes()));
                 found.or(counts.is_complete.then_some(0))
             }
             Self::Counted(application) => {
-                let counts = world.counts(application).ok_or_else(|| no_counts(world, application))?;
+                let counts = world.counts(application).ok_or_else(|| missing_counts_error(world, application))?;
                 counts.is_complete.then(|| counts.stores.iter().map(|store| store.total()).fold(0, i64::wrapping_add))
             }
             Self::Overcount(application) => {
-                world.counts(application).ok_or_else(|| no_counts(world, application))?;
+                world.counts(application).ok_or_else(|| missing_counts_error(world, application))?;
                 world.overcount(application)
             }
             Self::Tasks(name) => return tasks(world, name, TaskState::Running),
@@ -64,12 +64,12 @@ fn instance<'a>(world: &'a World, name: &str) -> Result<(&'a Instance, bool), St
 }
 
 fn tasks(world: &World, name: &str, state: TaskState) -> Result<Value, String> {
-    let (instance, runs) = instance(world, name)?;
-    let tasks = instance.tasks().filter(|task| runs && task.state == state);
+    let (instance, is_running) = instance(world, name)?;
+    let tasks = instance.tasks().filter(|task| is_running && task.state == state);
     Ok(Value::Set(tasks.map(|task| Value::Name(task.id.to_string())).collect()))
 }
 
-fn no_counts(world: &World, application: &str) -> String {
+fn missing_counts_error(world: &World, application: &str) -> String {
     match world.instances(application).next() {
         Some(_) => format!("application {application} has no `--count` or `--sum`"),
         None => format!("there is no Streams application {application}"),

@@ -1,6 +1,6 @@
 //! Parses calls to Kafka's command-line tools and passes them to [`crate::tools`].
 
-use super::built::not_yet;
+use super::unsimulated::not_simulated_error;
 use super::cursor::Word;
 use super::error::Error;
 use crate::tools::Invocation;
@@ -9,13 +9,13 @@ use crate::tools::Invocation;
 ///
 /// Unsupported features are rejected now, before anything runs. Errors that the real tool would report wait until it
 /// runs, because earlier commands may still create the files that its arguments name.
-pub(super) fn read(tool: &'static str, verb: &Word, words: &[Word]) -> Result<Invocation, Error> {
+pub(super) fn parse(tool: &'static str, verb: &Word, words: &[Word]) -> Result<Invocation, Error> {
     let invocation = Invocation::new(tool, words.iter().map(|word| word.text.as_str()));
     match invocation.read() {
         Ok(_) => Ok(invocation),
         Err(missing) => {
-            let place = missing.argument.and_then(|argument| words.get(argument)).unwrap_or(verb);
-            Err(place.error(not_yet(&missing.what)))
+            let word = missing.argument.and_then(|argument| words.get(argument)).unwrap_or(verb);
+            Err(word.error(not_simulated_error(&missing.what)))
         }
     }
 }

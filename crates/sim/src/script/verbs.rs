@@ -21,13 +21,13 @@ const fn verb(
     Verb { name, about, examples, flags }
 }
 
-const RESPONSE: (&str, &str) =
+const RESPONSE_FLAG: (&str, &str) =
     ("--response", "lets the broker handle the request, and applies the fault to its response");
-const BY_CLIENT: (&str, &str) = ("--client", "the client.id that the request must have");
-const BY_TOPIC: (&str, &str) = ("--topic", "a topic that the request must include");
-const BY_GROUP: (&str, &str) = ("--group", "the group that the request must be for");
-const TIMES: (&str, &str) = ("--times", "the number of requests to affect");
-const ONE_DIR: (&str, &str) = ("--dir", "the one log directory to affect");
+const CLIENT_FLAG: (&str, &str) = ("--client", "the client.id that the request must have");
+const TOPIC_FLAG: (&str, &str) = ("--topic", "a topic that the request must include");
+const GROUP_FLAG: (&str, &str) = ("--group", "the group that the request must be for");
+const TIMES_FLAG: (&str, &str) = ("--times", "the number of requests to affect");
+const DIR_FLAG: (&str, &str) = ("--dir", "the one log directory to affect");
 
 /// Every command except Kafka's tools and shell utilities such as `grep`. The parser rejects any other first word.
 pub const VERBS: &[Verb] = &[
@@ -177,29 +177,29 @@ pub const VERBS: &[Verb] = &[
         "drop",
         "drops a client's next request or response, or one with a given ID from the trace",
         &["drop next Produce --response --client shop", "drop 4711"],
-        &[RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+        &[RESPONSE_FLAG, CLIENT_FLAG, TOPIC_FLAG, GROUP_FLAG, TIMES_FLAG],
     ),
     verb(
         "delay",
         "delays a client's next request or response, or one with a given ID from the trace",
         &["delay next SyncGroup 5s --client worker", "delay 4711 2s"],
-        &[RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+        &[RESPONSE_FLAG, CLIENT_FLAG, TOPIC_FLAG, GROUP_FLAG, TIMES_FLAG],
     ),
     verb("skew", "shifts a node's clock", &["skew broker 1 +500ms"], &[]),
     verb(
         "fail",
         "makes a disk or a client's next request fail",
         &["fail disk broker 1", "fail next OffsetCommit NOT_COORDINATOR --times 3"],
-        &[ONE_DIR, RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+        &[DIR_FLAG, RESPONSE_FLAG, CLIENT_FLAG, TOPIC_FLAG, GROUP_FLAG, TIMES_FLAG],
     ),
     verb(
         "fill",
         "makes a disk run out of space",
         &["fill disk broker 1 --free 50000"],
-        &[ONE_DIR, ("--free", "the number of bytes to leave free")],
+        &[DIR_FLAG, ("--free", "the number of bytes to leave free")],
     ),
-    verb("repair", "repairs a disk and keeps its data", &["repair disk broker 1"], &[ONE_DIR]),
-    verb("replace", "gives a stopped broker an empty disk", &["replace disk broker 1"], &[ONE_DIR]),
+    verb("repair", "repairs a disk and keeps its data", &["repair disk broker 1"], &[DIR_FLAG]),
+    verb("replace", "gives a stopped broker an empty disk", &["replace disk broker 1"], &[DIR_FLAG]),
     verb(
         "cluster",
         "sets up the cluster at the top of a script",

@@ -12,21 +12,21 @@ pub(super) struct Checkpoint {
     pub(super) hash: u64,
 }
 
-/// A run's checkpoints: at most [`MOST`], evenly spaced by step count.
+/// A run's checkpoints: at most [`MAX_CHECKPOINTS`], evenly spaced by step count.
 #[derive(Clone, Debug)]
 pub(super) struct Checkpoints {
-    every: u64,
+    interval: u64,
     taken: Vector<Checkpoint>,
 }
 
 /// The initial number of steps between checkpoints.
-const FIRST_INTERVAL: u64 = 128;
+const INITIAL_INTERVAL: u64 = 128;
 /// The maximum number of checkpoints. Beyond this, every other one is dropped and the interval doubles.
-const MOST: usize = 1_024;
+const MAX_CHECKPOINTS: usize = 1_024;
 
 impl Default for Checkpoints {
     fn default() -> Self {
-        Self { every: FIRST_INTERVAL, taken: Vector::new() }
+        Self { interval: INITIAL_INTERVAL, taken: Vector::new() }
     }
 }
 
@@ -38,15 +38,15 @@ impl Checkpoint {
 
 impl Checkpoints {
     /// Takes a checkpoint if one is due. Call it after every step.
-    pub(super) fn note(&mut self, world: &World) {
-        if !world.steps().is_multiple_of(self.every) {
+    pub(super) fn take_if_due(&mut self, world: &World) {
+        if !world.steps().is_multiple_of(self.interval) {
             return;
         }
         self.taken.push_back(Checkpoint::of(world));
-        if self.taken.len() > MOST {
-            self.every *= 2;
-            let every = self.every;
-            self.taken.retain(|checkpoint| checkpoint.steps.is_multiple_of(every));
+        if self.taken.len() > MAX_CHECKPOINTS {
+            self.interval *= 2;
+            let interval = self.interval;
+            self.taken.retain(|checkpoint| checkpoint.steps.is_multiple_of(interval));
         }
     }
 

@@ -36,33 +36,33 @@ impl fmt::Display for Difference {
                 }
             }
         }
-        let mut more = Vec::new();
+        let mut details = Vec::new();
         if !self.left_out.is_empty() {
-            more.push(format!("{} skipped", counted(&self.left_out, "was", "were")));
+            details.push(format!("{} skipped", list_with_verb(&self.left_out, "was", "were")));
         }
         if !self.chosen_again.is_empty() {
-            more.push(format!("{} its node again", counted(&self.chosen_again, "selected", "each selected")));
+            details.push(format!("{} its node again", list_with_verb(&self.chosen_again, "selected", "each selected")));
         }
         if !self.refused.is_empty() {
-            more.push(format!("{} no longer possible", counted(&self.refused, "was", "were")));
+            details.push(format!("{} no longer possible", list_with_verb(&self.refused, "was", "were")));
         }
         if let Some(at) = self.outside {
             let tenths = at.0 / 100_000;
-            more.push(format!("requests from external clients only apply until {}.{} s", tenths / 10, tenths % 10));
+            details.push(format!("requests from external clients only apply until {}.{} s", tenths / 10, tenths % 10));
         }
-        match more.is_empty() {
+        match details.is_empty() {
             true => f.write_str("."),
-            false => write!(f, "; {}.", more.join(", ")),
+            false => write!(f, "; {}.", details.join(", ")),
         }
     }
 }
 
 /// Lists commands followed by a verb: `"a" is`, `"a" and "b" are`, or `"a", "b", and 3 more are`.
-fn counted(commands: &[String], one: &str, many: &str) -> String {
+fn list_with_verb(commands: &[String], singular: &str, plural: &str) -> String {
     match commands {
-        [only] => format!("`{only}` {one}"),
-        [first, second] => format!("`{first}` and `{second}` {many}"),
-        [first, second, rest @ ..] => format!("`{first}`, `{second}`, and {} more {many}", rest.len()),
+        [only] => format!("`{only}` {singular}"),
+        [first, second] => format!("`{first}` and `{second}` {plural}"),
+        [first, second, rest @ ..] => format!("`{first}`, `{second}`, and {} more {plural}", rest.len()),
         [] => String::new(),
     }
 }

@@ -5,7 +5,7 @@ use crate::base::SimTime;
 use std::sync::OnceLock;
 
 /// A run that exercises a large part of the engine.
-const STANDARD: &str = "\
+const STANDARD_SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1
 kafka-topics.sh --create --topic t --partitions 2 --replication-factor 3
 producer p --topic t --rate 20/s --keys uniform:5
@@ -20,7 +20,7 @@ run 12s
 pub fn engine() -> &'static str {
     static NAME: OnceLock<String> = OnceLock::new();
     NAME.get_or_init(|| {
-        let mut session = Session::start(STANDARD, 1).expect("the standard script is valid");
+        let mut session = Session::start(STANDARD_SCRIPT, 1).expect("the standard script is valid");
         session.advance_to(SimTime(20_000_000));
         format!("{} ({:08x})", env!("CARGO_PKG_VERSION"), session.world().trace_hash() >> 32)
     })

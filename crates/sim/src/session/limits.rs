@@ -9,7 +9,7 @@ use crate::base::SimTime;
 use crate::base::reports::Unit;
 use crate::script::{Error, Expression, Reply, Turn};
 use crate::sim::World;
-use crate::sim::usage::{EVENT, MEGABYTE, default_memory_limit};
+use crate::sim::usage::{WORK_PER_EVENT, MEGABYTE, default_memory_limit};
 
 /// The most work, in events, for a script that has to finish before anything is shown.
 pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
@@ -18,11 +18,11 @@ pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
 pub const MAX_COMMAND_EVENTS: u64 = 2_000_000;
 
 /// A replay of this many steps takes several seconds.
-const LONG_REPLAY: u64 = 10_000_000;
+const LONG_REPLAY_STEPS: u64 = 10_000_000;
 
 /// Returns the error that ended the simulation, if it reached its memory limit.
-pub fn exhausted(session: &Session) -> Option<&Error> {
-    session.runner.exhausted()
+pub fn memory_limit_error(session: &Session) -> Option<&Error> {
+    session.runner.memory_limit_error()
 }
 
 /// Checks that the world and a recording of `recorded` bytes fit in the host's memory together.
@@ -47,7 +47,7 @@ pub fn check_recording(session: &Session, recorded: u64) -> Result<(), String> {
 /// # Errors
 /// Fails at the script's current line if it's more than `max_events`.
 pub fn check_work(session: &Session, max_events: u64) -> Result<(), Error> {
-    if session.world().work() / EVENT <= max_events {
+    if session.world().work() / WORK_PER_EVENT <= max_events {
         return Ok(());
     }
     let message = format!(
@@ -80,7 +80,7 @@ pub fn skip_to(session: &mut Session, time: SimTime) {
     }
 }
 
-/// Like [`Session::command`], but a long `run` may discard the trace.
+/// Like [`Session::run_command`], but a long `run` may discard the trace.
 ///
 /// # Errors
 /// Fails if the command is invalid or rejected.
@@ -94,7 +94,7 @@ pub fn command(session: &mut Session, text: &str) -> Result<Reply, Error> {
 }
 
 /// Skips toward `end`, or until a predicate is true, for at most `turns` turns. Returns the result once it's there.
-pub fn skip_some(session: &mut Session, end: SimTime, predicate: Option<&Expression>, mut turns: u64) -> Option<Reply> {
+pub fn skip_bounded(session: &mut Session, end: SimTime, predicate: Option<&Expression>, mut turns: u64) -> Option<Reply> {
     let mut has_budget = |session: &Session| {
         turns -= 1;
         turns > 0 && !has_large_trace(session)
@@ -119,14 +119,14 @@ pub fn skip_some(session: &mut Session, end: SimTime, predicate: Option<&Express
     reply
 }
 
-/// Like [`Session::command`], but for a caller that keeps the whole trace and can't be interrupted.
+/// Like [`Session::run_command`], but for a caller that keeps the whole trace and can't be interrupted.
 ///
 /// # Errors
 /// Also fails once a `run` has taken `max_events`. The session can continue from there.
 pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Result<Reply, Error> {
     let start = session.world().work();
     session.command_with(text, &mut |session| {
-        if (session.world().work() - start) / EVENT <= max_events {
+        if (session.world().work() - start) / WORK_PER_EVENT <= max_events {
             return Ok(());
         }
         session.runner.settle();
@@ -139,7 +139,7 @@ pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Res
 pub fn replay_warning(save: &[u8]) -> Option<String> {
     let end = Save::from_bytes(save).ok()?.position;
     let steps = Unit::Count.format(end.steps);
-    (end.steps > LONG_REPLAY).then(|| format!("Replaying {steps} steps, up to {}, which can take a long time.", end.at))
+    (end.steps > LONG_REPLAY_STEPS).then(|| format!("Replaying {steps} steps, up to {}, which can take a long time.", end.at))
 }
 
 /// Like [`Session::from_save`], but may discard the trace.
@@ -162,7 +162,7 @@ pub fn load(save: &[u8]) -> Result<Session, LoadError> {
 pub fn trim_snapshots<T: Clone>(ladder: &mut SnapshotLadder<T>, world: &World) {
     let usage = &world.usage;
     // The first snapshot is from the start and almost empty, so its share is left for the world itself.
-    while usage.moved > usage.memory_limit
+    while usage.moved_bytes > usage.memory_limit
         && ladder.len() > 1
         && ladder.len() as u64 * usage.memory > usage.memory_limit
     {

@@ -6,11 +6,11 @@
 use super::load::LoadError;
 use super::save::Save;
 use crate::base::link::{self, UnpackError};
-pub use crate::base::link::{LONGEST_LINK, link_in, packed, part_of};
+pub use crate::base::link::{MAX_LINK_LEN, link_in, packed, part_of};
 use std::fmt;
 
 /// The number of checkpoints in a link. Each one adds 20 characters.
-const CHECKPOINTS: usize = 8;
+const CHECKPOINTS_PER_LINK: usize = 8;
 /// Why a link can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkError {
@@ -34,24 +34,24 @@ impl fmt::Display for LinkError {
 
 impl std::error::Error for LinkError {}
 
-/// Returns the part of a save's URL that follows `#session=`. If it is longer than [`LONGEST_LINK`], a file is the
+/// Returns the part of a save's URL that follows `#session=`. If it is longer than [`MAX_LINK_LEN`], a file is the
 /// better way to share.
 ///
 /// # Errors
 /// Fails if the bytes aren't a save that this version can read.
 pub fn link_of(save: &[u8]) -> Result<String, LoadError> {
-    let mut save = thinned(save)?;
+    let mut save = with_fewer_checkpoints(save)?;
     for branch in save.tree.branches.iter_mut().filter_map(|(_, save)| save.as_mut()) {
-        *branch = thinned(branch)?.to_bytes();
+        *branch = with_fewer_checkpoints(branch)?.to_bytes();
     }
     Ok(packed(&save.to_bytes()))
 }
 
 /// Parses a save and reduces its checkpoints to the number a link carries.
-fn thinned(save: &[u8]) -> Result<Save, LoadError> {
+fn with_fewer_checkpoints(save: &[u8]) -> Result<Save, LoadError> {
     let mut save = Save::from_bytes(save)?;
-    let every = save.checkpoints.len().div_ceil(CHECKPOINTS).max(1);
-    save.checkpoints = save.checkpoints.into_iter().skip(every - 1).step_by(every).collect();
+    let stride = save.checkpoints.len().div_ceil(CHECKPOINTS_PER_LINK).max(1);
+    save.checkpoints = save.checkpoints.into_iter().skip(stride - 1).step_by(stride).collect();
     Ok(save)
 }
 
@@ -155,10 +155,10 @@ mod tests {
             let cut = random.below(link.len() as u64) as usize;
             assert_eq!(save_of_link(&link[..cut]), Err(LinkError::Damaged), "cut after {cut}");
             let mut changed: Vec<char> = link.chars().collect();
-            let place = 1 + random.below(link.len() as u64 - 1) as usize;
-            changed[place] = if changed[place] == 'A' { 'B' } else { 'A' };
+            let index = 1 + random.below(link.len() as u64 - 1) as usize;
+            changed[index] = if changed[index] == 'A' { 'B' } else { 'A' };
             let opened = save_of_link(&changed.iter().collect::<String>());
-            assert!(opened.is_err() || opened == save_of_link(&link), "character {place}");
+            assert!(opened.is_err() || opened == save_of_link(&link), "character {index}");
         }
     }
 }

@@ -3,9 +3,9 @@
 //! While the histories match, each command runs at its exact recorded step. A different engine version takes different
 //! steps, so after a divergence each command runs at its recorded simulated time instead.
 
-use super::answers::ErroredResponse;
+use super::response_tracker::ErroredResponse;
 use super::checkpoints::Checkpoint;
-use super::given::{RunInput, in_order};
+use super::run_input::{RunInput, merge_inputs};
 use super::save::{FORMAT_VERSION, ReplayInfo, Save};
 use super::{Difference, External, Session};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap};
@@ -64,40 +64,40 @@ pub struct SessionLoader {
     checkpoints: std::vec::IntoIter<Checkpoint>,
     next_checkpoint: Option<Checkpoint>,
     position: Checkpoint,
-    known: Option<ReplayInfo>,
+    replay_info: Option<ReplayInfo>,
     /// The error responses that external clients got in the original run, if the save recorded them.
-    failed: Option<Vec<ErroredResponse>>,
+    errored_responses: Option<Vec<ErroredResponse>>,
     /// Maps the saved IDs of external connections to their current IDs.
     conns: SortedMap<ConnId, ConnId>,
-    agrees_until: SimTime,
-    differs: bool,
-    stop: Stop,
+    matches_until: SimTime,
+    has_diverged: bool,
+    script_stop: ScriptStop,
     /// The number of completed lines at which the script got stuck waiting.
-    hung: Option<usize>,
+    stuck_at_line: Option<usize>,
     difference: Difference,
     fraction: f64,
 }
 
 /// Whether the original run's script stopped at the same line as the replay. Formats 1 and 2 don't record this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stop {
+enum ScriptStop {
     /// The script hasn't stopped.
-    Unseen,
+    NotStopped,
     /// The script has stopped, and the next checkpoint will show whether the original did too.
-    Unclear,
+    Unconfirmed,
     /// The original stopped here too.
-    Right,
+    Confirmed,
 }
 
 /// The step limit for a replay on a different engine, as a multiple of the saved step count plus a constant. Exceeding
 /// it means the save is corrupted: it may claim an end time in the distant future, for example.
-const MORE_STEPS: (u64, u64) = (20, 10_000);
+const STEP_LIMIT: (u64, u64) = (20, 10_000);
 
 /// The maximum time a command waits for the script to reach the line it was originally at.
-const LATEST: SimDuration = SimDuration::from_secs(3);
+const SCRIPT_CATCH_UP_TIMEOUT: SimDuration = SimDuration::from_secs(3);
 
 /// The maximum number of script lines to skip.
-const MOST_LEFT_OUT: usize = 1_000;
+const MAX_SKIPPED_LINES: usize = 1_000;
 
 impl Session {
     /// Loads a session in one call.
@@ -115,18 +115,18 @@ impl Session {
 }
 
 /// Starts a session, commenting out any commands this version can't parse. Also returns those commands.
-fn start(script: &str, seed: u64) -> Result<(Session, Vec<String>), LoadError> {
+fn start_skipping_invalid(script: &str, seed: u64) -> Result<(Session, Vec<String>), LoadError> {
     let mut lines: Vec<String> = script.split('\n').map(str::to_owned).collect();
-    let mut left_out = Vec::new();
+    let mut skipped = Vec::new();
     loop {
         let error = match Session::start(&lines.join("\n"), seed) {
-            Ok(session) => return Ok((session, left_out)),
+            Ok(session) => return Ok((session, skipped)),
             Err(error) => error,
         };
-        let Some(command) = command_at(&lines, error.line as usize).filter(|_| left_out.len() < MOST_LEFT_OUT) else {
+        let Some(command) = command_at(&lines, error.line as usize).filter(|_| skipped.len() < MAX_SKIPPED_LINES) else {
             return Err(LoadError::Script(error));
         };
-        left_out.push(lines[command.start].trim().to_owned());
+        skipped.push(lines[command.start].trim().to_owned());
         lines[command].iter_mut().for_each(|line| line.insert_str(0, "# left out: "));
     }
 }
@@ -136,7 +136,7 @@ fn command_at(lines: &[String], line: usize) -> Option<std::ops::Range<usize>> {
     let mut start = 0;
     while start < lines.len() {
         let (mut command, mut end) = (Continuation::default(), start + 1);
-        while end < lines.len() && command.goes_on(&lines[end - 1]) {
+        while end < lines.len() && command.continues_after(&lines[end - 1]) {
             end += 1;
         }
         if (start..end).contains(&line.checked_sub(1)?) {
@@ -155,14 +155,14 @@ impl SessionLoader {
     /// Fails if the bytes aren't a save that this version can read.
     pub fn new(bytes: &[u8]) -> Result<Self, LoadError> {
         let save = Save::from_bytes(bytes)?;
-        let (session, left_out) = start(&save.script, save.seed)?;
-        Ok(Self::of(save, session, left_out))
+        let (session, skipped) = start_skipping_invalid(&save.script, save.seed)?;
+        Ok(Self::from_parts(save, session, skipped))
     }
 
-    fn of(save: Save, mut session: Session, left_out: Vec<String>) -> Self {
+    fn from_parts(save: Save, mut session: Session, skipped: Vec<String>) -> Self {
         session.rename(save.title);
-        session.runner.choose_again(save.known.iter().flat_map(|known| &known.chosen).cloned());
-        let mut inputs = in_order(0, save.log, save.outside).into_iter();
+        session.runner.choose_again(save.known.iter().flat_map(|info| &info.chosen).cloned());
+        let mut inputs = merge_inputs(0, save.log, save.outside).into_iter();
         let mut checkpoints = save.checkpoints.into_iter();
         Self {
             session: Some(session),
@@ -171,14 +171,14 @@ impl SessionLoader {
             next_checkpoint: checkpoints.next(),
             checkpoints,
             position: save.position,
-            known: save.known,
-            failed: save.failed,
+            replay_info: save.known,
+            errored_responses: save.failed,
             conns: SortedMap::new(),
-            agrees_until: SimTime::ZERO,
-            differs: false,
-            stop: Stop::Unseen,
-            hung: None,
-            difference: Difference { engine: save.engine, left_out, ..Difference::default() },
+            matches_until: SimTime::ZERO,
+            has_diverged: false,
+            script_stop: ScriptStop::NotStopped,
+            stuck_at_line: None,
+            difference: Difference { engine: save.engine, left_out: skipped, ..Difference::default() },
             fraction: 0.0,
         }
     }
@@ -207,37 +207,37 @@ impl SessionLoader {
         let mut session = self.session.take().expect("a loader is not polled after it finishes");
         for _ in 0..turns {
             if self.advance(&mut session) {
-                session.external_hear();
-                session.difference = self.end(&session).map(Arc::new);
+                session.drain_external_responses();
+                session.difference = self.final_difference(&session).map(Arc::new);
                 return Ok(Loading::Ready(Box::new(session)));
             }
-            if session.world().steps() > self.position.steps.saturating_mul(MORE_STEPS.0).saturating_add(MORE_STEPS.1) {
+            if session.world().steps() > self.position.steps.saturating_mul(STEP_LIMIT.0).saturating_add(STEP_LIMIT.1) {
                 return Err(LoadError::Corrupted);
             }
         }
-        let (done, all) = match self.differs {
+        let (done, total) = match self.has_diverged {
             false => (session.world().steps(), self.position.steps),
             true => (session.world().now().0, self.position.at.0),
         };
-        self.fraction = self.fraction.max(done as f64 / all.max(1) as f64).min(1.0);
+        self.fraction = self.fraction.max(done as f64 / total.max(1) as f64).min(1.0);
         self.session = Some(session);
         Ok(Loading::Fraction(self.fraction))
     }
 
     /// Takes one turn. Returns `true` once the session has reached the saved position.
     fn advance(&mut self, session: &mut Session) -> bool {
-        if !self.arrives(session) || !self.script_is_there(session) {
+        if !self.advance_to_next_input(session) || !self.catch_up_script(session) {
             return false;
         }
-        let Some(given) = self.next_input.take() else { return true };
-        self.give(given, session);
+        let Some(input) = self.next_input.take() else { return true };
+        self.replay_input(input, session);
         self.next_input = self.inputs.next();
         false
     }
 
     /// Advances toward the next input's position. Returns `true` on reaching it.
-    fn arrives(&mut self, session: &mut Session) -> bool {
-        let (steps, at) = self.next_input.as_ref().map_or((self.position.steps, self.position.at), RunInput::place);
+    fn advance_to_next_input(&mut self, session: &mut Session) -> bool {
+        let (steps, at) = self.next_input.as_ref().map_or((self.position.steps, self.position.at), RunInput::position);
         let turn = match session.world().steps() < steps {
             true => session.turn(at),
             false => {
@@ -246,153 +246,153 @@ impl SessionLoader {
                     Ok(()) => Turn::Rests,
                     // The replay has more events before this time than the original did.
                     Err(_) => {
-                        self.differ(session);
+                        self.mark_diverged(session);
                         session.turn(at)
                     }
                 }
             }
         };
         if turn == Turn::Stepped {
-            self.compare(session);
+            self.compare_checkpoint(session);
         }
-        self.mind_stop(session);
+        self.handle_script_stop(session);
         if turn == Turn::Rests && session.world().steps() < steps {
-            self.differ(session);
+            self.mark_diverged(session);
         }
         turn == Turn::Rests
     }
 
     /// Compares the session with the save's checkpoint for this step, if there is one.
-    fn compare(&mut self, session: &mut Session) {
+    fn compare_checkpoint(&mut self, session: &mut Session) {
         let Some(expected) = self.next_checkpoint.filter(|next| next.steps == session.world().steps()) else { return };
-        if self.differs {
+        if self.has_diverged {
             return;
         }
         if Checkpoint::of(session.world()) != expected {
-            return self.differ(session);
+            return self.mark_diverged(session);
         }
-        self.agrees_until = expected.at;
-        if self.stop == Stop::Unclear {
-            self.stop = Stop::Right;
+        self.matches_until = expected.at;
+        if self.script_stop == ScriptStop::Unconfirmed {
+            self.script_stop = ScriptStop::Confirmed;
         }
         self.next_checkpoint = self.checkpoints.next();
     }
 
     /// Marks the history as diverged from the save.
-    fn differ(&mut self, session: &mut Session) {
-        self.differs = true;
-        if self.stop == Stop::Unclear {
-            self.stop = Stop::Unseen;
-            session.script_goes_on();
+    fn mark_diverged(&mut self, session: &mut Session) {
+        self.has_diverged = true;
+        if self.script_stop == ScriptStop::Unconfirmed {
+            self.script_stop = ScriptStop::NotStopped;
+            session.resume_script();
         }
     }
 
     /// Resumes a script that stopped on a rejected line, unless the original run's script stopped too.
-    fn mind_stop(&mut self, session: &mut Session) {
-        if session.stopped().is_none() || self.stop != Stop::Unseen {
+    fn handle_script_stop(&mut self, session: &mut Session) {
+        if session.stopped().is_none() || self.script_stop != ScriptStop::NotStopped {
             return;
         }
         // The save's next input already resumes it. Resuming twice would cut the next `run` short.
-        let goes_on = External::ScriptGoesOn { done: session.runner.lines_done() as u32 };
-        if matches!(&self.next_input, Some(RunInput::Outside(came)) if came.what == goes_on) {
+        let resume = External::ScriptGoesOn { done: session.runner.lines_done() as u32 };
+        if matches!(&self.next_input, Some(RunInput::External(came)) if came.what == resume) {
             return;
         }
-        match &self.known {
-            Some(known) if known.stopped && session.runner.lines_done() as u32 >= known.script => {
-                self.stop = Stop::Right
+        match &self.replay_info {
+            Some(info) if info.stopped && session.runner.lines_done() as u32 >= info.script => {
+                self.script_stop = ScriptStop::Confirmed
             }
-            None if !self.differs => self.stop = Stop::Unclear,
-            _ => drop(session.script_goes_on()),
+            None if !self.has_diverged => self.script_stop = ScriptStop::Unconfirmed,
+            _ => drop(session.resume_script()),
         }
     }
 
     /// Returns whether the script is as far along as it originally was before the next input. If not, fast-forwards it,
     /// because typed commands depend on it. The script then only waits, briefly, for work in the cluster, such as a
     /// tool creating a topic.
-    fn script_is_there(&mut self, session: &mut Session) -> bool {
-        let (all, done) = (session.script().lines.len(), session.runner.lines_done());
-        let then = match (&self.next_input, &self.known) {
+    fn catch_up_script(&mut self, session: &mut Session) -> bool {
+        let (total, done) = (session.script().lines.len(), session.runner.lines_done());
+        let original_done = match (&self.next_input, &self.replay_info) {
             (Some(RunInput::Typed(typed)), Some(_)) => typed.script as usize,
-            (Some(RunInput::Outside(came)), _) if came.what != External::Arrive => 0,
-            (None, Some(known)) => known.script as usize,
+            (Some(RunInput::External(input)), _) if input.what != External::Arrive => 0,
+            (None, Some(info)) => info.script as usize,
             (None, None) => 0,
             // The page only accepts commands, and the gateway only accepts clients, after the script has finished.
-            _ if self.differs => all,
+            _ if self.has_diverged => total,
             _ => 0,
         };
-        if done >= then.min(all) || session.stopped().is_some() || self.hung == Some(done) {
+        if done >= original_done.min(total) || session.stopped().is_some() || self.stuck_at_line == Some(done) {
             return true;
         }
-        self.differ(session);
-        if session.script_goes_on() {
+        self.mark_diverged(session);
+        if session.resume_script() {
             return false;
         }
-        let limit = self.next_input.as_ref().map_or(SimTime::ZERO, |given| given.place().1 + LATEST);
+        let limit = self.next_input.as_ref().map_or(SimTime::ZERO, |input| input.position().1 + SCRIPT_CATCH_UP_TIMEOUT);
         if session.world().now() >= limit || !session.runner.waits_for_the_world() {
-            self.hung = Some(done);
+            self.stuck_at_line = Some(done);
             return true;
         }
         session.turn(limit);
-        self.mind_stop(session);
+        self.handle_script_stop(session);
         false
     }
 
     /// Replays one input.
-    fn give(&mut self, given: RunInput, session: &mut Session) {
-        let (given, number) = match given {
+    fn replay_input(&mut self, input: RunInput, session: &mut Session) {
+        let (input, saved_conn) = match input {
             RunInput::Typed(typed) => {
                 let line = typed.line.clone();
-                let only_looks = line.trim_start().starts_with("show ");
-                let was_done = self.known.is_some() && typed.refused.is_none() && !only_looks;
-                RunInput::Typed(typed).give(session).expect("a rejected command is logged, not returned as an error");
-                if was_done && session.log().last().is_some_and(|typed| typed.refused.is_some()) {
+                let is_show = line.trim_start().starts_with("show ");
+                let had_succeeded = self.replay_info.is_some() && typed.refused.is_none() && !is_show;
+                RunInput::Typed(typed).apply(session).expect("a rejected command is logged, not returned as an error");
+                if had_succeeded && session.log().last().is_some_and(|typed| typed.refused.is_some()) {
                     self.difference.refused.push(line);
                 }
                 return;
             }
-            RunInput::Outside(mut came) => match self.translate(&mut came.what, session) {
-                Some(number) => (RunInput::Outside(came), number),
-                None => return self.does_not_fit(session),
+            RunInput::External(mut external) => match self.translate_conn(&mut external.what, session) {
+                Some(saved_conn) => (RunInput::External(external), saved_conn),
+                None => return self.mark_inapplicable(session),
             },
         };
-        match (given.give(session), number) {
-            (Ok(Some(made)), Some(then)) => drop(self.conns.insert(then, made)),
+        match (input.apply(session), saved_conn) {
+            (Ok(Some(new_conn)), Some(old_conn)) => drop(self.conns.insert(old_conn, new_conn)),
             (Ok(_), _) => {}
-            (Err(_), _) => self.does_not_fit(session),
+            (Err(_), _) => self.mark_inapplicable(session),
         }
     }
 
     /// Records that an external input no longer applies in this history.
-    fn does_not_fit(&mut self, session: &Session) {
+    fn mark_inapplicable(&mut self, session: &Session) {
         self.difference.outside.get_or_insert(session.world().now());
     }
 
     /// Replaces a saved connection ID with the current one, or returns `None` if the connection doesn't exist. For a
     /// new connection, returns its saved ID.
-    fn translate(&self, what: &mut External, session: &Session) -> Option<Option<ConnId>> {
-        match what {
+    fn translate_conn(&self, action: &mut External, session: &Session) -> Option<Option<ConnId>> {
+        match action {
             External::Arrive | External::ScriptGoesOn { .. } | External::Program { .. } => Some(None),
             External::Connect { conn, .. } | External::ConnectHttp { conn, .. } => Some(Some(*conn)),
             External::Send { conn, .. } | External::Close { conn } => {
                 *conn = *self.conns.get(conn)?;
                 // If the history matches, a frame sent on a closing connection is lost just as it was originally.
-                (!self.differs || session.world().external_is_open(*conn)).then_some(None)
+                (!self.has_diverged || session.world().external_is_open(*conn)).then_some(None)
             }
         }
     }
 
     /// Returns how the finished replay differs from the save, if at all.
-    fn end(&mut self, session: &Session) -> Option<Difference> {
+    fn final_difference(&mut self, session: &Session) -> Option<Difference> {
         let mut difference = std::mem::take(&mut self.difference);
-        if !self.differs && Checkpoint::of(session.world()) == self.position {
+        if !self.has_diverged && Checkpoint::of(session.world()) == self.position {
             return (!difference.left_out.is_empty()).then_some(difference);
         }
-        difference.from = Some(self.agrees_until);
-        let other = session.answers.first_other(self.failed.as_deref(), self.agrees_until);
-        difference.outside = difference.outside.into_iter().chain(other).min();
-        if self.known.is_none() {
-            let again = session.runner.chosen().iter().filter(|chosen| chosen.at > self.agrees_until);
-            difference.chosen_again = again.map(|chosen| session.command_of(chosen)).collect();
+        difference.from = Some(self.matches_until);
+        let response_divergence = session.responses.first_divergence(self.errored_responses.as_deref(), self.matches_until);
+        difference.outside = difference.outside.into_iter().chain(response_divergence).min();
+        if self.replay_info.is_none() {
+            let reevaluated = session.runner.chosen().iter().filter(|choice| choice.at > self.matches_until);
+            difference.chosen_again = reevaluated.map(|choice| session.command_of(choice)).collect();
         }
         Some(difference)
     }

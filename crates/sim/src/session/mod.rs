@@ -5,44 +5,32 @@
 //! history and compares the hashes. If a different engine version diverges, the inputs are replayed at their original
 //! times, and [`Difference`] describes what changed.
 
-mod answers;
+mod response_tracker;
 mod checkpoints;
 mod difference;
 mod engine;
-mod given;
+mod run_input;
 pub mod limits;
 mod link;
 mod load;
-mod older;
-mod outside;
-mod past;
+mod legacy_formats;
+mod external;
+mod time_travel;
 mod programs;
 mod save;
-mod side_by_side;
+mod rebalance_comparison;
 mod tree;
 
 pub use difference::Difference;
 pub use engine::engine;
-pub use link::{LONGEST_LINK, LinkError, link_in, link_of, packed, part_of, save_of_link, unpacked};
+pub use link::{MAX_LINK_LEN, LinkError, link_in, link_of, packed, part_of, save_of_link, unpacked};
 pub use load::{LoadError, Loading, SessionLoader};
-pub use outside::{External, ExternalInput};
-#[deprecated(note = "renamed to `ExternalInput`")]
-pub type FromOutside = ExternalInput;
-#[deprecated(note = "renamed to `SnapshotLadder`")]
-pub use self::SnapshotLadder as Ladder;
-pub use past::SnapshotLadder;
+pub use external::{External, ExternalInput};
+pub use time_travel::SnapshotLadder;
 pub use save::{FORMAT_VERSION, SaveSummary, describe, is_save, retitled};
-#[deprecated(note = "renamed to `SaveSummary`")]
-pub type Described = SaveSummary;
-pub use side_by_side::{
-    ConsumerInterval, MemberChange, Observation, PartitionOutcome, Rebalancing, Trial, TrialResult, reading,
+pub use rebalance_comparison::{
+    ConsumerInterval, MemberChange, Observation, PartitionOutcome, Rebalancing, Trial, TrialResult, observe_group,
 };
-#[deprecated(note = "renamed to `TrialResult`")]
-pub type Course = TrialResult;
-#[deprecated(note = "renamed to `PartitionOutcome`")]
-pub type Fate = PartitionOutcome;
-#[deprecated(note = "renamed to `ConsumerInterval`")]
-pub type Reading = ConsumerInterval;
 pub use tree::{Branch, ChangedSetting, Fork, Tree};
 
 use crate::base::{SimDuration, SimTime, Vector};
@@ -52,9 +40,9 @@ use crate::script::{
 };
 use crate::sim::{TraceEvent, World};
 use crate::tools::Invocation;
-use answers::ResponseTracker;
+use response_tracker::ResponseTracker;
 use checkpoints::Checkpoints;
-use given::RunInput;
+use run_input::RunInput;
 use programs::Programs;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -67,11 +55,11 @@ pub struct Session {
     runner: Runner,
     log: Vector<TypedCommand>,
     /// Input from external clients, or `None` if it isn't being recorded.
-    outside: Option<Vector<ExternalInput>>,
-    answers: ResponseTracker,
+    external_inputs: Option<Vector<ExternalInput>>,
+    responses: ResponseTracker,
     checkpoints: Checkpoints,
     /// Inputs still to be replayed from the run that this session is following.
-    ahead: Vector<RunInput>,
+    pending_inputs: Vector<RunInput>,
     /// How the history differs from the save it was loaded from, if at all.
     difference: Option<Arc<Difference>>,
     programs: Programs,
@@ -90,8 +78,6 @@ pub struct TypedCommand {
     /// The error message, if the command was rejected.
     pub refused: Option<String>,
 }
-#[deprecated(note = "renamed to `TypedCommand`")]
-pub type Typed = TypedCommand;
 
 /// Returns whether a `roll` is in progress. A typed `roll` returns immediately, and continues as time advances.
 pub fn is_rolling(session: &Session) -> bool {
@@ -100,7 +86,7 @@ pub fn is_rolling(session: &Session) -> bool {
 
 /// Changes a session's future random choices. It can't be replayed after that, so use a throwaway clone.
 pub fn reseed(session: &mut Session, salt: u64) {
-    session.leave();
+    session.stop_following();
     session.runner.world_mut().reseed(salt);
 }
 
@@ -118,10 +104,10 @@ impl Session {
             source: script.into(),
             runner: Runner::new(parsed, seed),
             log: Vector::new(),
-            outside: Some(Vector::new()),
-            answers: ResponseTracker::default(),
+            external_inputs: Some(Vector::new()),
+            responses: ResponseTracker::default(),
             checkpoints: Checkpoints::default(),
-            ahead: Vector::new(),
+            pending_inputs: Vector::new(),
             difference: None,
             programs: Programs::default(),
         })
@@ -206,8 +192,8 @@ impl Session {
     }
 
     /// Returns the `fg` name of the tool that a command is waiting for, if typed input might go to a different tool.
-    pub fn behind_others(&self, origin: Origin) -> Option<&str> {
-        self.runner.behind_others(origin)
+    pub fn background_tool_name(&self, origin: Origin) -> Option<&str> {
+        self.runner.background_tool_name(origin)
     }
 
     /// Returns the stdout and stderr that a running command has printed since `seen`.
@@ -280,7 +266,7 @@ impl Session {
 
     /// Skips the rest of the script. Use it only on a throwaway clone that the user is exploring.
     pub fn end_script(&mut self) {
-        self.leave();
+        self.stop_following();
         self.runner.end_lines();
     }
 
@@ -289,7 +275,7 @@ impl Session {
     /// `run 10s` and `run until …` advance time immediately. Every other command is recorded in the log. A Kafka tool
     /// finishes later, and its output then appears in [`Session::outputs`] with the command's origin.
     ///
-    /// If the session is following another one ([`Session::follow`]), it diverges here.
+    /// If the session is following another one ([`Session::open_link`]), it diverges here.
     ///
     /// # Errors
     /// Fails if the command is invalid or rejected. The simulation is left unchanged. Also fails once the simulation
@@ -303,8 +289,8 @@ impl Session {
         let line = Line::parse(text)?;
         let failed = |message: String| script::Error::new(line.at, message);
         let reply = match &line.kind {
-            Statement::Run(span) => {
-                let end = self.world().now() + *span;
+            Statement::Run(duration) => {
+                let end = self.world().now() + *duration;
                 while self.turn(end) != Turn::Rests {
                     after_turn(self).map_err(failed)?;
                 }
@@ -314,20 +300,20 @@ impl Session {
                 self.run_until(predicate, *within, after_turn).map_err(failed)?
             }
             _ => {
-                self.leave();
+                self.stop_following();
                 self.runner.settle();
                 return self.type_line(text, &line);
             }
         };
-        self.runner.exhausted().map_or(Ok(reply), |error| Err(failed(error.message.clone())))
+        self.runner.memory_limit_error().map_or(Ok(reply), |error| Err(failed(error.message.clone())))
     }
 
     /// Runs a command and records it in the log.
     fn type_line(&mut self, text: &str, line: &Line) -> Result<Reply, script::Error> {
         let (at, steps, script) = (self.world().now(), self.world().steps(), self.runner.lines_done() as u32);
         let reply = self.runner.type_line(line);
-        let refused = reply.as_ref().err().map(|error| error.message.clone());
-        self.log.push_back(TypedCommand { at, steps, line: text.to_owned(), script, refused });
+        let rejection = reply.as_ref().err().map(|error| error.message.clone());
+        self.log.push_back(TypedCommand { at, steps, line: text.to_owned(), script, refused: rejection });
         reply
     }
 
@@ -356,32 +342,35 @@ impl Session {
     }
 
     /// Returns the text of the command whose expression selected a node.
-    fn command_of(&self, chosen: &NodeChoice) -> String {
-        let typed = chosen.typed.and_then(|nth| self.log.get(nth as usize)).map(|typed| typed.line.as_str());
-        let text = typed.or_else(|| self.source.lines().nth(chosen.line.saturating_sub(1) as usize));
+    fn command_of(&self, choice: &NodeChoice) -> String {
+        let typed = choice.typed.and_then(|index| self.log.get(index as usize)).map(|typed| typed.line.as_str());
+        let text = typed.or_else(|| self.source.lines().nth(choice.line.saturating_sub(1) as usize));
         text.unwrap_or_default().trim().to_owned()
     }
 
     fn turn(&mut self, limit: SimTime) -> Turn {
-        let Some((steps, at)) = self.ahead.front().map(RunInput::place) else {
-            return if self.run_program(limit) { Turn::Acted } else { self.own_turn(limit) };
+        let Some((steps, at)) = self.pending_inputs.front().map(RunInput::position) else {
+            return if self.run_program(limit) { Turn::Acted } else { self.runner_turn(limit) };
         };
         if self.world().steps() < steps || at > limit {
-            let turn = self.own_turn(limit.min(at));
+            let turn = self.runner_turn(limit.min(at));
             assert!(turn != Turn::Rests || at > limit, "the input recorded at step {steps}, time {at}, is reachable");
             return turn;
         }
-        let given = self.ahead.pop_front().expect("the queue is not empty");
-        given.settle(self);
-        given.give(self).expect("a broker that was connected to in the original run exists");
+        let input = self.pending_inputs.pop_front().expect("the queue is not empty");
+        input.advance_session(self);
+        input.apply(self).expect("a broker that was connected to in the original run exists");
         Turn::Acted
     }
 
-    fn own_turn(&mut self, limit: SimTime) -> Turn {
+    fn runner_turn(&mut self, limit: SimTime) -> Turn {
         let turn = self.runner.turn(limit);
         if turn == Turn::Stepped {
-            self.checkpoints.note(self.runner.world());
+            self.checkpoints.take_if_due(self.runner.world());
         }
         turn
     }
+
+    #[deprecated(note = "renamed to `background_tool_name`")]
+    pub fn behind_others(&self, origin: Origin) -> Option<&str> { self.background_tool_name(origin) }
 }

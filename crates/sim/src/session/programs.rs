@@ -35,16 +35,16 @@ impl Session {
         }
         // A replay runs the script lines that are due before it applies an input, and those lines may stop the program.
         self.runner.settle();
-        if let Some((nth, transcript)) = self.world().due_program() {
-            self.program_turn(nth, runtime(&transcript)).expect("a program that is due is running");
+        if let Some((index, transcript)) = self.world().due_program() {
+            self.program_turn(index, runtime(&transcript)).expect("a program that is due is running");
         }
         true
     }
 
-    pub(super) fn program_turn(&mut self, nth: u32, reply: Option<Reply>) -> Result<(), CommandError> {
+    pub(super) fn program_turn(&mut self, index: u32, reply: Option<Reply>) -> Result<(), CommandError> {
         self.runner.settle();
-        self.runner.world_mut().program_turn(nth, reply.clone())?;
-        self.keep(External::Program { nth, reply });
+        self.runner.world_mut().program_turn(index, reply.clone())?;
+        self.record_external(External::Program { nth: index, reply });
         Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! The save format, version 3. `older` reads versions 1 and 2.
+//! The save format, version 3. `legacy_formats` reads versions 1 and 2.
 //!
 //! ```text
 //! 8 bytes   "KTERRASV"
@@ -11,10 +11,10 @@
 //! New data can be appended after [`Save`] without changing the format version. An older build ignores the extra data
 //! when it loads the save, and preserves it when it renames the save.
 
-use super::answers::ErroredResponse;
+use super::response_tracker::ErroredResponse;
 use super::checkpoints::Checkpoint;
 use super::load::LoadError;
-use super::older::{SaveV1, SaveV2};
+use super::legacy_formats::{SaveV1, SaveV2};
 use super::{ExternalInput, Session, Tree, TypedCommand, engine};
 use crate::base::SimTime;
 use crate::script::NodeChoice;
@@ -25,10 +25,10 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 pub const FORMAT_VERSION: u16 = 3;
 
 /// The latest valid time in a save: far beyond any real run, but small enough that arithmetic can't overflow.
-const LATEST: SimTime = SimTime(1 << 53);
+const MAX_TIME: SimTime = SimTime(1 << 53);
 
 const MAGIC: &[u8; 8] = b"KTERRASV";
-const HEADER: usize = 8 + 2 + 8 + 8;
+const HEADER_LEN: usize = 8 + 2 + 8 + 8;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Save {
@@ -90,7 +90,7 @@ impl Session {
     /// # Panics
     /// See [`Session::to_save`].
     pub fn to_save_with(&self, shown: Option<SimTime>, tree: Tree) -> Vec<u8> {
-        let outside = self.outside.as_ref().expect("only a run that records external input is saved");
+        let outside = self.external_inputs.as_ref().expect("only a run that records external input is saved");
         let save = Save {
             engine: engine().into(),
             title: self.title.clone(),
@@ -105,7 +105,7 @@ impl Session {
                 script: self.runner.lines_done() as u32,
                 stopped: self.stopped().is_some(),
             }),
-            failed: Some(self.answers.failed().cloned().collect()),
+            failed: Some(self.responses.failed().cloned().collect()),
             shown: shown.filter(|at| *at < self.world().now()),
             tree,
             later: Vec::new(),
@@ -159,7 +159,7 @@ impl Save {
             body = self.tree.append(body);
         }
         body.extend_from_slice(&self.later);
-        sealed(&body, FORMAT_VERSION)
+        with_header(&body, FORMAT_VERSION)
     }
 
     pub(super) fn from_bytes(bytes: &[u8]) -> Result<Self, LoadError> {
@@ -167,16 +167,16 @@ impl Save {
         if bytes.is_empty() || !MAGIC.starts_with(magic_seen) {
             return Err(LoadError::NotASave);
         }
-        let Some((header, body)) = bytes.split_at_checked(HEADER) else { return Err(LoadError::Truncated) };
+        let Some((header, body)) = bytes.split_at_checked(HEADER_LEN) else { return Err(LoadError::Truncated) };
         let version = u16::from_le_bytes([header[8], header[9]]);
         if version > FORMAT_VERSION {
             return Err(LoadError::NewerFormat { version });
         }
-        let length = number(&header[10..18]);
+        let length = read_u64_le(&header[10..18]);
         if (body.len() as u64) < length {
             return Err(LoadError::Truncated);
         }
-        if body.len() as u64 != length || version == 0 || checksum(body, version) != number(&header[18..26]) {
+        if body.len() as u64 != length || version == 0 || checksum(body, version) != read_u64_le(&header[18..26]) {
             return Err(LoadError::Corrupted);
         }
         let (save, rest): (Self, _) = match version {
@@ -197,7 +197,7 @@ impl Save {
             return Ok(save);
         }
         let (shown, later) = postcard::take_from_bytes(rest).map_err(|_| LoadError::Corrupted)?;
-        let (tree, later) = Tree::take(later)?;
+        let (tree, later) = Tree::take_from_bytes(later)?;
         match shown {
             Some(at) if at > save.position.at => Err(LoadError::Corrupted),
             _ => Ok(Self { shown, tree, later: later.to_vec(), ..save }),
@@ -207,22 +207,22 @@ impl Save {
     /// Returns whether all recorded positions are in order.
     fn is_in_order(&self) -> bool {
         let typed = self.log.iter().map(|typed| (typed.steps, typed.at));
-        let taken = self.checkpoints.iter().map(|checkpoint| (checkpoint.steps, checkpoint.at));
+        let checkpoints = self.checkpoints.iter().map(|checkpoint| (checkpoint.steps, checkpoint.at));
         let end = (self.position.steps, self.position.at);
-        let came = self.outside.iter().map(|came| (came.steps, came.at));
-        let after = self.outside.iter().map(|came| (u64::from(came.typed), SimTime::ZERO));
-        let all = (self.log.len() as u64, SimTime::ZERO);
-        self.position.at <= LATEST
-            && follow(typed.chain([end]))
-            && follow(taken.chain([end]))
-            && follow(came.chain([end]))
-            && follow(after.chain([all]))
+        let input = self.outside.iter().map(|input| (input.steps, input.at));
+        let typed_before = self.outside.iter().map(|input| (u64::from(input.typed), SimTime::ZERO));
+        let typed_total = (self.log.len() as u64, SimTime::ZERO);
+        self.position.at <= MAX_TIME
+            && is_monotonic(typed.chain([end]))
+            && is_monotonic(checkpoints.chain([end]))
+            && is_monotonic(input.chain([end]))
+            && is_monotonic(typed_before.chain([typed_total]))
     }
 }
 
 /// Prepends the header to a body.
-pub(super) fn sealed(body: &[u8], version: u16) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(HEADER + body.len());
+pub(super) fn with_header(body: &[u8], version: u16) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(HEADER_LEN + body.len());
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&version.to_le_bytes());
     bytes.extend_from_slice(&(body.len() as u64).to_le_bytes());
@@ -232,15 +232,14 @@ pub(super) fn sealed(body: &[u8], version: u16) -> Vec<u8> {
 }
 
 /// Returns whether the positions never go backward.
-fn follow(places: impl Iterator<Item = (u64, SimTime)> + Clone) -> bool {
-    places.clone().zip(places.skip(1)).all(|(a, b)| a.0 <= b.0 && a.1 <= b.1)
+fn is_monotonic(positions: impl Iterator<Item = (u64, SimTime)> + Clone) -> bool {
+    positions.clone().zip(positions.skip(1)).all(|(a, b)| a.0 <= b.0 && a.1 <= b.1)
 }
 
 fn checksum(body: &[u8], version: u16) -> u64 {
     xxh3_64_with_seed(body, u64::from(version))
 }
 
-/// Decodes eight little-endian bytes.
-fn number(bytes: &[u8]) -> u64 {
+fn read_u64_le(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }

@@ -34,7 +34,7 @@ impl Tree {
     }
 
     /// Parses the tree from the start of a save's appended data, and returns the remaining bytes too.
-    pub(super) fn take(bytes: &[u8]) -> Result<(Self, &[u8]), LoadError> {
+    pub(super) fn take_from_bytes(bytes: &[u8]) -> Result<(Self, &[u8]), LoadError> {
         let Some(bytes) = bytes.strip_prefix(TAG) else { return Ok((Self::default(), bytes)) };
         postcard::take_from_bytes::<Self>(bytes).ok().filter(|(tree, _)| tree.is_valid()).ok_or(LoadError::Corrupted)
     }
@@ -50,13 +50,13 @@ impl Tree {
 
     /// Checks that exactly one branch is open, IDs increase, and every branch except the first has an older parent.
     fn is_valid(&self) -> bool {
-        let fits = |(n, (branch, _)): (usize, &(Branch, _))| {
+        let is_valid_branch = |(n, (branch, _)): (usize, &(Branch, _))| {
             let mut older = self.branches[..n].iter().map(|(it, _)| it.id);
             branch.id < self.next
                 && older.clone().all(|id| id < branch.id)
                 && branch.fork.as_ref().map_or(n == 0, |fork| older.any(|id| id == fork.parent))
         };
         let open = self.branches.iter().filter(|(_, save)| save.is_none()).count();
-        open == 1 && self.next < u32::MAX / 2 && self.branches.iter().enumerate().all(fits)
+        open == 1 && self.next < u32::MAX / 2 && self.branches.iter().enumerate().all(is_valid_branch)
     }
 }

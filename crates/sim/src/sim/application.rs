@@ -58,7 +58,7 @@ impl World {
         let workers = || self.processes::<Worker>();
         let running = workers().filter(|(host, _)| self.is_running(*host));
         let error = running.filter_map(|(_, worker)| worker.job_error(name)).reduce(Option::or);
-        error.or_else(|| workers().any(|(_, worker)| worker.knows(name)).then_some(None))
+        error.or_else(|| workers().any(|(_, worker)| worker.has_connector(name)).then_some(None))
     }
 
     /// Checks that a name is available for a new process.
@@ -83,23 +83,23 @@ impl World {
     ) -> HostId {
         let name = format!("{} {name}", kind.process_word());
         let host = Host::new(name, Node::Application(process), self.seed(), self.now());
-        let host = self.add_host_because(host, Some(cause));
+        let host = self.add_host_with_cause(host, Some(cause));
         self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
         host
     }
 
-    /// Calls `act` on a host's process, if it has type `P`.
+    /// Calls `action` on a host's process, if it has type `P`.
     pub fn with_process<P: ApplicationProcess>(
         &mut self,
         host: HostId,
         cause: EventId,
-        act: impl FnOnce(&mut P, &mut Ctx<'_>),
+        action: impl FnOnce(&mut P, &mut Ctx<'_>),
     ) {
         self.with_host(host, Some(cause), |host, ctx| {
             if let Node::Application(process) = &mut host.node
                 && let Some(process) = (&mut **process as &mut dyn Any).downcast_mut()
             {
-                act(process, ctx);
+                action(process, ctx);
             }
         });
     }

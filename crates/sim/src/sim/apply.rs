@@ -22,12 +22,12 @@ impl World {
     /// Fails if the command can't be applied, in which case nothing has changed.
     pub fn apply(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
         let command = self.addressed(command)?;
-        let applied = self.carry_out(line, &command);
+        let applied = self.apply_command(line, &command);
         self.drop_stale_alarms();
         applied
     }
 
-    fn carry_out(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
+    fn apply_command(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
         match command {
             Command::Producer { name, topic, config, workload } => {
                 self.check_new_client(name)?;
@@ -45,7 +45,7 @@ impl World {
                 let consumer =
                     Consumer::new(name, reads.clone(), config.clone(), self.bootstrap_for(config.common.is_in_docker));
                 let applied = self.start_client(line, format!("consumer {name}"), Node::Consumer(consumer));
-                self.meter.consumer_added(self.now());
+                self.meter.on_consumer_added(self.now());
                 Ok(applied)
             }
             Command::Copier { name, config } => {
@@ -69,7 +69,7 @@ impl World {
                 producer.flush(ctx);
                 Ok::<(), SendError>(())
             }),
-            Command::Call { consumer, call: Call::Commit { is_async: false } } if self.runs_producer(consumer) => {
+            Command::Call { consumer, call: Call::Commit { is_async: false } } if self.has_producer(consumer) => {
                 self.with_producer(line, consumer, Producer::commit_transaction)
             }
             Command::Call { consumer, call } => self.call_consumer(line, consumer, call),
@@ -77,53 +77,53 @@ impl World {
             Command::AbortTransaction { producer } => self.with_producer(line, producer, Producer::abort_transaction),
             Command::SendOffsets { producer, group, offsets } => {
                 let offsets = offsets.iter().map(|(tp, offset)| TransactionOffset::new(tp.clone(), *offset)).collect();
-                let group = GroupMetadata::of_nobody(group);
+                let group = GroupMetadata::non_member(group);
                 self.with_producer(line, producer, |it, ctx| it.send_offsets_to_transaction(offsets, group, ctx))
             }
             Command::Close { client } => self.close_client(line, client),
             Command::Restart(restart) => self.restart(line, restart),
             Command::Tool(invocation) => Ok(self.start_tool(line, invocation)),
             Command::ToolInput(host, input) => self.type_into_tool(line, *host, input),
-            Command::Connect(command) => self.carry_out_connect(line, command),
-            Command::Fault(fault) => self.carry_out_fault(line, fault),
+            Command::Connect(command) => self.apply_connect_command(line, command),
+            Command::Fault(fault) => self.apply_fault_command(line, fault),
             Command::Registry { name, config } => self.start_registry(line, name, config),
-            Command::Clusters(command) => self.carry_out_on_clusters(line, command),
-            Command::Streams(command) => self.streams(line, command),
-            Command::Rack(rack, fault) => self.carry_out_on_rack(line, rack, *fault),
-            Command::Broker(broker) => self.join(line, broker),
+            Command::Clusters(command) => self.apply_cluster_command(line, command),
+            Command::Streams(command) => self.apply_streams_command(line, command),
+            Command::Rack(rack, fault) => self.apply_rack_fault(line, rack, *fault),
+            Command::Broker(broker) => self.add_broker(line, broker),
             Command::Controller(_) if self.spec().has_zookeeper() => Err(CommandError(
                 "cannot add a controller in ZooKeeper mode: one of the brokers acts as the controller".into(),
             )),
-            Command::Controller(controller) => self.join_controller(line, controller),
+            Command::Controller(controller) => self.add_controller(line, controller),
             Command::Program(deployment) => self.deploy(line, deployment),
         }
     }
 
     pub(super) fn start_client(&mut self, line: &str, name: String, node: Node) -> Applied {
-        let cause = self.commanded(line);
-        let host = self.add_host_because(Host::new(name, node, self.seed(), self.now()), Some(cause));
+        let cause = self.record_command(line);
+        let host = self.add_host_with_cause(Host::new(name, node, self.seed(), self.now()), Some(cause));
         self.run_process(host, cause);
         Applied::Done
     }
 
     fn start_tool(&mut self, line: &str, invocation: &Invocation) -> Applied {
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         let mut invocation = invocation.clone();
         invocation.files.extend(self.controller_files(&invocation.args));
         let tool = Tool::new(invocation, self.bootstrap()).with_zookeeper(self.spec().zookeeper_servers());
-        let tool = tool.on_disk(|path| self.segment(path));
+        let tool = tool.on_disk(|path| self.read_segment_file(path));
         let (name, tool) = match tool.client() {
-            Some((kind, first)) => {
-                let first = first.to_owned();
-                let numbered = (2..).map(|number| format!("{first}-{number}"));
-                let mut names = std::iter::once(first.clone()).chain(numbered);
+            Some((kind, base_name)) => {
+                let base_name = base_name.to_owned();
+                let numbered = (2..).map(|number| format!("{base_name}-{number}"));
+                let mut names = std::iter::once(base_name.clone()).chain(numbered);
                 let name = names.find(|name| self.check_new_client(name).is_ok()).expect("some number is unused");
                 (format!("{kind} {name}"), tool.with_name(name))
             }
             None => (format!("tool {}", self.host_count()), tool),
         };
         let tool = Node::Tool(Box::new(tool));
-        let host = self.add_host_because(Host::new(name, tool, self.seed(), self.now()), Some(cause));
+        let host = self.add_host_with_cause(Host::new(name, tool, self.seed(), self.now()), Some(cause));
         self.run_process(host, cause);
         Applied::Tool(host)
     }
@@ -131,7 +131,7 @@ impl World {
     /// Returns the batches in a segment file, such as `/tmp/kafka-logs/orders-0/00000000000000000000.log`, or the
     /// entries in its aborted transaction index (`.txnindex`). Reads from the partition's leader, or else from the
     /// first broker that has a replica. The path above the partition's directory is ignored.
-    fn segment(&self, path: &str) -> Option<Vec<bytes::Bytes>> {
+    fn read_segment_file(&self, path: &str) -> Option<Vec<bytes::Bytes>> {
         let mut parts = path.rsplit('/');
         let (base, kind) = parts.next()?.rsplit_once('.')?;
         let base: i64 = base.parse().ok()?;
@@ -160,7 +160,7 @@ impl World {
             return Err(CommandError("the tool has already exited".into()));
         }
         self.check_not_paused(host)?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         self.with_host(host, Some(cause), |host, ctx| {
             if let Node::Tool(tool) = &mut host.node {
                 tool.input(input, ctx);
@@ -172,12 +172,12 @@ impl World {
     fn running_producer(&self, name: &str) -> Result<HostId, CommandError> {
         let found = self.producers().find(|(_, p)| p.name() == name).map(|(host, _)| host);
         let host = found.ok_or_else(|| CommandError(format!("producer {name} is not running")))?;
-        self.check_no_tool(host)?;
+        self.check_directly_controlled(host)?;
         self.check_not_paused(host)?;
         Ok(host)
     }
 
-    fn runs_producer(&self, name: &str) -> bool {
+    fn has_producer(&self, name: &str) -> bool {
         self.producers().any(|(_, producer)| producer.name() == name)
     }
 
@@ -189,7 +189,7 @@ impl World {
         call: impl FnOnce(&mut Producer, &mut Ctx<'_>) -> Result<(), E>,
     ) -> Result<Applied, CommandError> {
         let host = self.running_producer(name)?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         let mut result = Ok(());
         self.with_host(host, Some(cause), |host, ctx| {
             if let Node::Producer(producer) = &mut host.node {
@@ -202,13 +202,13 @@ impl World {
     fn call_consumer(&mut self, line: &str, consumer: &str, call: &Call) -> Result<Applied, CommandError> {
         let found = self.consumers().find(|(_, c)| c.name() == consumer).map(|(host, _)| host);
         let host = found.ok_or_else(|| CommandError(format!("consumer {consumer} is not running")))?;
-        self.check_no_tool(host)?;
+        self.check_directly_controlled(host)?;
         self.check_not_paused(host)?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         let now = self.now();
         match call {
-            Call::Unsubscribe => self.law_state_mut().reads_no_more(host, now),
-            Call::Busy(span) => self.meter.markers.add(now, Some(now + *span)),
+            Call::Unsubscribe => self.guarantee_state_mut().consumer_stopped(host, now),
+            Call::Busy(duration) => self.meter.markers.add(now, Some(now + *duration)),
             _ => {}
         }
         let mut result = Ok(());
@@ -221,19 +221,19 @@ impl World {
     }
 
     fn close_client(&mut self, line: &str, client: &str) -> Result<Applied, CommandError> {
-        let is_it = |(_, host): &(HostId, &Host)| host.running && host.node.client_name() == Some(client);
-        let found = self.hosts().find(is_it).map(|(id, _)| id);
+        let is_client = |(_, host): &(HostId, &Host)| host.is_running && host.node.client_name() == Some(client);
+        let found = self.hosts().find(is_client).map(|(id, _)| id);
         let host = found.ok_or_else(|| CommandError(format!("client {client} is not running")))?;
         self.check_not_paused(host)?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         self.mark_fault(&Fault::Stop(host));
-        self.host_mut(host).next = None;
+        self.host_mut(host).next_node = None;
         self.host_mut(host).deploys.is_stopped = true;
-        self.begin_closing(host, cause);
+        self.start_closing(host, cause);
         Ok(Applied::Done)
     }
 
-    fn begin_closing(&mut self, host: HostId, cause: EventId) {
+    fn start_closing(&mut self, host: HostId, cause: EventId) {
         self.host_mut(host).deploys.closed_at = self.now();
         self.with_host(host, Some(cause), |host, ctx| match &mut host.node {
             Node::Producer(producer) => producer.close(ctx),
@@ -248,10 +248,10 @@ impl World {
     ///
     /// # Errors
     /// Fails if the client is unknown or paused, or if its new settings are invalid.
-    fn restarted(&self, restart: &Restart) -> Result<(HostId, Node), CommandError> {
+    fn plan_restart(&self, restart: &Restart) -> Result<(HostId, Node), CommandError> {
         // If a restart is already pending, apply these changes on top of it.
-        let found = self.hosts().find(|(_, host)| host.to_be().client_name() == Some(restart.client()));
-        let found = found.and_then(|(id, host)| Some((id, self.again(host.to_be(), restart)?)));
+        let found = self.hosts().find(|(_, host)| host.upcoming_node().client_name() == Some(restart.client()));
+        let found = found.and_then(|(id, host)| Some((id, self.restarted_node(host.upcoming_node(), restart)?)));
         let missing = || CommandError(format!("unknown {} {}", restart.kind(), restart.client()));
         let (host, node) = found.ok_or_else(missing)?;
         self.check_not_paused(host)?;
@@ -259,17 +259,17 @@ impl World {
     }
 
     /// Returns the node that a restart would create, or `None` if the restart is for a different kind of client.
-    pub(super) fn again(&self, node: &Node, restart: &Restart) -> Option<Result<Node, ConfigError>> {
-        let moves = match restart {
+    pub(super) fn restarted_node(&self, node: &Node, restart: &Restart) -> Option<Result<Node, ConfigError>> {
+        let new_is_in_docker = match restart {
             Restart::Producer(_, changes) => changes.is_in_docker,
             Restart::Consumer(_, changes) => changes.is_in_docker,
             Restart::Copier(..) => None,
         };
-        let brokers = self.bootstrap_for(moves.or(super::docker::is_in_docker(node)));
+        let brokers = self.bootstrap_for(new_is_in_docker.or(super::docker::is_in_docker(node)));
         Some(match (node, restart) {
-            (Node::Producer(it), Restart::Producer(_, changes)) => it.again(changes, brokers).map(Node::Producer),
-            (Node::Consumer(it), Restart::Consumer(_, changes)) => it.again(changes, brokers).map(Node::Consumer),
-            (Node::Copier(it), _) => it.again(&restart.of_copier(), brokers).map(Box::new).map(Node::Copier),
+            (Node::Producer(producer), Restart::Producer(_, changes)) => producer.with_changes(changes, brokers).map(Node::Producer),
+            (Node::Consumer(consumer), Restart::Consumer(_, changes)) => consumer.with_changes(changes, brokers).map(Node::Consumer),
+            (Node::Copier(copier), _) => copier.with_changes(&restart.of_copier(), brokers).map(Box::new).map(Node::Copier),
             _ => return None,
         })
     }
@@ -279,12 +279,12 @@ impl World {
     /// # Errors
     /// Returns the error that the restart would fail with.
     pub fn check_restart(&self, restart: &Restart) -> Result<(), CommandError> {
-        self.restarted(restart).map(drop)
+        self.plan_restart(restart).map(drop)
     }
 
     fn restart(&mut self, line: &str, restart: &Restart) -> Result<Applied, CommandError> {
-        let (id, node) = self.restarted(restart)?;
-        let cause = self.commanded(line);
+        let (id, node) = self.plan_restart(restart)?;
+        let cause = self.record_command(line);
         self.remember_version(id, &node);
         self.replace_client(id, node, cause);
         Ok(Applied::Done)
@@ -294,11 +294,11 @@ impl World {
     pub(super) fn replace_client(&mut self, id: HostId, node: Node, cause: EventId) {
         self.mark_fault(&Fault::Restart(id));
         let host = self.host_mut(id);
-        host.next = Some(Box::new(node));
+        host.next_node = Some(Box::new(node));
         host.deploys.is_stopped = false;
         host.deploys.restarts += 1;
         if self.is_running(id) {
-            self.begin_closing(id, cause);
+            self.start_closing(id, cause);
         } else {
             self.start_next(id, cause);
         }
@@ -306,19 +306,19 @@ impl World {
 
     /// Starts a host's next process after an exit, if a restart is pending.
     pub(super) fn start_next(&mut self, id: HostId, cause: EventId) {
-        if self.host(id).next.is_none() && !self.host(id).restarts {
+        if self.host(id).next_node.is_none() && !self.host(id).restarts_on_exit {
             return;
         }
         let host = self.host_mut(id);
-        host.restarts = false;
-        if let Some(next) = host.next.take() {
+        host.restarts_on_exit = false;
+        if let Some(next) = host.next_node.take() {
             host.node = *next;
         }
         self.start(id, cause);
     }
 
     /// Checks that a client is driven by commands, not by a copier or a tool.
-    fn check_no_tool(&self, host: HostId) -> Result<(), CommandError> {
+    fn check_directly_controlled(&self, host: HostId) -> Result<(), CommandError> {
         match &self.host(host).node {
             Node::Copier(_) => {
                 let name = self.host_name(host);
@@ -355,11 +355,11 @@ impl World {
 
     /// Returns the bootstrap servers for a client, taking into account whether it runs in Docker.
     pub(super) fn bootstrap_for(&self, is_in_docker: Option<bool>) -> Vec<Endpoint> {
-        self.entrances(is_in_docker).unwrap_or_else(|| self.bootstrap())
+        self.located_bootstrap_servers(is_in_docker).unwrap_or_else(|| self.bootstrap())
     }
 
-    pub(super) fn commanded(&mut self, line: &str) -> EventId {
-        self.meter.commanded(line);
+    pub(super) fn record_command(&mut self, line: &str) -> EventId {
+        self.meter.on_command(line);
         self.emit(None, None, TraceKind::Commanded { line: line.to_string() })
     }
 }

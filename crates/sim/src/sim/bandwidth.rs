@@ -4,34 +4,34 @@ use super::{CommandError, World};
 use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedMap};
 
 /// How many bytes a busy connection keeps queued in front of the others: the default `socket.send.buffer.bytes`.
-const SOCKET_BUFFER: u64 = 102_400;
+const SOCKET_BUFFER_BYTES: u64 = 102_400;
 
 #[derive(Clone, Debug)]
-pub(super) struct Interface {
+pub(super) struct NetworkInterface {
     bytes_per_second: u64,
-    outgoing: Queue,
-    incoming: Queue,
+    outgoing: TransmitQueue,
+    incoming: TransmitQueue,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Queue {
+struct TransmitQueue {
     /// When everything so far will have been transmitted.
     free_at: SimTime,
     /// When each busy connection will be done, and how many bytes it has queued.
     transfers: SortedMap<ConnId, (SimTime, u64)>,
 }
 
-impl Queue {
+impl TransmitQueue {
     /// Adds a message, and returns when it will have been transmitted. As with TCP, it doesn't wait for whole transfers
     /// to finish: it gets a fair share, after the other connections' buffers.
     fn add(&mut self, conn: ConnId, bytes: u64, bytes_per_second: u64, now: SimTime) -> SimTime {
-        let time = |bytes: u64| SimDuration(bytes * 1_000_000 / bytes_per_second);
+        let transmit_time = |bytes: u64| SimDuration(bytes * 1_000_000 / bytes_per_second);
         self.transfers.retain(|_, (done, _)| *done > now);
         let (start, queued) = self.transfers.remove(&conn).unwrap_or((now, 0));
-        let turn = bytes.max(SOCKET_BUFFER);
-        let sharing = time(self.transfers.values().map(|(_, queued)| turn.min(*queued)).sum::<u64>().max(turn));
-        let done = self.free_at.clamp(start, start + sharing) + time(bytes);
-        self.free_at = self.free_at.max(now) + time(bytes);
+        let quantum = bytes.max(SOCKET_BUFFER_BYTES);
+        let max_wait = transmit_time(self.transfers.values().map(|(_, queued)| quantum.min(*queued)).sum::<u64>().max(quantum));
+        let done = self.free_at.clamp(start, start + max_wait) + transmit_time(bytes);
+        self.free_at = self.free_at.max(now) + transmit_time(bytes);
         self.transfers.insert(conn, (done, queued + bytes));
         done
     }
@@ -55,13 +55,13 @@ impl World {
         if let Some(id) = broker.filter(|_| hosts.is_empty()) {
             return Err(CommandError(format!("unknown broker {id}")));
         }
-        self.commanded(line);
+        self.record_command(line);
         for host in hosts {
             self.interfaces.remove(&host);
             if let Some(bytes_per_second) = limit {
                 self.interfaces.insert(
                     host,
-                    Interface { bytes_per_second, outgoing: Queue::default(), incoming: Queue::default() },
+                    NetworkInterface { bytes_per_second, outgoing: TransmitQueue::default(), incoming: TransmitQueue::default() },
                 );
             }
         }

@@ -94,7 +94,7 @@ impl World {
 
     /// Returns the cluster that a host belongs to or runs next to.
     pub fn cluster_of(&self, host: HostId) -> Cluster {
-        if self.in_second.contains(&host) { Cluster::Second } else { Cluster::First }
+        if self.second_cluster_hosts.contains(&host) { Cluster::Second } else { Cluster::First }
     }
 
     /// Returns the prefix for a cluster's topics and groups.
@@ -107,7 +107,7 @@ impl World {
     pub fn split_name<'a>(&self, name: &'a str) -> (Cluster, &'a str) {
         let split = self.spec().second.as_ref().and_then(|_| name.split_once('/'));
         split
-            .and_then(|(cluster, own)| Some((self.cluster_named(cluster).ok()?, own)))
+            .and_then(|(cluster, local_name)| Some((self.cluster_named(cluster).ok()?, local_name)))
             .unwrap_or((Cluster::First, name))
     }
 
@@ -121,8 +121,8 @@ impl World {
 
     /// Returns a topic's or group's name as it appears in the trace.
     pub fn trace_name(&self, name: &str) -> Arc<str> {
-        let (cluster, own) = self.split_name(name);
-        qualified(self.prefix(cluster), own)
+        let (cluster, local_name) = self.split_name(name);
+        qualified(self.prefix(cluster), local_name)
     }
 
     /// Returns a cluster's nodes.
@@ -132,8 +132,8 @@ impl World {
 
     /// Returns the metadata of a topic's or group's cluster, and its name within that cluster.
     pub fn metadata_for<'a>(&self, name: &'a str) -> Option<(&Controller, &'a str)> {
-        let (cluster, own) = self.split_name(name);
-        Some((self.metadata_of(cluster)?, own))
+        let (cluster, local_name) = self.split_name(name);
+        Some((self.metadata_of(cluster)?, local_name))
     }
 
     /// Returns the addresses of a cluster's brokers.
@@ -148,27 +148,27 @@ impl World {
     }
 
     /// Puts a host on a cluster's side of the link.
-    pub(super) fn place(&mut self, host: HostId, cluster: Cluster) {
+    pub(super) fn assign_to_cluster(&mut self, host: HostId, cluster: Cluster) {
         match cluster {
-            Cluster::First => drop(self.in_second.remove(&host)),
-            Cluster::Second => drop(self.in_second.insert(host)),
+            Cluster::First => drop(self.second_cluster_hosts.remove(&host)),
+            Cluster::Second => drop(self.second_cluster_hosts.insert(host)),
         }
     }
 
     /// Moves a client next to the cluster that it's connecting to.
-    pub(super) fn follow(&mut self, client: HostId, server: HostId) {
+    pub(super) fn move_client_to_server_cluster(&mut self, client: HostId, server: HostId) {
         let is_node = |host| matches!(self.host(host).node, Node::Server(_));
         if self.cluster_of(client) != self.cluster_of(server)
             && is_node(server)
             && !is_node(client)
             && !self.is_mirror(client)
         {
-            self.place(client, self.cluster_of(server));
+            self.assign_to_cluster(client, self.cluster_of(server));
         }
     }
 
     /// Returns the cluster that a new node joins: the second if the node's ID is at least that cluster's lowest ID.
-    pub(super) fn cluster_for(&self, id: i32, first_id: fn(&ClusterSpec) -> Option<i32>) -> Cluster {
+    pub(super) fn cluster_for_new_node(&self, id: i32, first_id: fn(&ClusterSpec) -> Option<i32>) -> Cluster {
         let joins_second = self.spec().second.as_deref().and_then(first_id).is_some_and(|first| id >= first);
         if joins_second { Cluster::Second } else { Cluster::First }
     }
@@ -179,80 +179,80 @@ impl World {
     /// # Errors
     /// Fails if the command names an unknown cluster, or both clusters.
     pub fn addressed<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, CommandError> {
-        let names_one = match command {
+        let names_cluster = match command {
             Command::Producer { config, .. } => config.common.cluster.is_some(),
             Command::Consumer { config, .. } => config.common.cluster.is_some(),
             Command::Restart(Restart::Producer(_, changes)) => changes.cluster.is_some(),
             Command::Restart(Restart::Consumer(_, changes)) => changes.cluster.is_some(),
             _ => false,
         };
-        if !names_one && self.spec().second.is_none() {
+        if !names_cluster && self.spec().second.is_none() {
             return Ok(Cow::Borrowed(command));
         }
         let mut command = command.clone();
         match &mut command {
-            Command::Producer { topic, config, .. } => self.address(vec![topic], &mut config.common)?,
+            Command::Producer { topic, config, .. } => self.resolve_client_cluster(vec![topic], &mut config.common)?,
             Command::Consumer { reads, config, .. } => {
-                self.address(topics(reads).into_iter().chain(&mut config.group_id).collect(), &mut config.common)?;
+                self.resolve_client_cluster(topics(reads).into_iter().chain(&mut config.group_id).collect(), &mut config.common)?;
             }
             Command::Restart(Restart::Producer(_, changes)) => {
-                let servers = self.servers_named(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
+                let servers = self.resolve_bootstrap_servers(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
                 changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
             }
             Command::Restart(Restart::Consumer(_, changes)) => {
                 let names = changes.reads.iter_mut().flat_map(topics).chain(&mut changes.group).collect();
-                let servers = self.servers_named(names, changes.cluster.as_deref())?;
+                let servers = self.resolve_bootstrap_servers(names, changes.cluster.as_deref())?;
                 changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
             }
-            Command::Tool(invocation) => self.address_tool(invocation)?,
+            Command::Tool(invocation) => self.resolve_tool_cluster(invocation)?,
             _ => {}
         }
         Ok(Cow::Owned(command))
     }
 
-    fn address(&self, names: Vec<&mut String>, config: &mut CommonClientConfigs) -> Result<(), CommandError> {
+    fn resolve_client_cluster(&self, names: Vec<&mut String>, config: &mut CommonClientConfigs) -> Result<(), CommandError> {
         let by_host =
             config.bootstrap.first().map(|server| &*server.host).filter(|host| self.cluster_named(host).is_ok());
-        match self.servers_named(names, config.cluster.as_deref().or(by_host))? {
+        match self.resolve_bootstrap_servers(names, config.cluster.as_deref().or(by_host))? {
             Some(servers) => config.set_servers(&servers).map_err(|error| CommandError(error.0)),
             None => Ok(()),
         }
     }
 
-    fn address_tool(&self, invocation: &mut Invocation) -> Result<(), CommandError> {
+    fn resolve_tool_cluster(&self, invocation: &mut Invocation) -> Result<(), CommandError> {
         let flag = "--bootstrap-server";
         let found = invocation.bootstrap_server().map(|(words, servers)| (words, servers.to_owned()));
-        let (words, given) = found.unwrap_or((invocation.args.len()..invocation.args.len(), String::new()));
+        let (arg_range, bootstrap) = found.unwrap_or((invocation.args.len()..invocation.args.len(), String::new()));
         let args = &mut invocation.args;
-        let by_host = given.split(':').next().filter(|host| self.cluster_named(host).is_ok());
+        let by_host = bootstrap.split(':').next().filter(|host| self.cluster_named(host).is_ok());
         let is_name = |flag: &String| matches!(flag.as_str(), "--topic" | "--group" | "--entity-name");
         let are_names: Vec<bool> = std::iter::once(false).chain(args.iter().map(is_name)).collect();
         let names = args.iter_mut().zip(are_names).filter_map(|(arg, is_name)| is_name.then_some(arg)).collect();
-        if let Some(servers) = self.servers_named(names, by_host)? {
-            args.splice(words, [flag.to_owned(), servers]);
+        if let Some(servers) = self.resolve_bootstrap_servers(names, by_host)? {
+            args.splice(arg_range, [flag.to_owned(), servers]);
         }
         Ok(())
     }
 
     /// Strips the cluster prefix from topic and group names. Returns the bootstrap servers of that cluster, or else of
     /// `cluster`.
-    fn servers_named(&self, names: Vec<&mut String>, cluster: Option<&str>) -> Result<Option<String>, CommandError> {
+    fn resolve_bootstrap_servers(&self, names: Vec<&mut String>, cluster: Option<&str>) -> Result<Option<String>, CommandError> {
         let mut named = cluster.map(|name| self.cluster_named(name)).transpose()?;
         for name in names {
-            let (cluster, own) = self.split_name(name);
-            if own.len() < name.len() {
-                if named.replace(cluster).is_some_and(|before| before != cluster) {
+            let (cluster, local_name) = self.split_name(name);
+            if local_name.len() < name.len() {
+                if named.replace(cluster).is_some_and(|previous| previous != cluster) {
                     return Err(CommandError(format!(
                         "{name} is in the other cluster, and a client can only connect to one"
                     )));
                 }
-                *name = own.to_owned();
+                *name = local_name.to_owned();
             }
         }
         Ok(named.map(|cluster| self.addresses(cluster).iter().map(Endpoint::to_string).collect::<Vec<_>>().join(",")))
     }
 
-    pub(super) fn carry_out_on_clusters(
+    pub(super) fn apply_cluster_command(
         &mut self,
         line: &str,
         command: &ClusterCommand,
@@ -268,20 +268,20 @@ impl World {
                 self.link_faults(*fault)
             }
         };
-        let cause = self.commanded(line);
-        faults.iter().for_each(|fault| self.inflict(fault, cause));
+        let cause = self.record_command(line);
+        faults.iter().for_each(|fault| self.inject_fault(fault, cause));
         Ok(Applied::Done)
     }
 
     fn nodes_faults(&self, name: &str, fault: NodesFault) -> Result<Vec<Fault>, CommandError> {
-        let (make, already): (fn(HostId) -> Fault, _) = match fault {
+        let (make_fault, already): (fn(HostId) -> Fault, _) = match fault {
             NodesFault::Crash => (Fault::Crash, "down"),
             NodesFault::PowerLoss => (Fault::PowerLoss, "down"),
             NodesFault::Start => (Fault::Start, "running"),
         };
         let nodes = self.servers_of(self.cluster_named(name)?).map(|(host, _)| host);
         let faults: Vec<Fault> =
-            nodes.filter(|host| self.is_running(*host) != (fault == NodesFault::Start)).map(make).collect();
+            nodes.filter(|host| self.is_running(*host) != (fault == NodesFault::Start)).map(make_fault).collect();
         if faults.is_empty() { Err(CommandError(format!("cluster {name} is already {already}"))) } else { Ok(faults) }
     }
 
@@ -290,12 +290,12 @@ impl World {
         let mirrors = self.hosts().map(|(host, _)| host).filter(|host| self.is_mirror(*host));
         let ends: Vec<HostId> = self.server_ids().chain(mirrors).collect();
         let side = |cluster| ends.iter().copied().filter(move |host| self.cluster_of(*host) == cluster);
-        let make = |(from, to)| match fault {
+        let make_fault = |(from, to)| match fault {
             LinkFault::Cut => Fault::Cut { from, to, one_way: false },
             LinkFault::Heal => Fault::Heal(Some((from, to))),
             LinkFault::Slow(latency) => Fault::SlowLink { from, to, latency },
         };
-        side(Cluster::First).flat_map(|a| side(Cluster::Second).map(move |b| (a, b))).map(make).collect()
+        side(Cluster::First).flat_map(|a| side(Cluster::Second).map(move |b| (a, b))).map(make_fault).collect()
     }
 
     /// Returns whether the link between the clusters is cut, and its latency. Returns `None` if there is only one
@@ -303,17 +303,17 @@ impl World {
     pub fn cluster_link(&self) -> Option<(bool, SimDuration)> {
         let node = |cluster| self.servers_of(cluster).next().map(|(host, _)| host);
         let (a, b) = (node(Cluster::First)?, node(Cluster::Second)?);
-        Some((self.is_cut(a, b), self.way(a, Some(b)).latency))
+        Some((self.is_cut(a, b), self.network_between(a, Some(b)).latency))
     }
 
     /// Returns how many of a topic's committed records haven't been mirrored yet, or `None` if the topic is unknown.
     pub fn mirror_lag(&self, topic: &str) -> Option<u64> {
-        self.law_state().mirror_lag(&self.trace_name(topic), self)
+        self.guarantee_state().mirror_lag(&self.trace_name(topic), self)
     }
 
     /// Returns how a group processed mirrored records across both clusters.
     pub fn failover(&self, group: &str) -> crate::check::Failover {
-        self.law_state().failover(self.split_name(group).1)
+        self.guarantee_state().failover(self.split_name(group).1)
     }
 }
 

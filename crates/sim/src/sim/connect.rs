@@ -41,7 +41,7 @@ impl Node {
 }
 
 impl World {
-    pub(super) fn carry_out_connect(&mut self, line: &str, command: &ConnectCommand) -> Result<Applied, CommandError> {
+    pub(super) fn apply_connect_command(&mut self, line: &str, command: &ConnectCommand) -> Result<Applied, CommandError> {
         let mut systems = self.systems();
         match command {
             ConnectCommand::Worker { name, port, config } => return self.start_worker(line, name, *port, config),
@@ -50,7 +50,7 @@ impl World {
         }
         .map_err(CommandError)?;
         self.systems = systems;
-        self.commanded(line);
+        self.record_command(line);
         Ok(Applied::Done)
     }
 
@@ -62,12 +62,12 @@ impl World {
         config: &WorkerConfig,
     ) -> Result<Applied, CommandError> {
         self.check_new_process(ApplicationKind::Connect, name)?;
-        let free = || (FIRST_PORT..u16::MAX).find(|port| self.check_free_port(*port).is_ok());
-        let port = port.or_else(free).unwrap_or(FIRST_PORT);
+        let first_free_port = || (FIRST_PORT..u16::MAX).find(|port| self.check_free_port(*port).is_ok());
+        let port = port.or_else(first_free_port).unwrap_or(FIRST_PORT);
         self.check_free_port(port)?;
         let bootstrap = self.bootstrap();
-        let worker = Worker::new(name, port, config.clone().fitted(bootstrap.len()), bootstrap);
-        let cause = self.commanded(line);
+        let worker = Worker::new(name, port, config.clone().capped_to_brokers(bootstrap.len()), bootstrap);
+        let cause = self.record_command(line);
         self.start_process(ApplicationKind::Connect, name, Box::new(worker), cause);
         Ok(Applied::Done)
     }
@@ -100,6 +100,6 @@ impl World {
 
     /// Returns how many records a connector has copied, and how many of those were duplicates.
     pub fn copied(&self, connector: &str) -> (u64, u64) {
-        self.law_state().copied(connector)
+        self.guarantee_state().copied(connector)
     }
 }

@@ -39,13 +39,13 @@ pub struct Instance {
 /// Returns the producers and consumers, oldest first. Tools and copiers aren't included.
 pub fn instances(world: &World) -> impl Iterator<Item = Instance> {
     world.hosts().filter_map(|(id, host)| {
-        let (name, is_producer, group) = match host.to_be() {
-            Node::Producer(it) => (it.name(), true, None),
-            Node::Consumer(it) => (it.name(), false, it.group().map(String::from)),
+        let (name, is_producer, group) = match host.upcoming_node() {
+            Node::Producer(producer) => (producer.name(), true, None),
+            Node::Consumer(consumer) => (consumer.name(), false, consumer.group().map(String::from)),
             _ => return None,
         };
         let DeployHistory { is_stopped, restarts, closed_at, ref versions, .. } = host.deploys;
-        let closing_since = (host.running && (is_stopped || host.next.is_some())).then_some(closed_at);
+        let closing_since = (host.is_running && (is_stopped || host.next_node.is_some())).then_some(closed_at);
         let earlier_versions = versions.len();
         Some(Instance {
             host: id,
@@ -65,11 +65,11 @@ pub fn instances(world: &World) -> impl Iterator<Item = Instance> {
 /// # Errors
 /// Fails if the group has no consumers.
 pub fn group_instances(world: &World, group: &str) -> Result<Vec<Instance>, String> {
-    let mut all: Vec<_> = instances(world).filter(|it| it.group.as_deref() == Some(group)).collect();
-    if all.iter().any(|it| !it.is_stopped) {
-        all.retain(|it| !it.is_stopped);
+    let mut members: Vec<_> = instances(world).filter(|it| it.group.as_deref() == Some(group)).collect();
+    if members.iter().any(|it| !it.is_stopped) {
+        members.retain(|it| !it.is_stopped);
     }
-    if all.is_empty() { Err(format!("unknown group `{group}`: no consumer belongs to it")) } else { Ok(all) }
+    if members.is_empty() { Err(format!("unknown group `{group}`: no consumer belongs to it")) } else { Ok(members) }
 }
 
 /// Returns when a process started or, if it isn't running, when it exited. Freezing it changes nothing.
@@ -90,8 +90,8 @@ pub(crate) fn cloned_config(consumer: &Consumer, name: &str) -> ConsumerConfig {
 impl World {
     /// Remembers a client's settings if `next` is about to change them.
     pub(super) fn remember_version(&mut self, id: HostId, next: &Node) {
-        let current = self.host(id).to_be();
-        let unchanged = match (current, next) {
+        let current = self.host(id).upcoming_node();
+        let no_changes = match (current, next) {
             (Node::Producer(a), Node::Producer(b))
                 if (a.topic(), a.config(), a.workload()) != (b.topic(), b.config(), b.workload()) =>
             {
@@ -102,7 +102,7 @@ impl World {
             }
             _ => return,
         };
-        let Some(Ok(version)) = self.again(current, &unchanged) else { return };
+        let Some(Ok(version)) = self.restarted_node(current, &no_changes) else { return };
         let versions = &mut self.host_mut(id).deploys.versions;
         if versions.len() == MAX_VERSIONS {
             versions.remove(0);
@@ -114,11 +114,11 @@ impl World {
     pub(crate) fn copy_versions(&mut self, original: &str, name: &str) {
         let host = |name: &str| self.host_named(&format!("consumer {name}"));
         let Some((from, to)) = host(original).zip(host(name)) else { return };
-        let renamed = |it: &Consumer| {
-            let bootstrap = self.bootstrap_for(it.config().common.is_in_docker);
-            Arc::new(Node::Consumer(Consumer::new(name, it.reads().clone(), cloned_config(it, name), bootstrap)))
+        let rename = |consumer: &Consumer| {
+            let bootstrap = self.bootstrap_for(consumer.config().common.is_in_docker);
+            Arc::new(Node::Consumer(Consumer::new(name, consumer.reads().clone(), cloned_config(consumer, name), bootstrap)))
         };
-        let versions = self.host(from).deploys.versions.iter().filter_map(|it| it.consumer()).map(renamed).collect();
+        let versions = self.host(from).deploys.versions.iter().filter_map(|it| it.consumer()).map(rename).collect();
         self.host_mut(to).deploys.versions = versions;
     }
 
@@ -129,7 +129,7 @@ impl World {
             return Err(CommandError("cannot roll back: there is no earlier version".into()));
         }
         clients.iter().try_for_each(|it| self.check_not_paused(it.host))?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         // After a partial deploy, only the instances that it reached go back.
         for client in clients.iter().filter(|it| it.earlier_versions == newest) {
             let version = self.host_mut(client.host).deploys.versions.pop().expect("it has an earlier version");
@@ -142,12 +142,12 @@ impl World {
     /// Kills a client whose restart is waiting for it to close. Unlike a crash, this lets the restart continue.
     pub(crate) fn force_restart(&mut self, line: &str, name: &str) -> Result<(), CommandError> {
         let host = instances(self).find(|it| it.name == name).map(|it| it.host);
-        let pending = host.and_then(|host| Some((host, self.host(host).next.clone()?)));
+        let pending = host.and_then(|host| Some((host, self.host(host).next_node.clone()?)));
         let (host, next) =
             pending.ok_or_else(|| CommandError(format!("cannot force a restart: {name} isn't restarting")))?;
         self.apply(&format!("crash {}", self.host_name(host)), &Command::Fault(Fault::Crash(host)))?;
-        let cause = self.commanded(line);
-        self.host_mut(host).next = Some(next);
+        let cause = self.record_command(line);
+        self.host_mut(host).next_node = Some(next);
         self.start_next(host, cause);
         self.drop_stale_alarms();
         Ok(())
@@ -156,14 +156,14 @@ impl World {
     /// Returns the commands that bring a group to `size` consumers, each after the name of its consumer.
     pub(crate) fn scaling_commands(&self, group: &str, size: usize) -> Result<Vec<(String, String)>, String> {
         let template = group_instances(self, group)?.remove(0);
-        let all = instances(self).filter(|it| it.group == template.group);
-        let (stopped, active): (Vec<_>, Vec<_>) = all.partition(|it| it.is_stopped);
+        let members = instances(self).filter(|it| it.group == template.group);
+        let (stopped, active): (Vec<_>, Vec<_>) = members.partition(|it| it.is_stopped);
         active.iter().skip(size).try_for_each(|it| self.check_not_paused(it.host)).map_err(|error| error.0)?;
         let closed = active.iter().skip(size).map(|it| (it.name.clone(), format!("close {}", it.name)));
         let current = stopped.into_iter().filter(|it| it.earlier_versions == template.earlier_versions);
         let restarted = current.map(|it| (it.name.clone(), format!("restart consumer {}", it.name)));
-        let stem = template.name.trim_end_matches(|c: char| c.is_ascii_digit());
-        let names = (2..).map(|n| format!("{stem}{n}")).filter(|name| self.check_new_client(name).is_ok());
+        let base_name = template.name.trim_end_matches(|c: char| c.is_ascii_digit());
+        let names = (2..).map(|n| format!("{base_name}{n}")).filter(|name| self.check_new_client(name).is_ok());
         let cloned = names.map(|name| (name.clone(), format!("clone consumer {} {name}", template.name)));
         Ok(closed.chain(restarted.chain(cloned).take(size.saturating_sub(active.len()))).collect())
     }

@@ -21,11 +21,11 @@ impl World {
     }
 
     /// Returns the directory at `path`, or all directories if `path` is `None`.
-    fn dirs_named(&self, host: HostId, path: Option<&str>) -> Vec<usize> {
+    fn matching_dirs(&self, host: HostId, path: Option<&str>) -> Vec<usize> {
         let dirs = self.host(host).disk.dirs();
-        let is_named =
+        let matches_path =
             |dir: &usize| path.is_none_or(|path| dirs[*dir].trim_end_matches('/') == path.trim_end_matches('/'));
-        (0..dirs.len()).filter(is_named).collect()
+        (0..dirs.len()).filter(matches_path).collect()
     }
 
     pub(super) fn check_disk_fault(
@@ -34,15 +34,15 @@ impl World {
         path: Option<&str>,
         fault: DiskFault,
     ) -> Result<(), CommandError> {
-        let (name, dirs) = (self.host_name(host), self.dirs_named(host, path));
+        let (name, dirs) = (self.host_name(host), self.matching_dirs(host, path));
         let Node::Server(server) = &self.host(host).node else { return Ok(()) };
-        let holds_votes =
+        let has_controller_log =
             server.controller_listener().is_some() && server.metadata_dir().is_some_and(|dir| dirs.contains(&dir));
         Err(CommandError(match (path, fault) {
             (Some(path), _) if dirs.is_empty() => {
                 format!("unknown log directory {path}: {name} has {}", self.host(host).disk.dirs().join(", "))
             }
-            (_, DiskFault::Replace) if holds_votes => {
+            (_, DiskFault::Replace) if has_controller_log => {
                 format!(
                     "cannot replace the disk with the metadata log: {name} is a controller, and that isn't \
                      supported. Use `repair disk` instead"
@@ -55,15 +55,15 @@ impl World {
         }))
     }
 
-    pub(super) fn impair_disk(&mut self, host: HostId, path: Option<&str>, fault: DiskFault, cause: EventId) {
-        for dir in self.dirs_named(host, path) {
+    pub(super) fn apply_disk_fault(&mut self, host: HostId, path: Option<&str>, fault: DiskFault, cause: EventId) {
+        for dir in self.matching_dirs(host, path) {
             let Host { node: Node::Server(server), disk, .. } = self.host_mut(host) else { return };
-            let ends: Vec<_> = disk.impair(dir, fault).into_iter().map(|tp| (tp, 0)).collect();
+            let end_offsets: Vec<_> = disk.impair(dir, fault).into_iter().map(|tp| (tp, 0)).collect();
             if fault == DiskFault::Replace && server.metadata_dir() == Some(dir) {
                 server.lose_metadata_log();
             }
             let node = server.id();
-            self.tell_logs_cut(cause, (node, Allowance::DiskReplaced), &ends);
+            self.report_log_truncation(cause, (node, Allowance::DiskReplaced), &end_offsets);
         }
     }
 }

@@ -74,7 +74,7 @@ impl Unreachable {
     }
 
     /// The `reason` of a `Fact::Unreachable`. It's part of the trace hash, so it must not change; reword [`Self::reason`] instead.
-    pub(super) fn frozen(self, to: &Endpoint) -> String {
+    pub(super) fn trace_reason(self, to: &Endpoint) -> String {
         let Endpoint { host, port } = to;
         match self {
             Self::OwnContainer => format!("in a container, {host} is that container itself"),
@@ -89,10 +89,10 @@ impl Unreachable {
     }
 
     /// Turns the `address` and `reason` of a `Fact::Unreachable` into the wording of [`Self::reason`].
-    pub fn explain(address: &str, frozen: &str) -> Option<String> {
+    pub fn explain(address: &str, trace_reason: &str) -> Option<String> {
         let (host, port) = address.rsplit_once(':')?;
         let to = Endpoint { host: host.into(), port: port.parse().ok()? };
-        let all = [
+        let causes = [
             Self::OwnContainer,
             Self::NameOfContainer,
             Self::UnknownName,
@@ -100,7 +100,7 @@ impl Unreachable {
             Self::NoListener,
             Self::BoundToLoopback,
         ];
-        all.into_iter().find(|why| why.frozen(&to) == frozen).map(|why| why.reason(&to))
+        causes.into_iter().find(|cause| cause.trace_reason(&to) == trace_reason).map(|cause| cause.reason(&to))
     }
 }
 
@@ -119,7 +119,7 @@ impl BrokerSpec {
     }
 
     /// Returns where the broker's own connections originate.
-    pub fn place(&self) -> NetworkLocation {
+    pub fn network_location(&self) -> NetworkLocation {
         if self.container.is_some() { NetworkLocation::Broker(self.id) } else { NetworkLocation::Host }
     }
 
@@ -132,13 +132,16 @@ impl BrokerSpec {
     }
 
     /// Returns the listener on `port`. `is_local` means that the connection comes from the broker's own machine.
-    fn at_port(&self, port: u16, is_local: bool) -> Route<'_> {
+    fn route_to_port(&self, port: u16, is_local: bool) -> Route<'_> {
         match self.own_listeners().find(|listener| listener.socket.port == port) {
             None => Err(Unreachable::NoListener),
             Some(listener) if !is_local && is_loopback(&listener.socket.host) => Err(Unreachable::BoundToLoopback),
             Some(listener) => Ok((self, listener)),
         }
     }
+
+    #[deprecated(note = "renamed to `network_location`")]
+    pub fn place(&self) -> NetworkLocation { self.network_location() }
 }
 
 impl ClusterSpec {
@@ -155,27 +158,27 @@ impl ClusterSpec {
         let host = &*to.host;
         if is_loopback(host) || host == "0.0.0.0" {
             return match from {
-                NetworkLocation::Host => self.on_host(to.port, true),
+                NetworkLocation::Host => self.route_to_host_port(to.port, true),
                 NetworkLocation::Docker => Err(Unreachable::OwnContainer),
                 NetworkLocation::Broker(id) => {
-                    let own = self.brokers.iter().find(|broker| broker.id == id);
-                    own.and_then(|broker| broker.at_port(to.port, true).ok()).ok_or(Unreachable::OwnContainer)
+                    let broker_spec = self.brokers.iter().find(|broker| broker.id == id);
+                    broker_spec.and_then(|broker| broker.route_to_port(to.port, true).ok()).ok_or(Unreachable::OwnContainer)
                 }
             };
         }
-        let has_name = |it: &Container| it.names.iter().any(|name| name.eq_ignore_ascii_case(host));
+        let has_name = |container: &Container| container.names.iter().any(|name| name.eq_ignore_ascii_case(host));
         if let Some(broker) = self.brokers.iter().find(|broker| broker.container.as_ref().is_some_and(has_name)) {
             return match from {
                 NetworkLocation::Host => Err(Unreachable::NameOfContainer),
-                _ => broker.at_port(to.port, false),
+                _ => broker.route_to_port(to.port, false),
             };
         }
         let mut advertising = self.all_listeners().filter(|(_, listener)| listener.advertised.host == to.host);
         // A broker outside Docker has its own machine, whatever its name is.
-        match advertising.clone().find(|(broker, it)| broker.container.is_none() && it.advertised == *to) {
-            Some((broker, listener)) => broker.at_port(listener.socket.port, false),
+        match advertising.clone().find(|(broker, listener)| broker.container.is_none() && listener.advertised == *to) {
+            Some((broker, listener)) => broker.route_to_port(listener.socket.port, false),
             None if host == DOCKER_HOST || (host.contains(['.', ':']) && advertising.next().is_some()) => {
-                self.on_host(to.port, false)
+                self.route_to_host_port(to.port, false)
             }
             None => Err(Unreachable::UnknownName),
         }
@@ -183,44 +186,44 @@ impl ClusterSpec {
 
     /// Returns bootstrap addresses for a client at `from`, one for each reachable broker. Prefers a listener whose
     /// advertised address the client can also reach.
-    pub fn entrances(&self, from: NetworkLocation) -> Vec<Endpoint> {
-        let entrance = |broker: &BrokerSpec| {
-            let all: Vec<Endpoint> = match (&broker.container, from) {
+    pub fn bootstrap_addresses(&self, from: NetworkLocation) -> Vec<Endpoint> {
+        let bootstrap_address = |broker: &BrokerSpec| {
+            let addresses: Vec<Endpoint> = match (&broker.container, from) {
                 (_, NetworkLocation::Host) => broker
                     .host_ports()
                     .iter()
                     .map(|(port, _)| Endpoint { host: "localhost".into(), port: *port })
                     .collect(),
                 (Some(container), _) => {
-                    let at = |it: &Listener| Some(Endpoint { host: container.names.first()?.clone(), ..it.socket });
-                    broker.own_listeners().filter_map(at).collect()
+                    let address_of = |listener: &Listener| Some(Endpoint { host: container.names.first()?.clone(), ..listener.socket });
+                    broker.own_listeners().filter_map(address_of).collect()
                 }
                 (None, _) => {
                     broker.own_listeners().map(|it| Endpoint { host: DOCKER_HOST.into(), ..it.socket }).collect()
                 }
             };
-            let mut open = all.iter().filter_map(|at| Some((at, self.route(from, at).ok()?.1)));
-            let works = open.clone().find(|(_, listener)| self.route(from, &listener.advertised).is_ok());
-            works.or(open.next()).map(|(at, _)| at.clone())
+            let mut reachable = addresses.iter().filter_map(|address| Some((address, self.route(from, address).ok()?.1)));
+            let preferred = reachable.clone().find(|(_, listener)| self.route(from, &listener.advertised).is_ok());
+            preferred.or(reachable.next()).map(|(address, _)| address.clone())
         };
-        self.brokers.iter().filter_map(entrance).collect()
+        self.brokers.iter().filter_map(bootstrap_address).collect()
     }
 
     /// Returns `true` if a named listener uses this port, either in its container or on the host.
     pub(super) fn uses_port(&self, port: u16) -> bool {
         self.all_listeners().any(|(_, it)| it.socket.port == port || it.advertised.port == port)
-            || self.brokers.iter().any(|broker| broker.host_ports().iter().any(|(on_host, _)| *on_host == port))
+            || self.brokers.iter().any(|broker| broker.host_ports().iter().any(|(host_port, _)| *host_port == port))
     }
 
     fn all_listeners(&self) -> impl Iterator<Item = (&BrokerSpec, &Listener)> + Clone {
-        let all = self.brokers.iter().flat_map(|broker| broker.listeners.iter().map(move |it| (broker, it)));
-        all.filter(|(_, listener)| &*listener.name != GATEWAY_LISTENER)
+        let listeners = self.brokers.iter().flat_map(|broker| broker.listeners.iter().map(move |it| (broker, it)));
+        listeners.filter(|(_, listener)| &*listener.name != GATEWAY_LISTENER)
     }
 
-    fn on_host(&self, port: u16, is_local: bool) -> Route<'_> {
+    fn route_to_host_port(&self, port: u16, is_local: bool) -> Route<'_> {
         for broker in &self.brokers {
-            if let Some((_, inner)) = broker.host_ports().into_iter().find(|(on_host, _)| *on_host == port) {
-                return broker.at_port(inner, is_local && broker.container.is_none());
+            if let Some((_, container_port)) = broker.host_ports().into_iter().find(|(host_port, _)| *host_port == port) {
+                return broker.route_to_port(container_port, is_local && broker.container.is_none());
             }
         }
         Err(Unreachable::NotPublished)
@@ -229,7 +232,7 @@ impl ClusterSpec {
     /// Resolves an address for a client with no fixed location, such as one of Kafka's tools. Tutorials run those on
     /// the host or with `docker exec`, so any address that works from either is accepted.
     fn route_from_anywhere(&self, to: &Endpoint) -> Route<'_> {
-        let in_containers = self.brokers.iter().map(BrokerSpec::place);
+        let in_containers = self.brokers.iter().map(BrokerSpec::network_location);
         let mut routes = [NetworkLocation::Host, NetworkLocation::Docker]
             .into_iter()
             .chain(in_containers)
@@ -237,17 +240,20 @@ impl ClusterSpec {
         let advertised = || self.all_listeners().find(|(_, listener)| listener.advertised == *to).map(Ok);
         routes.find(Result::is_ok).or_else(advertised).unwrap_or_else(|| self.route(NetworkLocation::Host, to))
     }
+
+    #[deprecated(note = "renamed to `bootstrap_addresses`")]
+    pub fn entrances(&self, from: NetworkLocation) -> Vec<Endpoint> { self.bootstrap_addresses(from) }
 }
 
 /// Returns a client's configured location, if any.
-fn place_of(is_in_docker: Option<bool>) -> Option<NetworkLocation> {
+fn configured_location(is_in_docker: Option<bool>) -> Option<NetworkLocation> {
     is_in_docker.map(|is_in_docker| if is_in_docker { NetworkLocation::Docker } else { NetworkLocation::Host })
 }
 
 /// Returns whether a node's client runs in a container, if that was configured.
 pub(super) fn is_in_docker(node: &Node) -> Option<bool> {
-    let of_producer = node.producer().and_then(|producer| producer.config().common.is_in_docker);
-    of_producer.or_else(|| node.consumer()?.config().common.is_in_docker)
+    let from_producer = node.producer().and_then(|producer| producer.config().common.is_in_docker);
+    from_producer.or_else(|| node.consumer()?.config().common.is_in_docker)
 }
 
 impl World {
@@ -264,18 +270,18 @@ impl World {
                 spec.brokers.iter().find(|it| it.listeners.last().is_some_and(|last| last.advertised == *to))?;
             return Some(Ok((host(broker), broker.listeners.last()?.socket.clone())));
         }
-        let place = match node {
-            Node::Server(server) => spec.brokers.iter().find(|it| it.id == server.id()).map(BrokerSpec::place),
-            _ => place_of(is_in_docker(node)),
+        let location = match node {
+            Node::Server(server) => spec.brokers.iter().find(|it| it.id == server.id()).map(BrokerSpec::network_location),
+            _ => configured_location(is_in_docker(node)),
         };
-        let route = place.map_or_else(|| spec.route_from_anywhere(to), |from| spec.route(from, to));
+        let route = location.map_or_else(|| spec.route_from_anywhere(to), |from| spec.route(from, to));
         Some(route.map(|(broker, listener)| (host(broker), listener.socket.clone())))
     }
 
     /// Returns the bootstrap servers for a client with a configured location, if brokers have named listeners.
-    pub(super) fn entrances(&self, is_in_docker: Option<bool>) -> Option<Vec<Endpoint>> {
-        let from = place_of(is_in_docker)?;
-        let found = Some(self.spec()).filter(|spec| spec.has_listeners())?.entrances(from);
-        Some(if found.is_empty() { vec![ClusterSpec::first_listener()] } else { found })
+    pub(super) fn located_bootstrap_servers(&self, is_in_docker: Option<bool>) -> Option<Vec<Endpoint>> {
+        let from = configured_location(is_in_docker)?;
+        let addresses = Some(self.spec()).filter(|spec| spec.has_listeners())?.bootstrap_addresses(from);
+        Some(if addresses.is_empty() { vec![ClusterSpec::first_listener()] } else { addresses })
     }
 }

@@ -14,7 +14,7 @@ pub(super) struct Ensemble {
     /// The host that opened each session.
     clients: OrdMap<i64, HostId>,
     /// The zxid of the last transaction in the trace.
-    told_zxid: i64,
+    last_traced_zxid: i64,
 }
 
 impl World {
@@ -29,7 +29,7 @@ impl World {
         };
         // Add all servers before starting any, so they can connect to each other.
         let hosts: Vec<Host> = servers.map(host).collect();
-        let hosts: Vec<HostId> = hosts.into_iter().map(|host| self.add_host_because(host, None)).collect();
+        let hosts: Vec<HostId> = hosts.into_iter().map(|host| self.add_host_with_cause(host, None)).collect();
         for id in hosts {
             self.with_host(id, None, |host, ctx| host.handle(Input::Started, ctx));
         }
@@ -68,8 +68,8 @@ impl World {
     /// transactions that it didn't know were committed.
     pub(super) fn complete_zookeeper_fact(&mut self, fact: &mut ZooKeeperFact) -> bool {
         match fact.zxid() {
-            Some(zxid) if zxid <= self.ensemble.told_zxid => return false,
-            Some(zxid) => self.ensemble.told_zxid = zxid,
+            Some(zxid) if zxid <= self.ensemble.last_traced_zxid => return false,
+            Some(zxid) => self.ensemble.last_traced_zxid = zxid,
             None => {}
         }
         let Some(session) = fact.session_mut() else { return true };

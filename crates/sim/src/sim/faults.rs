@@ -90,38 +90,38 @@ pub(super) const RETRANSMISSION_TIMEOUT: SimDuration = SimDuration::from_millis(
 #[derive(Clone, Debug, Default)]
 pub(super) struct Link {
     pub(super) limits: LinkLimits,
-    cut: bool,
+    is_cut: bool,
     /// Arrivals waiting at the cut, in order.
     waiting: Vec<(ConnId, Side)>,
 }
 
 impl Link {
     pub(super) fn is_cut(&self) -> bool {
-        self.cut
+        self.is_cut
     }
 }
 
 impl World {
-    pub(super) fn carry_out_fault(&mut self, line: &str, fault: &Fault) -> Result<Applied, CommandError> {
+    pub(super) fn apply_fault_command(&mut self, line: &str, fault: &Fault) -> Result<Applied, CommandError> {
         self.check_fault(fault)?;
-        let cause = self.commanded(line);
-        self.inflict(fault, cause);
+        let cause = self.record_command(line);
+        self.inject_fault(fault, cause);
         Ok(Applied::Done)
     }
 
     /// Applies a fault that has passed `check_fault`.
-    pub(super) fn inflict(&mut self, fault: &Fault, cause: EventId) {
+    pub(super) fn inject_fault(&mut self, fault: &Fault, cause: EventId) {
         self.mark_fault(fault);
         match *fault {
-            Fault::Crash(host) => self.end(host, End::Crash, cause),
-            Fault::PowerLoss(host) => self.end(host, End::PowerLoss, cause),
+            Fault::Crash(host) => self.kill_process(host, End::Crash, cause),
+            Fault::PowerLoss(host) => self.kill_process(host, End::PowerLoss, cause),
             Fault::Stop(host) => {
-                self.host_mut(host).restarts = false;
-                self.stop(host, cause);
+                self.host_mut(host).restarts_on_exit = false;
+                self.stop_process(host, cause);
             }
             Fault::Restart(host) if self.is_running(host) => {
-                self.host_mut(host).restarts = true;
-                self.stop(host, cause);
+                self.host_mut(host).restarts_on_exit = true;
+                self.stop_process(host, cause);
             }
             Fault::Start(host) | Fault::Restart(host) => self.start(host, cause),
             Fault::StartAll => {
@@ -137,30 +137,30 @@ impl World {
             Fault::Pause(host) => self.pause(host),
             Fault::Resume(host) => self.resume(host, cause),
             Fault::Cut { from, to, one_way } => {
-                self.link_mut(from, to).cut = true;
+                self.link_mut(from, to).is_cut = true;
                 if !one_way {
-                    self.link_mut(to, from).cut = true;
+                    self.link_mut(to, from).is_cut = true;
                 }
             }
             Fault::Heal(Some((a, b))) => {
                 for a in self.with_handles(a) {
                     for b in self.with_handles(b) {
-                        self.heal(a, b, cause);
-                        self.heal(b, a, cause);
+                        self.heal_link(a, b, cause);
+                        self.heal_link(b, a, cause);
                     }
                 }
             }
             Fault::Heal(None) => {
                 self.request_faults.cancel();
                 let links: Vec<(HostId, HostId)> = self.links.keys().copied().collect();
-                links.into_iter().for_each(|(from, to)| self.heal(from, to, cause));
+                links.into_iter().for_each(|(from, to)| self.heal_link(from, to, cause));
                 for tp in self.stalled_partitions() {
                     self.resume_replicas(&tp, cause);
                 }
             }
             Fault::SlowLink { from, to, latency } => {
                 let limits = LinkLimits { latency: Some(latency), ..LinkLimits::default() };
-                self.inflict(&Fault::LimitLink { from, to, limits }, cause);
+                self.inject_fault(&Fault::LimitLink { from, to, limits }, cause);
             }
             Fault::LimitLink { from, to, limits } => {
                 for (from, to) in [(from, to), (to, from)] {
@@ -170,11 +170,11 @@ impl World {
                     link.loss_per_million = limits.loss_per_million.or(link.loss_per_million);
                 }
             }
-            Fault::Reset(a, b) => self.reset(a, b, cause),
-            Fault::Delay(message, by) => self.delay(message, by, cause),
+            Fault::Reset(a, b) => self.reset_connections(a, b, cause),
+            Fault::Delay(message, duration) => self.delay_message(message, duration, cause),
             Fault::Drop(message) => {
                 let round_trip = SimDuration((self.spec().network.latency.0 + self.spec().network.jitter.0) * 2);
-                self.delay(message, RETRANSMISSION_TIMEOUT.max(round_trip), cause);
+                self.delay_message(message, RETRANSMISSION_TIMEOUT.max(round_trip), cause);
             }
             Fault::SlowDisk(host, factor) => {
                 let host = self.host_mut(host);
@@ -182,7 +182,7 @@ impl World {
                 host.disk_queue = DiskQueue::default();
             }
             Fault::Disk(host, ..) if self.instance(host).is_some() => self.replace_instance_disk(host),
-            Fault::Disk(host, ref path, fault) => self.impair_disk(host, path.as_deref(), fault, cause),
+            Fault::Disk(host, ref path, fault) => self.apply_disk_fault(host, path.as_deref(), fault, cause),
             Fault::SlowCpu(host, factor) => self.host_mut(host).slow_cpu = factor,
             Fault::Skew(host, micros) => self.host_mut(host).skew_us = micros,
         }
@@ -190,7 +190,7 @@ impl World {
 
     /// Rejects an invalid fault before anything changes.
     pub(super) fn check_fault(&self, fault: &Fault) -> Result<(), CommandError> {
-        let refuse = |message: String| Err(CommandError(message));
+        let reject = |message: String| Err(CommandError(message));
         let name = |host: HostId| self.host_name(host);
         match *fault {
             Fault::Crash(host)
@@ -204,7 +204,7 @@ impl World {
             | Fault::Disk(host, ..)
                 if self.is_client_handle(host) =>
             {
-                refuse(format!(
+                reject(format!(
                     "cannot apply this fault to {}, which is a real process: you can only pause, cut, slow, or reset its connections",
                     name(host)
                 ))
@@ -215,20 +215,20 @@ impl World {
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if matches!(self.host(host).node, Node::Application(_)) =>
             {
-                refuse(format!("{} has no simulated disk: you can crash, stop, or pause it instead", name(host)))
+                reject(format!("{} has no simulated disk: you can crash, stop, or pause it instead", name(host)))
             }
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if self.registry == Some(host) =>
             {
-                refuse("the registry has no disk: it stores its schemas in the _schemas topic".into())
+                reject("the registry has no disk: it stores its schemas in the _schemas topic".into())
             }
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if self.program(host).is_some() =>
             {
-                refuse(format!("{} has no disk", name(host)))
+                reject(format!("{} has no disk", name(host)))
             }
             Fault::SlowDisk(host, _) | Fault::Disk(host, ..) if self.zookeeper_server(host).is_some() => {
-                refuse(format!("disk faults are not supported for {}, but you can simulate a power loss", name(host)))
+                reject(format!("disk faults are not supported for {}, but you can simulate a power loss", name(host)))
             }
             Fault::PowerLoss(host)
             | Fault::Stop(host)
@@ -241,36 +241,36 @@ impl World {
                     Node::Server(_) | Node::Registry(_) | Node::Application(_) | Node::Program(_) | Node::ZooKeeper(_)
                 ) =>
             {
-                refuse(format!("{} is not a cluster node: it has no disk, and you use `close` to stop it", name(host)))
+                reject(format!("{} is not a cluster node: it has no disk, and you use `close` to stop it", name(host)))
             }
             Fault::Crash(host) | Fault::Pause(host) | Fault::Skew(host, _) | Fault::SlowCpu(host, _)
                 if self.outside == Some(host) =>
             {
-                let what = "is not a simulated process: you can only cut, slow, or reset its connections";
-                refuse(format!("{} {what}", name(host)))
+                let explanation = "is not a simulated process: you can only cut, slow, or reset its connections";
+                reject(format!("{} {explanation}", name(host)))
             }
             Fault::Disk(host, ref path, fault) => self.check_disk_fault(host, path.as_deref(), fault),
-            Fault::Start(host) if self.is_running(host) => refuse(format!("{} is already running", name(host))),
+            Fault::Start(host) if self.is_running(host) => reject(format!("{} is already running", name(host))),
             Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Pause(host) | Fault::Stop(host)
                 if !self.is_running(host) =>
             {
-                refuse(format!("{} is already down", name(host)))
+                reject(format!("{} is already down", name(host)))
             }
             Fault::Stop(host) | Fault::Restart(host) if self.is_paused(host) => {
-                refuse(format!("{} is paused", name(host)))
+                reject(format!("{} is paused", name(host)))
             }
-            Fault::Pause(host) if self.is_paused(host) => refuse(format!("{} is already paused", name(host))),
-            Fault::Resume(host) if !self.is_paused(host) => refuse(format!("{} is not paused", name(host))),
+            Fault::Pause(host) if self.is_paused(host) => reject(format!("{} is already paused", name(host))),
+            Fault::Resume(host) if !self.is_paused(host) => reject(format!("{} is not paused", name(host))),
             Fault::Cut { from, to, .. }
             | Fault::SlowLink { from, to, .. }
             | Fault::LimitLink { from, to, .. }
             | Fault::Reset(from, to)
                 if from == to =>
             {
-                refuse(format!("{} has no link to itself", name(from)))
+                reject(format!("{} has no link to itself", name(from)))
             }
             Fault::Delay(message, _) | Fault::Drop(message) if self.find_in_flight(message).is_none() => {
-                refuse(format!("message {} is not in flight", message.0))
+                reject(format!("message {} is not in flight", message.0))
             }
             _ => Ok(()),
         }
@@ -278,12 +278,12 @@ impl World {
 
     /// Returns `true` if a host's process is frozen.
     pub fn is_paused(&self, host: HostId) -> bool {
-        self.host(host).paused
+        self.host(host).is_paused
     }
 
     /// Returns `true` if traffic from `from` to `to` is blocked.
     pub fn is_cut(&self, from: HostId, to: HostId) -> bool {
-        self.links.get(&(from, to)).is_some_and(|link| link.cut)
+        self.links.get(&(from, to)).is_some_and(|link| link.is_cut)
     }
 
     fn link_mut(&mut self, from: HostId, to: HostId) -> &mut Link {
@@ -291,51 +291,51 @@ impl World {
     }
 
     /// Kills a process without giving it a chance to shut down.
-    pub(super) fn end(&mut self, id: HostId, how: End, cause: EventId) {
+    pub(super) fn kill_process(&mut self, id: HostId, end_kind: End, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        host.crashed = true;
-        host.next = None;
-        host.restarts = false;
-        host.powered_off = how == End::PowerLoss;
-        host.paused = false;
-        host.held.clear();
+        host.has_crashed = true;
+        host.next_node = None;
+        host.restarts_on_exit = false;
+        host.is_powered_off = end_kind == End::PowerLoss;
+        host.is_paused = false;
+        host.buffered_inputs.clear();
         host.busy_until = SimTime::ZERO;
         let Host { node, disk, rng, .. } = host;
         match node {
-            Node::Program(program) => program.killed(now, "SIGKILL"),
+            Node::Program(program) => program.on_killed(now, "SIGKILL"),
             Node::ZooKeeper(server) => server.end(),
             _ => {}
         }
-        let mut cut = None;
+        let mut truncated = None;
         if let Node::Server(server) = node {
-            let ends = |disk: &Disk| -> Vec<(TopicPartition, i64)> {
+            let end_offsets = |disk: &Disk| -> Vec<(TopicPartition, i64)> {
                 disk.logs().map(|(tp, log)| (tp.clone(), log.log_end_offset())).collect()
             };
-            let before = ends(disk);
-            server.end(how, disk, rng);
-            let is_cut = |((tp, end), (_, before)): ((TopicPartition, i64), &(TopicPartition, i64))| {
+            let before = end_offsets(disk);
+            server.end(end_kind, disk, rng);
+            let if_truncated = |((tp, end), (_, before)): ((TopicPartition, i64), &(TopicPartition, i64))| {
                 (end < *before).then_some((tp, end))
             };
-            cut = Some((server.id(), ends(disk).into_iter().zip(&before).filter_map(is_cut).collect::<Vec<_>>()));
+            truncated = Some((server.id(), end_offsets(disk).into_iter().zip(&before).filter_map(if_truncated).collect::<Vec<_>>()));
         }
-        if let Some((node, ends)) = cut {
-            self.tell_logs_cut(cause, (node, Allowance::PowerLoss), &ends);
+        if let Some((node, end_offsets)) = truncated {
+            self.report_log_truncation(cause, (node, Allowance::PowerLoss), &end_offsets);
         }
-        match how {
+        match end_kind {
             // The kernel survives and closes the process's connections.
             End::Crash => drop(self.exit(id, Some(cause))),
-            End::PowerLoss => self.go_dark(id, cause),
+            End::PowerLoss => self.power_off(id, cause),
         }
         self.host_mut(id).alarm = None;
     }
 
     /// Powers off a machine. Its ends of all connections vanish without notifying the peers, and messages in flight to
     /// it are lost.
-    fn go_dark(&mut self, id: HostId, cause: EventId) {
+    fn power_off(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.running, host.since) = (false, now);
+        (host.is_running, host.state_since) = (false, now);
         let conns: Vec<ConnId> = self.connections.iter().map(|(conn, _)| conn).collect();
         for conn in conns {
             for side in [Side::Client, Side::Server] {
@@ -350,7 +350,7 @@ impl World {
     }
 
     /// Asks a process to shut down gracefully.
-    pub(super) fn stop(&mut self, id: HostId, cause: EventId) {
+    pub(super) fn stop_process(&mut self, id: HostId, cause: EventId) {
         self.with_host(id, Some(cause), |host, ctx| {
             host.disk.set_clock(ctx.now());
             match &mut host.node {
@@ -359,11 +359,11 @@ impl World {
                 Node::ZooKeeper(server) => server.end(),
                 _ => {}
             }
-            let has_ended = match &mut host.node {
+            let has_exited = match &mut host.node {
                 Node::Server(server) => server.stop(ctx, &mut host.disk),
                 node => matches!(node, Node::Registry(_) | Node::ZooKeeper(_)),
             };
-            if has_ended {
+            if has_exited {
                 ctx.exit();
             }
         });
@@ -373,10 +373,10 @@ impl World {
     pub(super) fn start(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.running, host.crashed, host.powered_off, host.paused) = (true, false, false, false);
-        host.since = now;
+        (host.is_running, host.has_crashed, host.is_powered_off, host.is_paused) = (true, false, false, false);
+        host.state_since = now;
         let name = host.name.clone();
-        self.requests.started(id);
+        self.requests.on_started(id);
         let started = self.emit(Some(id), Some(cause), TraceKind::Started { name });
         self.run_process(id, started);
     }
@@ -384,62 +384,62 @@ impl World {
     fn pause(&mut self, id: HostId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.paused, host.since) = (true, now);
+        (host.is_paused, host.state_since) = (true, now);
         host.alarm = None;
-        self.law_state_mut().stands_still(id, true, now);
+        self.guarantee_state_mut().set_consumer_paused(id, true, now);
     }
 
     /// Resumes a frozen process, which then handles its buffered input in order, and any overdue alarm.
     fn resume(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.paused, host.since) = (false, now);
-        let (mut waiting, held) = (Vec::new(), std::mem::take(&mut host.held));
-        self.law_state_mut().stands_still(id, false, now);
+        (host.is_paused, host.state_since) = (false, now);
+        let (mut waiting, buffered) = (Vec::new(), std::mem::take(&mut host.buffered_inputs));
+        self.guarantee_state_mut().set_consumer_paused(id, false, now);
         self.real_clients.resumed_at.insert(id, now);
-        for held in held {
-            match held {
+        for item in buffered {
+            match item {
                 BufferedInput::Arrival(conn, side) => waiting.push((conn, side)),
-                BufferedInput::Input(input, because) => {
-                    self.with_host(id, because, |host, ctx| host.handle(input, ctx))
+                BufferedInput::Input(input, input_cause) => {
+                    self.with_host(id, input_cause, |host, ctx| host.handle(input, ctx))
                 }
             }
         }
-        self.release(waiting, self.now(), cause);
+        self.release_arrivals(waiting, self.now(), cause);
         self.set_alarm(id, Some(cause));
     }
 
     /// Restores a link and releases everything that was waiting at the cut.
-    fn heal(&mut self, from: HostId, to: HostId, cause: EventId) {
+    fn heal_link(&mut self, from: HostId, to: HostId, cause: EventId) {
         let Some(link) = self.links.remove(&(from, to)) else { return };
-        let latency = self.way(from, Some(to)).latency;
-        self.release(link.waiting, self.now() + latency, cause);
+        let latency = self.network_between(from, Some(to)).latency;
+        self.release_arrivals(link.waiting, self.now() + latency, cause);
     }
 
     /// Schedules the waiting arrivals for `at`, in order.
-    fn release(&mut self, waiting: Vec<(ConnId, Side)>, at: SimTime, cause: EventId) {
-        let mut nth: SortedMap<(ConnId, bool), usize> = SortedMap::new();
+    fn release_arrivals(&mut self, waiting: Vec<(ConnId, Side)>, at: SimTime, cause: EventId) {
+        let mut next_index: SortedMap<(ConnId, bool), usize> = SortedMap::new();
         for (conn, side) in waiting {
             self.scheduler.plan(at, ScheduledAction::Arrival(conn, side));
-            let nth = nth.entry((conn, side == Side::Client)).or_default();
+            let index = next_index.entry((conn, side == Side::Client)).or_default();
             let Some(connection) = self.connections.get(conn) else { continue };
-            let (to, message) = (connection.host(side), connection.nth_message(side, *nth));
+            let (to, message) = (connection.host(side), connection.nth_message(side, *index));
             if let Some(sent) = message {
                 self.emit(to, Some(cause), TraceKind::Delayed { sent, arrives: Some(at) });
             }
-            *nth += 1;
+            *index += 1;
         }
     }
 
     /// Holds an arrival if its link is cut or its host is paused. Returns `true` if it has to wait.
-    pub(super) fn waits(&mut self, conn: ConnId, side: Side) -> bool {
+    pub(super) fn hold_if_blocked(&mut self, conn: ConnId, side: Side) -> bool {
         let Some(connection) = self.connections.get(conn) else { return true };
         let Some(to) = connection.host(side) else { return false };
         // `None` for a connection refusal, which has no listening host.
         let from = connection.host(side.other());
         let Some(front) = connection.front(side) else { return true };
         let (sent, arrives) = (front.sent, front.arrives);
-        let (is_message, opens) = (matches!(front.cargo, LaneItem::Message(_)), matches!(front.cargo, LaneItem::Open));
+        let (is_message, is_open) = (matches!(front.payload, LaneItem::Message(_)), matches!(front.payload, LaneItem::Open));
         if arrives > self.now() {
             self.scheduler.plan(arrives, ScheduledAction::Arrival(conn, side));
             return true;
@@ -450,15 +450,15 @@ impl World {
         } else if let Some((from, to)) = self.client_link(conn, side).filter(|(from, to)| self.is_cut(*from, *to)) {
             self.link_mut(from, to).waiting.push((conn, side));
         } else if let Some(client) = self.client_handle(conn).filter(|client| self.is_paused(*client)) {
-            self.host_mut(client).held.push_back(BufferedInput::Arrival(conn, side));
-        } else if self.is_paused(to) && !opens {
+            self.host_mut(client).buffered_inputs.push_back(BufferedInput::Arrival(conn, side));
+        } else if self.is_paused(to) && !is_open {
             // The kernel completes handshakes for a frozen process, and buffers everything else.
-            self.host_mut(to).held.push_back(BufferedInput::Arrival(conn, side));
-        } else if busy_until > self.now() && !opens {
+            self.host_mut(to).buffered_inputs.push_back(BufferedInput::Arrival(conn, side));
+        } else if busy_until > self.now() && !is_open {
             self.scheduler.plan(busy_until, ScheduledAction::Arrival(conn, side));
             return true;
         } else {
-            return from.is_some_and(|from| self.waits_for_disk(conn, side, from, to));
+            return from.is_some_and(|from| self.hold_for_slow_disk(conn, side, from, to));
         }
         if is_message {
             self.emit(Some(to), Some(sent), TraceKind::Delayed { sent, arrives: None });
@@ -466,19 +466,19 @@ impl World {
         true
     }
 
-    fn reset(&mut self, a: HostId, b: HostId, cause: EventId) {
-        let between = |client: HostId, server: Option<HostId>| {
+    fn reset_connections(&mut self, a: HostId, b: HostId, cause: EventId) {
+        let is_between = |client: HostId, server: Option<HostId>| {
             (client, server) == (a, Some(b)) || (client, server) == (b, Some(a))
         };
-        let affected = self.connections.iter().filter(|(conn, it)| {
-            between(it.client, it.server) || self.client_handle(*conn).is_some_and(|client| between(client, it.server))
+        let affected = self.connections.iter().filter(|(conn, connection)| {
+            is_between(connection.client, connection.server) || self.client_handle(*conn).is_some_and(|client| is_between(client, connection.server))
         });
         let conns: Vec<ConnId> = affected.map(|(conn, _)| conn).collect();
         for conn in conns {
             let mut connection = self.connections.remove(conn).expect("the connection exists");
             for side in [Side::Client, Side::Server] {
-                while let Some(in_flight) = connection.take(side) {
-                    if matches!(in_flight.cargo, LaneItem::Message(_)) {
+                while let Some(in_flight) = connection.pop(side) {
+                    if matches!(in_flight.payload, LaneItem::Message(_)) {
                         let sent = in_flight.sent;
                         self.emit(connection.host(side), Some(cause), TraceKind::Lost { sent });
                     }
@@ -488,23 +488,23 @@ impl World {
                 if let (true, Some(host)) = (connection.is_open(side), connection.host(side)) {
                     let event = self.emit(Some(host), Some(cause), TraceKind::Disconnected { conn });
                     // A host's link to itself can't be reset, so both ends use the same connection ID.
-                    self.give(host, Input::Disconnected(conn), event);
+                    self.deliver_input(host, Input::Disconnected(conn), event);
                 }
             }
         }
     }
 
     /// Delivers an input to a host, or buffers it if the host is paused.
-    pub(super) fn give(&mut self, id: HostId, input: Input, cause: EventId) {
+    pub(super) fn deliver_input(&mut self, id: HostId, input: Input, cause: EventId) {
         if self.is_paused(id) {
-            self.host_mut(id).held.push_back(BufferedInput::Input(input, Some(cause)));
+            self.host_mut(id).buffered_inputs.push_back(BufferedInput::Input(input, Some(cause)));
         } else {
             self.with_host(id, Some(cause), |host: &mut Host, ctx| host.handle(input, ctx));
         }
     }
 
     /// Returns `true` if the message sent by this event is still in flight.
-    pub fn is_under_way(&self, message: EventId) -> bool {
+    pub fn is_in_flight(&self, message: EventId) -> bool {
         self.find_in_flight(message).is_some()
     }
 
@@ -512,12 +512,15 @@ impl World {
         self.connections.iter().find_map(|(conn, connection)| Some((conn, connection.side_of_message(message)?)))
     }
 
-    fn delay(&mut self, message: EventId, by: SimDuration, cause: EventId) {
+    fn delay_message(&mut self, message: EventId, duration: SimDuration, cause: EventId) {
         let (conn, side) = self.find_in_flight(message).expect("the message is in flight");
         let connection = self.connections.get_mut(conn).expect("the connection exists");
         let to = connection.host(side);
-        for (sent, arrives) in connection.put_off(side, message, by) {
+        for (sent, arrives) in connection.delay_message(side, message, duration) {
             self.emit(to, Some(cause), TraceKind::Delayed { sent, arrives: Some(arrives) });
         }
     }
+
+    #[deprecated(note = "renamed to `is_in_flight`")]
+    pub fn is_under_way(&self, message: EventId) -> bool { self.is_in_flight(message) }
 }

@@ -40,17 +40,17 @@ pub struct GroupInfo {
     pub committed: Vec<(TopicPartition, i64)>,
 }
 
-fn text(text: &StrBytes) -> Arc<str> {
+fn to_arc_str(text: &StrBytes) -> Arc<str> {
     text.as_str().into()
 }
 
 fn classic_member(member: &ClassicMember, session: Option<Countdown>) -> MemberInfo {
     let assignment = Assignment::decode(member.assignment()).map(|assignment| assignment.partitions);
     MemberInfo {
-        id: text(member.member_id()),
-        instance: member.group_instance_id().map(text),
-        client: text(member.client_id()),
-        host: text(member.client_host()),
+        id: to_arc_str(member.member_id()),
+        instance: member.group_instance_id().map(to_arc_str),
+        client: to_arc_str(member.client_id()),
+        host: to_arc_str(member.client_host()),
         assigned: assignment.unwrap_or_default(),
         target: None,
         awaits_join: member.is_awaiting_join(),
@@ -62,20 +62,20 @@ fn classic_member(member: &ClassicMember, session: Option<Countdown>) -> MemberI
 impl World {
     /// Returns a group as its coordinator sees it.
     pub fn group(&self, group: &str) -> Option<GroupInfo> {
-        self.group_with(group, true)
+        self.group_info(group, true)
     }
 
     /// Returns a group's running consumers, in the order they were first started. Tools and copiers aren't included.
     pub fn group_consumers<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (HostId, &'a Consumer)> {
         self.hosts().filter_map(move |(id, host)| match &host.node {
-            super::host::Node::Consumer(it) if host.running && it.group() == Some(group) => Some((id, it)),
+            super::host::Node::Consumer(consumer) if host.is_running && consumer.group() == Some(group) => Some((id, consumer)),
             _ => None,
         })
     }
 
     /// Returns how many partitions a group's members have revoked since its newest consumer started.
     pub fn revoked(&self, group: &str) -> u64 {
-        self.law_state().revoked(&self.trace_name(group))
+        self.guarantee_state().revoked(&self.trace_name(group))
     }
 
     /// Starts a host's process. If it's a consumer in a group, that group's revocations are counted from now on.
@@ -88,39 +88,39 @@ impl World {
         self.meter_start(host);
         if let Some(group) = self.consumer_on(host).and_then(Consumer::group) {
             let group = qualified(self.prefix(self.cluster_of(host)), group);
-            self.law_state_mut().consumer_started(&group);
+            self.guarantee_state_mut().consumer_started(&group);
         }
     }
 
     /// Like `group`, but without the members. `run until` calls this after every event, and listing a large group's
     /// members is slow.
     pub fn group_without_members(&self, group: &str) -> Option<GroupInfo> {
-        self.group_with(group, false)
+        self.group_info(group, false)
     }
 
-    fn group_with(&self, group: &str, lists_members: bool) -> Option<GroupInfo> {
+    fn group_info(&self, group: &str, include_members: bool) -> Option<GroupInfo> {
         let shard = self.group_shard(group)?;
-        let (cluster, own) = self.split_name(group);
-        let id = StrBytes::from_string(own.to_owned());
+        let (cluster, local_name) = self.split_name(group);
+        let id = StrBytes::from_string(local_name.to_owned());
         let offset = |(topic, partition, offset): (&StrBytes, i32, i64)| {
             (TopicPartition::new(topic.as_str(), partition), offset)
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
         let mut info = match (shard.consumer_group(&id), shard.group(&id)) {
-            (Some(known), _) => self.consumer_group((cluster, shard), known, committed, lists_members),
-            (None, Some(known)) => classic_group(shard, known, committed, lists_members),
+            (Some(consumer_group), _) => self.consumer_group((cluster, shard), consumer_group, committed, include_members),
+            (None, Some(classic)) => classic_group(shard, classic, committed, include_members),
             (None, None) => self.share_group(group)?,
         };
         if let prefix @ Some(_) = self.prefix(cluster) {
-            let targets = |target: &mut (i32, Vec<TopicPartition>)| {
+            let qualify_target = |target: &mut (i32, Vec<TopicPartition>)| {
                 target.1.iter_mut().for_each(|tp| tp.topic = qualified(prefix, &tp.topic))
             };
-            info.members.iter_mut().filter_map(|member| member.target.as_mut()).for_each(targets);
+            info.members.iter_mut().filter_map(|member| member.target.as_mut()).for_each(qualify_target);
             let assigned = info.members.iter_mut().flat_map(|member| &mut member.assigned);
             assigned
                 .chain(info.committed.iter_mut().map(|(tp, _)| tp))
                 .for_each(|tp| tp.topic = qualified(prefix, &tp.topic));
-            info.id = qualified(prefix, own);
+            info.id = qualified(prefix, local_name);
         }
         Some(info)
     }
@@ -130,21 +130,21 @@ impl World {
         (cluster, shard): (Cluster, &GroupShard),
         group: &ConsumerGroup,
         committed: Vec<(TopicPartition, i64)>,
-        lists_members: bool,
+        include_members: bool,
     ) -> GroupInfo {
         let member = |member: &ConsumerMember| MemberInfo {
-            id: text(&member.member_id),
-            instance: member.instance.as_ref().map(text),
-            client: text(&member.client_id),
-            host: text(&member.client_host),
-            assigned: self.named(cluster, &member.assigned),
-            target: Some((member.epoch, self.named(cluster, &group.target(&member.member_id)))),
+            id: to_arc_str(&member.member_id),
+            instance: member.instance.as_ref().map(to_arc_str),
+            client: to_arc_str(&member.client_id),
+            host: to_arc_str(&member.client_host),
+            assigned: self.resolve_topic_names(cluster, &member.assigned),
+            target: Some((member.epoch, self.resolve_topic_names(cluster, &group.target(&member.member_id)))),
             awaits_join: false,
             awaits_sync: false,
             session: shard.session(group.group_id(), &member.member_id),
         };
         GroupInfo {
-            id: text(group.group_id()),
+            id: to_arc_str(group.group_id()),
             state: group.state().name(),
             generation: group.epoch(),
             is_of_consumers: true,
@@ -152,13 +152,13 @@ impl World {
             leader: None,
             rebalance: None,
             gathers: false,
-            members: if lists_members { group.members().map(member).collect() } else { Vec::new() },
+            members: if include_members { group.members().map(member).collect() } else { Vec::new() },
             committed,
         }
     }
 
     /// Resolves topic IDs to names, skipping topics that no longer exist.
-    fn named(&self, cluster: Cluster, partitions: &Partitions) -> Vec<TopicPartition> {
+    fn resolve_topic_names(&self, cluster: Cluster, partitions: &Partitions) -> Vec<TopicPartition> {
         let topics = self.metadata_of(cluster).map(|metadata| metadata.topics());
         let name = |id| topics.and_then(|topics| topics.by_id(id)).map(|topic| Arc::<str>::from(&*topic.name));
         partitions.each().filter_map(|(topic, index)| Some(TopicPartition::new(name(topic)?, index))).collect()
@@ -167,16 +167,16 @@ impl World {
     /// Returns every group that a running broker coordinates, sorted by ID.
     pub fn groups(&self) -> Vec<GroupInfo> {
         let brokers = |cluster| self.servers_of(cluster).filter_map(|(_, server)| server.broker());
-        let of = |shard: &GroupShard| {
+        let shard_group_ids = |shard: &GroupShard| {
             let classic = shard.groups().map(|group| group.group_id().to_string());
             classic.chain(shard.consumer_groups().map(|group| group.group_id().to_string())).collect::<Vec<_>>()
         };
-        let all = |broker: &Broker| {
-            let mut ids: Vec<String> = broker.group_shards().flat_map(of).collect();
+        let broker_group_ids = |broker: &Broker| {
+            let mut ids: Vec<String> = broker.group_shards().flat_map(shard_group_ids).collect();
             ids.extend(broker.share_groups().iter().map(|group| group.id.to_string()));
             ids
         };
-        let ids = |cluster| brokers(cluster).flat_map(all).map(move |id| qualified(self.prefix(cluster), &id));
+        let ids = |cluster| brokers(cluster).flat_map(broker_group_ids).map(move |id| qualified(self.prefix(cluster), &id));
         let ids: SortedSet<Arc<str>> = self.clusters().flat_map(ids).collect();
         ids.iter().filter_map(|id| self.group(id)).collect()
     }
@@ -186,21 +186,21 @@ fn classic_group(
     shard: &GroupShard,
     group: &ClassicGroup,
     committed: Vec<(TopicPartition, i64)>,
-    lists_members: bool,
+    include_members: bool,
 ) -> GroupInfo {
     let id = group.group_id();
     let rebalance = shard.rebalance(id);
     let member = |member: &ClassicMember| classic_member(member, shard.session(id, member.member_id()));
     GroupInfo {
-        id: text(id),
+        id: to_arc_str(id),
         state: group.state().name(),
         generation: group.generation(),
         is_of_consumers: false,
-        protocol: group.protocol_name().map(text),
-        leader: group.leader().map(text),
+        protocol: group.protocol_name().map(to_arc_str),
+        leader: group.leader().map(to_arc_str),
         rebalance: rebalance.map(|(countdown, _)| countdown),
-        gathers: rebalance.is_some_and(|(_, gathers)| gathers),
-        members: if lists_members { group.members().map(member).collect() } else { Vec::new() },
+        gathers: rebalance.is_some_and(|(_, is_initial_delay)| is_initial_delay),
+        members: if include_members { group.members().map(member).collect() } else { Vec::new() },
         committed,
     }
 }

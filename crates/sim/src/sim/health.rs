@@ -10,7 +10,7 @@ use crate::client::{Producer, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
 
 /// A record that has waited this long, on top of `linger.ms`, isn't just in transit.
-const STUCK: SimDuration = SimDuration::from_secs(1);
+const STUCK_THRESHOLD: SimDuration = SimDuration::from_secs(1);
 
 impl World {
     /// Returns whether every partition is fully replicated, every group is stable, and no record is stuck.
@@ -25,8 +25,8 @@ impl World {
 
     /// Returns what blocks the oldest stuck write, if there is one.
     pub(crate) fn write_blocker(&self) -> Option<Blocker> {
-        let waiting = self.producers().filter_map(|(host, it)| Some((host, it, WaitingWrites(it).oldest()?)));
-        let stuck = waiting.filter(|(_, it, (since, _))| self.now().since(*since) >= STUCK + it.config().linger);
+        let waiting = self.producers().filter_map(|(host, producer)| Some((host, producer, WaitingWrites(producer).oldest()?)));
+        let stuck = waiting.filter(|(_, producer, (since, _))| self.now().since(*since) >= STUCK_THRESHOLD + producer.config().linger);
         let (host, producer, (_, partition)) = stuck.min_by_key(|(_, _, (since, _))| *since)?;
         let Some(partition) = partition else {
             return Some(self.topic_blocker(host, producer).unwrap_or(Blocker::Unknown));
@@ -48,24 +48,24 @@ impl World {
     pub(crate) fn topic_blocker(&self, host: HostId, producer: &Producer) -> Option<Blocker> {
         let topic = qualified(self.prefix(self.cluster_of(host)), producer.topic());
         let partitions = (0..).map(|index| TopicPartition::new(topic.clone(), index));
-        let mut partitions = partitions.take_while(|tp| self.known_partition(tp).is_some());
+        let mut partitions = partitions.take_while(|tp| self.partition_registration(tp).is_some());
         partitions.find_map(|tp| self.partition_blocker(&tp, producer.config().acks == -1))
     }
 
     /// Returns what blocks the oldest record that can't be read, if there is one. A record that is only waiting for
     /// a busy consumer isn't blocked.
     pub(crate) fn read_blocker(&self) -> Option<Blocker> {
-        let of_shares = self.share_positions().map(|(group, tp, start, _)| (group, tp, start));
-        let stuck = self.law_state().positions().chain(of_shares).filter_map(|(group, tp, next)| {
-            let (offset, age) = self.record_ages(tp, next, self.now()).next().filter(|(_, age)| *age >= STUCK)?;
+        let share_positions = self.share_positions().map(|(group, tp, start, _)| (group, tp, start));
+        let stuck = self.guarantee_state().positions().chain(share_positions).filter_map(|(group, tp, next)| {
+            let (offset, age) = self.record_ages(tp, next, self.now()).next().filter(|(_, age)| *age >= STUCK_THRESHOLD)?;
             Some((group, tp, offset, age))
         });
         let mut groups = SortedMap::new();
         let blocked = stuck.filter_map(|(group, tp, offset, age)| {
-            let is_uncommitted = self.law_state().committed_end(tp).is_none_or(|end| end <= offset);
+            let is_uncommitted = self.guarantee_state().committed_end(tp).is_none_or(|end| end <= offset);
             let blocker = self.partition_blocker(tp, is_uncommitted).or_else(|| {
                 let (owners, blocker) =
-                    groups.entry(group).or_insert_with(|| (self.owners(group), self.group_blocker(group)));
+                    groups.entry(group).or_insert_with(|| (self.partition_owners(group), self.group_blocker(group)));
                 match owners.get(&*self.split_partition(tp).1) {
                     Some(owner) if self.consumer_on(*owner)?.backlog() > 0 => None,
                     Some(owner) => self.client_blocker(*owner, tp),
@@ -78,7 +78,7 @@ impl World {
     }
 
     /// Returns the working consumer of each partition that has one.
-    fn owners(&self, group: &str) -> SortedMap<TopicPartition, HostId> {
+    fn partition_owners(&self, group: &str) -> SortedMap<TopicPartition, HostId> {
         let name = self.split_name(group).1;
         let working = self.consumers().filter(|(host, it)| it.group() == Some(name) && !self.is_paused(*host));
         working.flat_map(|(host, consumer)| consumer.assigned().into_iter().map(move |tp| (tp, host))).collect()
@@ -142,10 +142,10 @@ impl World {
     /// Returns whether a follower is catching up on this partition, or on another one that shares its fetch requests.
     /// The high watermark already waits for a follower that's about to rejoin the ISR.
     fn has_busy_follower(&self, tp: &TopicPartition) -> bool {
-        let Some(stuck) = self.known_partition(tp) else { return false };
+        let Some(stuck) = self.partition_registration(tp) else { return false };
         let is_working = |id: &&i32| self.host_of_node(**id).is_some_and(|host| self.is_working(host));
-        let all = self.all_partitions().into_iter();
-        let mut siblings = all.filter_map(|tp| self.known_partition(&tp)).filter(|it| it.leader == stuck.leader);
+        let partitions = self.all_partitions().into_iter();
+        let mut siblings = partitions.filter_map(|tp| self.partition_registration(&tp)).filter(|it| it.leader == stuck.leader);
         siblings.any(|sibling| {
             stuck
                 .replicas
@@ -157,15 +157,15 @@ impl World {
 
     /// Returns what keeps a client from using a healthy partition.
     fn client_blocker(&self, client: HostId, tp: &TopicPartition) -> Option<Blocker> {
-        let leader = self.host_of_node(self.known_partition(tp)?.leader)?;
+        let leader = self.host_of_node(self.partition_registration(tp)?.leader)?;
         if self.is_paused(client) || self.is_blocked(client, leader) {
             return Some(Blocker::ClientUnreachable);
         }
-        let is_silent =
-            |broker: HostId| self.host(broker).powered_off || self.is_paused(broker) || self.is_blocked(client, broker);
+        let is_unresponsive =
+            |broker: HostId| self.host(broker).is_powered_off || self.is_paused(broker) || self.is_blocked(client, broker);
         // A request that was sent before a power loss still hangs after the broker is back.
         let mut connections = self.connections.iter().map(|(_, connection)| connection);
-        let is_hung = self.brokers().any(|(broker, _)| is_silent(broker))
+        let is_hung = self.brokers().any(|(broker, _)| is_unresponsive(broker))
             || connections.any(|connection| connection.client == client && connection.is_half_open());
         is_hung.then_some(Blocker::HungRequest)
     }
@@ -176,7 +176,7 @@ impl World {
         let voters = controllers.chain(self.zookeeper_servers().map(|(host, _)| host));
         let voters: Vec<HostId> = voters.filter(|host| self.cluster_of(*host) == cluster).collect();
         let working = || voters.iter().copied().filter(|host| self.is_working(*host));
-        working().any(|one| working().filter(|other| !self.is_blocked(one, *other)).count() * 2 > voters.len())
+        working().any(|voter| working().filter(|other| !self.is_blocked(voter, *other)).count() * 2 > voters.len())
     }
 
     /// Returns whether a broker is down, frozen, or cut off from its clients and from other nodes.
@@ -193,6 +193,6 @@ impl World {
     /// Returns whether the link between two hosts is cut, or so slow that it might as well be, in either direction.
     fn is_blocked(&self, a: HostId, b: HostId) -> bool {
         let mut links = [(a, b), (b, a)].into_iter().filter_map(|ends| self.links.get(&ends));
-        links.any(|link| link.is_cut() || link.limits.latency.is_some_and(|latency| latency >= STUCK))
+        links.any(|link| link.is_cut() || link.limits.latency.is_some_and(|latency| latency >= STUCK_THRESHOLD))
     }
 }

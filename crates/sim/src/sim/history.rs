@@ -9,7 +9,7 @@
 
 use super::{TraceEvent, TraceKind, World, client_of};
 use crate::base::{HostId, Sort, SortedMap, SortedSet, TopicPartition};
-use crate::check::jepsen::{Action, Judgement, Kind, Moment, Op, Outcome};
+use crate::check::jepsen::{Action, HistoryAnalysis, Kind, Moment, Op, Outcome};
 use crate::machine::Fact;
 use crate::wire::messages::{FetchResponse, ProduceRequest};
 use crate::wire::records::{self, BatchHeader};
@@ -20,14 +20,14 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 /// The maximum number of values in a history. Anything later isn't checked.
-const MOST: usize = 100_000;
+const MAX_VALUES: usize = 100_000;
 /// How many characters of a record's value to show.
-const SHOWN: usize = 24;
+const MAX_SHOWN_CHARS: usize = 24;
 
 /// Identifies a batch anywhere by its checksum and first timestamp.
 type BatchKey = (u32, i64);
 /// Identifies an unacknowledged record by partition, timestamp, key, and value.
-type Identity = (i32, i64, Option<Bytes>, Option<Bytes>);
+type RecordIdentity = (i32, i64, Option<Bytes>, Option<Bytes>);
 /// Identifies a partition in fetch responses: the receiving host, the topic ID, and the index.
 type FetchedPartition = (HostId, Uuid, i32);
 
@@ -44,13 +44,13 @@ pub struct History {
     /// The values in each batch that a producer has sent.
     values: SortedMap<BatchKey, Vec<String>>,
     /// Every value seen so far.
-    known: SortedSet<String>,
+    seen_values: SortedSet<String>,
     /// The last suffix number used for each repeated value.
-    numbers: SortedMap<String, u32>,
+    last_suffixes: SortedMap<String, u32>,
     /// Batches awaiting a response: the partition, when they were first sent, and their key.
     pending: SortedMap<(i64, u32), (Uuid, i32, Moment, BatchKey)>,
     /// The records in those batches.
-    unanswered: SortedMap<(i64, Identity), (String, Moment)>,
+    unacknowledged: SortedMap<(i64, RecordIdentity), (String, Moment)>,
     /// The batches sent to consumers, keyed by first offset, with their last offset.
     fetched: SortedMap<FetchedPartition, SortedMap<i64, (i64, BatchKey)>>,
     /// When each consumer's last non-empty poll started and ended.
@@ -66,21 +66,21 @@ pub struct History {
 impl History {
     /// Processes the next trace event.
     pub fn read(&mut self, event: &TraceEvent) {
-        if self.known.len() > MOST {
+        if self.seen_values.len() > MAX_VALUES {
             return;
         }
         self.now = (event.id.0, event.at.0);
         match (&event.kind, event.host) {
-            (TraceKind::Started { name }, Some(host)) => self.started(host, name),
-            (TraceKind::Commanded { line }, _) => self.commanded(line),
+            (TraceKind::Started { name }, Some(host)) => self.on_started(host, name),
+            (TraceKind::Commanded { line }, _) => self.on_command(line),
             (TraceKind::Sent { packet, message: Message::Request(request) }, _) => {
                 if let (RequestKind::Produce(body), Some(process)) = (&request.body, self.process(packet.from)) {
-                    self.produced(process, body);
+                    self.on_produce_request(process, body);
                 }
             }
             (TraceKind::Sent { packet, message: Message::Response(response) }, _) => {
                 if let (ResponseKind::Fetch(body), true) = (&response.body, self.clients.contains_key(&packet.to)) {
-                    self.answered(packet.to, body);
+                    self.on_fetch_response(packet.to, body);
                 }
             }
             (TraceKind::Fact(Fact::TopicCreated { topic, id }), _) => {
@@ -93,14 +93,14 @@ impl History {
             }
             (TraceKind::Fact(fact), Some(host)) => {
                 if let Some(process) = self.process(host) {
-                    self.hear(host, process, fact);
+                    self.on_fact(host, process, fact);
                 }
             }
             _ => {}
         }
     }
 
-    fn started(&mut self, host: HostId, name: &str) {
+    fn on_started(&mut self, host: HostId, name: &str) {
         if let Some((_, client)) = client_of(name) {
             let process = self.names.len() as i64;
             self.names.push(client.into());
@@ -113,7 +113,7 @@ impl History {
     }
 
     /// Handles `seek`, which moves a consumer on purpose, so the jump isn't an anomaly.
-    fn commanded(&mut self, line: &str) {
+    fn on_command(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         if words.next() != Some("seek") {
             return;
@@ -122,170 +122,170 @@ impl History {
         let process = self.clients.values().find(|(client, _)| &**client == name).map(|(_, process)| *process);
         if let (Some(process), Some((topic, index))) = (process, tp.rsplit_once('-')) {
             let tp = TopicPartition::new(topic, index.parse().unwrap_or(-1));
-            self.forget(process, &[tp]);
+            self.forget_positions(process, &[tp]);
         }
     }
 
     /// Records that a consumer won't continue from its previous position in these partitions.
-    fn forget(&mut self, process: i64, partitions: &[TopicPartition]) {
+    fn forget_positions(&mut self, process: i64, partitions: &[TopicPartition]) {
         let ids = |tp: &TopicPartition| self.topics.get(&tp.topic).cloned().unwrap_or_default();
-        let of = |tp: &TopicPartition| {
-            ids(tp).into_iter().filter_map(|id| self.key_of(id, tp.partition)).collect::<Vec<_>>()
+        let keys_of = |tp: &TopicPartition| {
+            ids(tp).into_iter().filter_map(|id| self.key_by_topic_id(id, tp.partition)).collect::<Vec<_>>()
         };
-        let keys: Vec<String> = partitions.iter().flat_map(of).collect();
+        let keys: Vec<String> = partitions.iter().flat_map(keys_of).collect();
         let reading = self.reading.entry(process).or_default();
         reading.retain(|key| !keys.contains(key));
         let kind = Kind::Subscribe(reading.clone());
-        self.did(process, None, Outcome::Ok, kind);
+        self.push_op(process, None, Outcome::Ok, kind);
     }
 
     /// Returns a partition's key in the history. A recreated topic gets new keys.
     fn key(&self, tp: &TopicPartition) -> String {
         match self.topics.get(&tp.topic).map_or(1, Vec::len) {
             0 | 1 => tp.to_string(),
-            nth => format!("{tp} (topic #{nth})"),
+            incarnation => format!("{tp} (topic #{incarnation})"),
         }
     }
 
-    fn key_of(&self, id: Uuid, partition: i32) -> Option<String> {
-        let (topic, nth) =
+    fn key_by_topic_id(&self, id: Uuid, partition: i32) -> Option<String> {
+        let (topic, incarnation) =
             self.topics.iter().find_map(|(topic, ids)| Some((topic, ids.iter().position(|it| *it == id)?)))?;
         let tp = TopicPartition::new(topic.clone(), partition);
-        Some(if nth == 0 { tp.to_string() } else { format!("{tp} (topic #{})", nth + 1) })
+        Some(if incarnation == 0 { tp.to_string() } else { format!("{tp} (topic #{})", incarnation + 1) })
     }
 
     /// Returns the moment for an operation that starts now. Completions use twice the event number, and starts use that
     /// plus one.
-    fn begins(&self) -> Moment {
+    fn start_moment(&self) -> Moment {
         Moment { index: self.now.0 as usize * 2 + 1, time_us: self.now.1 }
     }
 
-    fn did(&mut self, process: i64, began: Option<Moment>, outcome: Outcome, kind: Kind) {
+    fn push_op(&mut self, process: i64, began: Option<Moment>, outcome: Outcome, kind: Kind) {
         let (index, time_us) = (self.now.0 as usize * 2, self.now.1);
         let rebalanced = SortedSet::new();
         self.ops.push(Op { index, time_us, began, process, outcome, kind, is_txn: false, rebalanced });
     }
 
-    fn produced(&mut self, process: i64, body: &ProduceRequest) {
+    fn on_produce_request(&mut self, process: i64, body: &ProduceRequest) {
         for topic in &body.topic_data {
             // Before version 13, requests identify topics by name.
-            let named = self.topics.get(&**topic.name).and_then(|ids| ids.last());
-            let topic_id = named.copied().unwrap_or(topic.topic_id);
+            let id_by_name = self.topics.get(&**topic.name).and_then(|ids| ids.last());
+            let topic_id = id_by_name.copied().unwrap_or(topic.topic_id);
             for partition in &topic.partition_data {
                 let batches = records::split(partition.records.clone().unwrap_or_default()).unwrap_or_default();
                 for (header, batch) in batches {
-                    let which = (header.crc, header.base_timestamp_ms);
+                    let batch_key = (header.crc, header.base_timestamp_ms);
                     // This is a retry. If the topic has been recreated, the batch goes to the new one.
                     if let Some((id, ..)) = self.pending.get_mut(&(process, header.crc)) {
                         *id = topic_id;
                         continue;
                     }
-                    let began = self.sent(process, partition.index, which, &batch);
-                    self.pending.insert((process, header.crc), (topic_id, partition.index, began, which));
+                    let began = self.assign_values(process, partition.index, batch_key, &batch);
+                    self.pending.insert((process, header.crc), (topic_id, partition.index, began, batch_key));
                 }
             }
         }
     }
 
     /// Assigns a unique value to each record in a batch. Returns the earliest time that any of them was sent.
-    fn sent(&mut self, process: i64, partition: i32, which: BatchKey, batch: &Bytes) -> Moment {
-        let now = self.begins();
+    fn assign_values(&mut self, process: i64, partition: i32, batch_key: BatchKey, batch: &Bytes) -> Moment {
+        let now = self.start_moment();
         let mut first = now;
         let mut values = Vec::new();
         for (_, record) in records::decode(batch).unwrap_or_default() {
-            let text = shown(record.value.as_deref());
+            let text = abbreviate(record.value.as_deref());
             let identity = (partition, record.timestamp_ms, record.key, record.value);
-            let is_own = |value: &String| !values.contains(value);
-            let before = self.unanswered.get(&(process, identity.clone())).filter(|(value, _)| is_own(value)).cloned();
-            let (value, since) = before.unwrap_or_else(|| {
+            let is_unused = |value: &String| !values.contains(value);
+            let earlier_send = self.unacknowledged.get(&(process, identity.clone())).filter(|(value, _)| is_unused(value)).cloned();
+            let (value, sent_at) = earlier_send.unwrap_or_else(|| {
                 let mut value = text.clone();
-                while !self.known.insert(value.clone()) {
-                    let nth = self.numbers.entry(text.clone()).or_insert(1);
-                    *nth += 1;
-                    value = format!("{text} #{nth}");
+                while !self.seen_values.insert(value.clone()) {
+                    let suffix = self.last_suffixes.entry(text.clone()).or_insert(1);
+                    *suffix += 1;
+                    value = format!("{text} #{suffix}");
                 }
                 (value, now)
             });
-            self.unanswered.insert((process, identity), (value.clone(), since));
-            first = if since.index < first.index { since } else { first };
+            self.unacknowledged.insert((process, identity), (value.clone(), sent_at));
+            first = if sent_at.index < first.index { sent_at } else { first };
             values.push(value);
         }
-        self.values.insert(which, values);
+        self.values.insert(batch_key, values);
         first
     }
 
-    fn answered(&mut self, to: HostId, body: &FetchResponse) {
+    fn on_fetch_response(&mut self, to: HostId, body: &FetchResponse) {
         for topic in &body.responses {
             for partition in &topic.partitions {
                 let batches = records::split(partition.records.clone().unwrap_or_default()).unwrap_or_default();
-                let known = self.fetched.entry((to, topic.topic_id, partition.partition_index)).or_default();
+                let fetched = self.fetched.entry((to, topic.topic_id, partition.partition_index)).or_default();
                 for (header, batch) in batches {
-                    let which = (header.crc, header.base_timestamp_ms);
+                    let batch_key = (header.crc, header.base_timestamp_ms);
                     let (base, last) = (header.base_offset, header.last_offset());
                     // The new batch replaces any truncated batches that it overlaps.
-                    let before = known.range(..base).next_back().filter(|(_, (end, _))| *end >= base);
-                    let gone: Vec<i64> =
-                        before.into_iter().chain(known.range(base..=last)).map(|(at, _)| *at).collect();
-                    known.retain(|at, _| !gone.contains(at));
-                    known.insert(base, (last, which));
-                    note(&mut self.values, &header, &batch);
+                    let before = fetched.range(..base).next_back().filter(|(_, (end, _))| *end >= base);
+                    let overlapping: Vec<i64> =
+                        before.into_iter().chain(fetched.range(base..=last)).map(|(offset, _)| *offset).collect();
+                    fetched.retain(|offset, _| !overlapping.contains(offset));
+                    fetched.insert(base, (last, batch_key));
+                    assign_missing_values(&mut self.values, &header, &batch);
                 }
             }
         }
     }
 
-    fn hear(&mut self, host: HostId, process: i64, fact: &Fact) {
+    fn on_fact(&mut self, host: HostId, process: i64, fact: &Fact) {
         match fact {
             Fact::Acknowledged { base_offset, crc, acks, .. } => {
                 // With `acks=0`, the producer never learns whether the write succeeded.
                 let outcome = if *acks == 0 { Outcome::Info } else { Outcome::Ok };
-                self.acknowledged(process, *crc, *base_offset, outcome);
+                self.on_acknowledged(process, *crc, *base_offset, outcome);
             }
             Fact::Polled { partition, topic_id, first_offset, last_offset, .. } => {
-                self.polled((host, process), partition, *topic_id, (*first_offset, *last_offset));
+                self.on_polled((host, process), partition, *topic_id, (*first_offset, *last_offset));
             }
             Fact::PassedOver { partition, topic_id, first_offset, last_offset, is_aborted: true } => {
                 let batches = self.fetched.get(&(host, *topic_id, partition.partition));
-                let passed = batches.into_iter().flat_map(|batches| batches.range(*first_offset..=*last_offset));
-                self.aborted.extend(passed.filter_map(|(_, (_, which))| self.values.get(which)).flatten().cloned());
+                let skipped = batches.into_iter().flat_map(|batches| batches.range(*first_offset..=*last_offset));
+                self.aborted.extend(skipped.filter_map(|(_, (_, batch_key))| self.values.get(batch_key)).flatten().cloned());
             }
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
-                self.forget(process, partitions);
+                self.forget_positions(process, partitions);
             }
             _ => {}
         }
     }
 
-    fn acknowledged(&mut self, process: i64, crc: u32, base_offset: i64, outcome: Outcome) {
-        let Some((topic, partition, began, which)) = self.pending.remove(&(process, crc)) else { return };
-        let (Some(key), Some(values)) = (self.key_of(topic, partition), self.values.get(&which)) else { return };
-        let answered: SortedSet<&String> = values.iter().collect();
-        self.unanswered.retain(|(of, _), (value, _)| *of != process || !answered.contains(value));
+    fn on_acknowledged(&mut self, process: i64, crc: u32, base_offset: i64, outcome: Outcome) {
+        let Some((topic, partition, began, batch_key)) = self.pending.remove(&(process, crc)) else { return };
+        let (Some(key), Some(values)) = (self.key_by_topic_id(topic, partition), self.values.get(&batch_key)) else { return };
+        let acknowledged: SortedSet<&String> = values.iter().collect();
+        self.unacknowledged.retain(|(sender, _), (value, _)| *sender != process || !acknowledged.contains(value));
         let send = |(value, offset): (&String, i64)| {
             let offset = Some(offset).filter(|_| base_offset >= 0);
             Action::Send { key: key.clone(), value: value.clone(), offset }
         };
         let sends = values.iter().zip(base_offset..).map(send).collect();
-        self.did(process, Some(began), outcome, Kind::Work(sends));
+        self.push_op(process, Some(began), outcome, Kind::Work(sends));
     }
 
-    fn polled(
+    fn on_polled(
         &mut self,
         (host, process): (HostId, i64),
         tp: &TopicPartition,
         topic_id: Uuid,
         (first, last): (i64, i64),
     ) {
-        let key = self.key_of(topic_id, tp.partition).unwrap_or_else(|| self.key(tp));
+        let key = self.key_by_topic_id(topic_id, tp.partition).unwrap_or_else(|| self.key(tp));
         let batches = self.fetched.get(&(host, topic_id, tp.partition));
         let mut read = Vec::new();
         let from = batches.and_then(|batches| batches.range(..=first).next_back()).map_or(first, |(base, _)| *base);
-        for (base, (end, which)) in batches.into_iter().flat_map(|batches| batches.range(from..=last)) {
+        for (base, (end, batch_key)) in batches.into_iter().flat_map(|batches| batches.range(from..=last)) {
             if *end >= first
-                && let Some(values) = self.values.get(which)
+                && let Some(values) = self.values.get(batch_key)
             {
-                let all = (*base..).zip(values.iter().cloned());
-                read.extend(all.filter(|(offset, _)| (first..=last).contains(offset)));
+                let records = (*base..).zip(values.iter().cloned());
+                read.extend(records.filter(|(offset, _)| (first..=last).contains(offset)));
             }
         }
         self.reading.entry(process).or_default().insert(key.clone());
@@ -294,27 +294,27 @@ impl History {
             true => *began,
             false => Some(*end),
         });
-        self.did(process, began, Outcome::Ok, Kind::Work(vec![Action::Poll(SortedMap::from([(key, read)]))]));
-        self.polls.insert(process, (began, self.begins()));
+        self.push_op(process, began, Outcome::Ok, Kind::Work(vec![Action::Poll(SortedMap::from([(key, read)]))]));
+        self.polls.insert(process, (began, self.start_moment()));
     }
 
     /// Checks the history for anomalies. `world` must be at the end of the history.
-    pub fn judge(mut self, world: &World) -> Judgement {
-        let until_us = (self.known.len() > MOST).then_some(self.now.1);
-        self.end_sends();
-        self.leave_out_compacted(world);
-        let out_of_reach = match until_us {
-            None => self.read_finally(world),
+    pub fn analyze(mut self, world: &World) -> HistoryAnalysis {
+        let until_us = (self.seen_values.len() > MAX_VALUES).then_some(self.now.1);
+        self.finish_pending_sends();
+        self.exclude_compacted(world);
+        let unreadable = match until_us {
+            None => self.do_final_read(world),
             // The history was cut off, so it's too late to read the logs as they were then.
             Some(_) => self.ops.iter().flat_map(Op::keys).map(str::to_owned).collect(),
         };
-        self.leave_out_aborted();
+        self.exclude_aborted();
         let name = |process: i64| self.names.get(process as usize).map_or_else(String::new, ToString::to_string);
-        let mut judgement = crate::check::jepsen::judge(&self.ops, &out_of_reach, world.allows_losses(), name);
-        world.add_real_writes(&mut judgement);
+        let mut analysis = crate::check::jepsen::analyze_history(&self.ops, &unreadable, world.allows_losses(), name);
+        world.add_real_writes(&mut analysis);
         match until_us {
-            None => judgement,
-            Some(_) => Judgement { until_us, out_of_reach: Vec::new(), ..judgement },
+            None => analysis,
+            Some(_) => HistoryAnalysis { until_us, out_of_reach: Vec::new(), ..analysis },
         }
     }
 
@@ -322,12 +322,12 @@ impl History {
     /// before the log start offset account for the difference. Returns `None` if the topic is compacted, was recreated,
     /// or is unreadable, or if the history was cut off.
     pub fn missing(&mut self, world: &World, topic: &str, partitions: i32) -> Option<RangeInclusive<u64>> {
-        if self.known.len() > MOST || self.topics.get(topic).is_none_or(|ids| ids.len() > 1) {
+        if self.seen_values.len() > MAX_VALUES || self.topics.get(topic).is_none_or(|ids| ids.len() > 1) {
             return None;
         }
         let (mut missing, mut deleted) = (0, 0);
         for tp in (0..partitions).map(|partition| TopicPartition::new(topic, partition)) {
-            let found: SortedMap<i64, String> = self.read_all(world, &tp)?.into_iter().collect();
+            let found: SortedMap<i64, String> = self.read_partition(world, &tp)?.into_iter().collect();
             let start = world.replica(world.partition(&tp)?.leader?, &tp)?.log_start_offset();
             let name = self.key(&tp);
             for op in self.ops.iter().filter(|op| op.outcome == Outcome::Ok) {
@@ -348,9 +348,9 @@ impl History {
     }
 
     /// Excludes compacted partitions, where a lost record looks the same as a superseded one.
-    fn leave_out_compacted(&mut self, world: &World) {
-        let all = world.all_partitions().into_iter();
-        let compacted: SortedSet<String> = all.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
+    fn exclude_compacted(&mut self, world: &World) {
+        let partitions = world.all_partitions().into_iter();
+        let compacted: SortedSet<String> = partitions.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
         for op in &mut self.ops {
             if let Kind::Work(actions) = &mut op.kind {
                 actions.retain_mut(|action| match action {
@@ -366,7 +366,7 @@ impl History {
 
     /// Excludes aborted records, which `read_committed` consumers are right to skip. The `aborted-unread` guarantee
     /// covers them.
-    fn leave_out_aborted(&mut self) {
+    fn exclude_aborted(&mut self) {
         for op in &mut self.ops {
             if let Kind::Work(actions) = &mut op.kind {
                 actions.retain_mut(|action| match action {
@@ -382,60 +382,63 @@ impl History {
 
     /// Returns the operations so far.
     pub fn operations(mut self) -> Vec<Op> {
-        self.end_sends();
+        self.finish_pending_sends();
         self.ops
     }
 
     /// Marks sends that never got a response as indeterminate.
-    fn end_sends(&mut self) {
+    fn finish_pending_sends(&mut self) {
         let mut pending: Vec<_> = std::mem::take(&mut self.pending).into_iter().collect();
         pending.order_by_key(|(_, (_, _, began, _))| began.index);
-        let mut told: SortedSet<String> = self.ops.iter().flat_map(Op::sent_values).map(str::to_owned).collect();
-        for ((process, _), (topic, partition, began, which)) in pending {
+        let mut recorded: SortedSet<String> = self.ops.iter().flat_map(Op::sent_values).map(str::to_owned).collect();
+        for ((process, _), (topic, partition, began, batch_key)) in pending {
             self.now.0 += 1;
-            let Some(key) = self.key_of(topic, partition) else { continue };
-            let untold = self.values[&which].iter().filter(|value| told.insert((*value).clone()));
+            let Some(key) = self.key_by_topic_id(topic, partition) else { continue };
+            let unrecorded = self.values[&batch_key].iter().filter(|value| recorded.insert((*value).clone()));
             let send = |value: &String| Action::Send { key: key.clone(), value: value.clone(), offset: None };
-            let sends = untold.map(send).collect();
-            self.did(process, Some(began), Outcome::Info, Kind::Work(sends));
+            let sends = unrecorded.map(send).collect();
+            self.push_op(process, Some(began), Outcome::Info, Kind::Work(sends));
         }
     }
 
     /// Reads every partition from the start. Returns the ones that are unreadable.
-    fn read_finally(&mut self, world: &World) -> SortedSet<String> {
-        let (mut all, mut out_of_reach) = (SortedMap::new(), SortedSet::new());
+    fn do_final_read(&mut self, world: &World) -> SortedSet<String> {
+        let (mut values_by_key, mut unreadable) = (SortedMap::new(), SortedSet::new());
         for topic in world.topics().iter().filter(|topic| !topic.name.starts_with("__")) {
             for partition in 0..topic.partitions {
                 let tp = TopicPartition::new(topic.name.clone(), partition);
-                match self.read_all(world, &tp) {
-                    Some(values) => drop(all.insert(self.key(&tp), values)),
-                    None => drop(out_of_reach.insert(self.key(&tp))),
+                match self.read_partition(world, &tp) {
+                    Some(values) => drop(values_by_key.insert(self.key(&tp), values)),
+                    None => drop(unreadable.insert(self.key(&tp))),
                 }
             }
         }
-        out_of_reach
-            .extend(self.ops.iter().flat_map(Op::keys).filter(|key| !all.contains_key(*key)).map(str::to_owned));
-        let (rebalanced, began) = (all.keys().cloned().collect(), Some(self.begins()));
+        unreadable
+            .extend(self.ops.iter().flat_map(Op::keys).filter(|key| !values_by_key.contains_key(*key)).map(str::to_owned));
+        let (rebalanced, began) = (values_by_key.keys().cloned().collect(), Some(self.start_moment()));
         self.now.0 += 1;
-        self.did(-1, began, Outcome::Ok, Kind::Work(vec![Action::Poll(all)]));
+        self.push_op(-1, began, Outcome::Ok, Kind::Work(vec![Action::Poll(values_by_key)]));
         // Gaps in the final read are reported on the operations that caused them.
         self.ops.last_mut().expect("an operation was just added").rebalanced = rebalanced;
-        out_of_reach
+        unreadable
     }
 
     /// Returns the committed values in the leader's log for a partition.
-    fn read_all(&mut self, world: &World, tp: &TopicPartition) -> Option<Vec<(i64, String)>> {
-        let leader = world.partition(tp)?.leader.filter(|leader| world.broker_acts(*leader))?;
+    fn read_partition(&mut self, world: &World, tp: &TopicPartition) -> Option<Vec<(i64, String)>> {
+        let leader = world.partition(tp)?.leader.filter(|leader| world.is_broker_working(*leader))?;
         let log = world.replica(leader, tp).filter(|_| !is_compacted(world, tp))?;
-        let mut all = Vec::new();
+        let mut committed = Vec::new();
         for batch in log.batches_from(log.log_start_offset()) {
             let header = records::header(&batch.bytes).ok()?;
-            note(&mut self.values, &header, &batch.bytes);
+            assign_missing_values(&mut self.values, &header, &batch.bytes);
             let values = &self.values[&(header.crc, header.base_timestamp_ms)];
-            all.extend((batch.base_offset..log.high_watermark()).zip(values.iter().cloned()));
+            committed.extend((batch.base_offset..log.high_watermark()).zip(values.iter().cloned()));
         }
-        Some(all)
+        Some(committed)
     }
+
+    #[deprecated(note = "renamed to `analyze`")]
+    pub fn judge(self, world: &World) -> HistoryAnalysis { self.analyze(world) }
 }
 
 /// Counts the acknowledged records that were stored after a batch that their producer sent later.
@@ -465,21 +468,20 @@ fn is_compacted(world: &World, tp: &TopicPartition) -> bool {
 }
 
 /// Assigns values to a batch that no simulated client sent. Transaction markers have no values.
-fn note(values: &mut SortedMap<BatchKey, Vec<String>>, header: &BatchHeader, batch: &Bytes) {
+fn assign_missing_values(values: &mut SortedMap<BatchKey, Vec<String>>, header: &BatchHeader, batch: &Bytes) {
     values.entry((header.crc, header.base_timestamp_ms)).or_insert_with(|| {
         let records = records::decode(batch).unwrap_or_default().into_iter().zip(0..);
         records
             .filter(|_| !header.is_control())
-            .map(|((_, record), nth)| format!("{} ({:x}/{nth})", shown(record.value.as_deref()), header.crc))
+            .map(|((_, record), nth)| format!("{} ({:x}/{nth})", abbreviate(record.value.as_deref()), header.crc))
             .collect()
     });
 }
 
-/// Returns a value as abbreviated text.
-fn shown(value: Option<&[u8]>) -> String {
+fn abbreviate(value: Option<&[u8]>) -> String {
     let text = String::from_utf8_lossy(value.unwrap_or(b"null"));
     // Values can be arbitrary bytes, and this text is printed to a terminal.
     let text = text.trim_end_matches('.').replace(char::is_control, "\u{fffd}");
-    let end = text.char_indices().nth(SHOWN).map_or(text.len(), |(at, _)| at);
+    let end = text.char_indices().nth(MAX_SHOWN_CHARS).map_or(text.len(), |(at, _)| at);
     if end < text.len() { format!("{}…", &text[..end]) } else { text }
 }

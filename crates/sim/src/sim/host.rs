@@ -25,26 +25,26 @@ pub(super) struct Host {
     pub(super) name: String,
     pub(super) node: Node,
     /// The node that replaces this one when the current process exits.
-    pub(super) next: Option<Box<Node>>,
+    pub(super) next_node: Option<Box<Node>>,
     /// Whether the process restarts when it exits.
-    pub(super) restarts: bool,
+    pub(super) restarts_on_exit: bool,
     pub(super) deploys: DeployHistory,
     pub(super) disk: Disk,
     pub(super) log: ProcessLog,
     pub(super) rng: Rng,
-    pub(super) running: bool,
+    pub(super) is_running: bool,
     /// When the process entered its current state.
-    pub(super) since: SimTime,
+    pub(super) state_since: SimTime,
     pub(super) alarm: Option<Alarm>,
     /// When the scheduler will next check the alarm. A postponed alarm isn't rescheduled until then, because most
     /// alarms are postponed many times.
-    pub(super) looked_at: Option<SimTime>,
+    pub(super) next_alarm_check: Option<SimTime>,
     /// Whether the process was killed.
-    pub(super) crashed: bool,
+    pub(super) has_crashed: bool,
     /// Without power, not even the kernel responds.
-    pub(super) powered_off: bool,
+    pub(super) is_powered_off: bool,
     /// Whether the process is frozen.
-    pub(super) paused: bool,
+    pub(super) is_paused: bool,
     /// The disk's slowdown factor. At 1, disk access takes no time.
     pub(super) slow_disk: u32,
     pub(super) disk_queue: DiskQueue,
@@ -53,12 +53,12 @@ pub(super) struct Host {
     /// The process is busy with earlier input until this time.
     pub(super) busy_until: SimTime,
     /// Input that the kernel buffered while the process was frozen.
-    pub(super) held: VecDeque<BufferedInput>,
+    pub(super) buffered_inputs: VecDeque<BufferedInput>,
     /// The wall clock's skew, in microseconds.
     pub(super) skew_us: i64,
     /// How many times in a row the host was woken at the same instant. A machine that keeps asking for this would stall
     /// the clock.
-    pub(super) spins: u32,
+    pub(super) spin_count: u32,
 }
 
 /// When a host will be woken.
@@ -66,7 +66,7 @@ pub(super) struct Host {
 pub(super) struct Alarm {
     pub(super) at: SimTime,
     /// Its position among everything scheduled for that instant.
-    pub(super) turn: u64,
+    pub(super) sequence: u64,
     /// The event that set it.
     pub(super) cause: Option<EventId>,
 }
@@ -97,11 +97,11 @@ pub(super) enum Node {
 }
 
 /// The prefixes of client host names.
-const CLIENTS: [&str; 4] = ["producer", "consumer", "copier", "program"];
+const CLIENT_KINDS: [&str; 4] = ["producer", "consumer", "copier", "program"];
 
 /// Parses a host name into a client kind and a client name.
 pub fn client_of(host: &str) -> Option<(&str, &str)> {
-    host.split_once(' ').filter(|(kind, _)| CLIENTS.contains(kind))
+    host.split_once(' ').filter(|(kind, _)| CLIENT_KINDS.contains(kind))
 }
 
 impl Node {
@@ -149,25 +149,25 @@ impl Host {
             name,
             log: ProcessLog::new(&node),
             node,
-            next: None,
-            restarts: false,
+            next_node: None,
+            restarts_on_exit: false,
             deploys: DeployHistory::default(),
             disk: Disk::default(),
             rng,
-            running: true,
-            since: now,
+            is_running: true,
+            state_since: now,
             alarm: None,
-            looked_at: None,
-            crashed: false,
-            powered_off: false,
-            paused: false,
+            next_alarm_check: None,
+            has_crashed: false,
+            is_powered_off: false,
+            is_paused: false,
             slow_disk: 1,
             disk_queue: DiskQueue::default(),
             slow_cpu: 1,
             busy_until: SimTime::ZERO,
-            held: VecDeque::new(),
+            buffered_inputs: VecDeque::new(),
             skew_us: 0,
-            spins: 0,
+            spin_count: 0,
         }
     }
 
@@ -176,7 +176,7 @@ impl Host {
             Node::Server(server) => {
                 self.disk.set_clock(ctx.now());
                 if server.handle(input, ctx, &mut self.disk) {
-                    self.crashed = server.has_halted();
+                    self.has_crashed = server.has_halted();
                     ctx.exit();
                 }
             }
@@ -190,13 +190,13 @@ impl Host {
             Node::Application(process) => process.handle(input, ctx),
             Node::Program(program) => {
                 program.handle(&input, ctx);
-                self.crashed = program.has_failed();
+                self.has_crashed = program.has_failed();
             }
         }
     }
 
     /// Returns how long the last input keeps the host busy, if its CPU or disk is slowed.
-    pub(super) fn cost(&mut self, now: SimTime) -> SimDuration {
+    pub(super) fn take_busy_time(&mut self, now: SimTime) -> SimDuration {
         let disk = self.disk.take_work();
         let cpu = if self.slow_cpu > 1 { CPU_COST * u64::from(self.slow_cpu) } else { SimDuration::ZERO };
         let disk = if self.slow_disk > 1 { disk * u64::from(self.slow_disk) } else { SimDuration::ZERO };
@@ -212,8 +212,8 @@ impl Host {
     }
 
     /// Returns the node that will run after a pending restart, or else the current one.
-    pub(super) fn to_be(&self) -> &Node {
-        self.next.as_deref().unwrap_or(&self.node)
+    pub(super) fn upcoming_node(&self) -> &Node {
+        self.next_node.as_deref().unwrap_or(&self.node)
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {

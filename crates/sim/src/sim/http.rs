@@ -11,8 +11,8 @@ use crate::wire::http::is_local;
 
 impl World {
     /// Returns the host that serves HTTP at an address, whether or not it's running.
-    pub fn http_host(&self, at: &Endpoint) -> Option<HostId> {
-        self.hosts().find(|(_, host)| host.node.serves_http(at)).map(|(id, _)| id)
+    pub fn http_host(&self, address: &Endpoint) -> Option<HostId> {
+        self.hosts().find(|(_, host)| host.node.serves_http(address)).map(|(id, _)| id)
     }
 
     /// Returns the host and port of every HTTP server, whether or not it's running.
@@ -25,8 +25,8 @@ impl World {
     /// # Errors
     /// Names the host that is using the port.
     pub fn check_free_port(&self, port: u16) -> Result<(), CommandError> {
-        let at = Endpoint { host: "localhost".into(), port };
-        match self.http_host(&at).or_else(|| self.listeners.get(&at).copied()) {
+        let address = Endpoint { host: "localhost".into(), port };
+        match self.http_host(&address).or_else(|| self.listeners.get(&address).copied()) {
             Some(host) => Err(CommandError(format!("port {port} is already in use by {}", self.host_name(host)))),
             None => Ok(()),
         }
@@ -35,17 +35,17 @@ impl World {
 
 impl Node {
     /// Returns `true` if the process accepts connections at this address while it's running.
-    pub(super) fn listens(&self, at: &Endpoint) -> bool {
+    pub(super) fn listens_on(&self, address: &Endpoint) -> bool {
         match self {
-            Self::Server(server) => server.listens(at),
+            Self::Server(server) => server.listens(address),
             Self::ZooKeeper(_) => true,
-            _ => self.serves_http(at),
+            _ => self.serves_http(address),
         }
     }
 
     /// Returns `true` if this is the HTTP server at an address.
-    fn serves_http(&self, at: &Endpoint) -> bool {
-        self.http_port() == Some(at.port) && is_local(&at.host)
+    fn serves_http(&self, address: &Endpoint) -> bool {
+        self.http_port() == Some(address.port) && is_local(&address.host)
     }
 
     /// Returns the node's HTTP port, if it has one.

@@ -11,9 +11,9 @@ use crate::tools::log_time;
 use std::sync::Arc;
 
 /// The number of lines that a client keeps.
-const CLIENT_LINES: usize = 1_000;
+const MAX_CLIENT_LINES: usize = 1_000;
 /// A node keeps more, because one leader change logs a line for each partition.
-const NODE_LINES: usize = 5_000;
+const MAX_NODE_LINES: usize = 5_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProcessLog {
@@ -45,7 +45,7 @@ impl ProcessLog {
     }
 
     /// Records whether the process could resolve an address's host name.
-    pub(super) fn resolved(&mut self, address: &Endpoint, is_known: bool) {
+    pub(super) fn record_resolution(&mut self, address: &Endpoint, is_known: bool) {
         let Some(outbox) = &mut self.outbox else { return };
         match is_known {
             true => outbox.unknown_hosts.remove(&address.host),
@@ -56,7 +56,7 @@ impl ProcessLog {
 
 impl Entry {
     fn memory(&self) -> u64 {
-        100 + self.identity.memory() + self.event.message.memory()
+        100 + self.identity.estimated_size() + self.event.message.estimated_size()
     }
 
     /// Formats the entry with Kafka's default layout, `[%d] %p %m (%c)%n`.
@@ -80,7 +80,7 @@ impl Host {
         let log = &mut self.log;
         log.memory += entry.memory();
         log.entries.push_back(Arc::new(entry));
-        let capacity = if matches!(self.node, Node::Server(_)) { NODE_LINES } else { CLIENT_LINES };
+        let capacity = if matches!(self.node, Node::Server(_)) { MAX_NODE_LINES } else { MAX_CLIENT_LINES };
         if log.entries.len() > capacity {
             log.memory -= log.entries.pop_front().map_or(0, |oldest| oldest.memory());
             log.dropped += 1;
@@ -121,27 +121,27 @@ pub(crate) fn name(world: &World, host: HostId) -> &str {
 
 /// Finds a process by its name, with or without its kind. It may not have a log.
 pub(crate) fn find(world: &World, name: &str) -> Option<HostId> {
-    let is_named = |host: &Host| host.name.split_once(' ').is_some_and(|(_, own)| own == name);
+    let is_named = |host: &Host| host.name.split_once(' ').is_some_and(|(_, short_name)| short_name == name);
     let named = world.hosts().filter(|(_, host)| host.name == name || is_named(host));
     named.min_by_key(|(_, host)| host.node.client_name().is_none()).map(|(id, _)| id)
 }
 
 /// Merges the last `tail` entries of each host, oldest first.
 pub(crate) fn entries<'a>(world: &'a World, hosts: &[HostId], tail: usize) -> Vec<&'a Entry> {
-    let mut all: Vec<&Entry> = Vec::new();
+    let mut merged: Vec<&Entry> = Vec::new();
     for host in hosts {
         let entries = &world.host(*host).log.entries;
-        all.extend(entries.iter().skip(entries.len().saturating_sub(tail)).map(|entry| &**entry));
+        merged.extend(entries.iter().skip(entries.len().saturating_sub(tail)).map(|entry| &**entry));
     }
-    all.order_by_key(|entry| entry.sequence);
-    all
+    merged.order_by_key(|entry| entry.sequence);
+    merged
 }
 
 pub(crate) fn dropped_by(world: &World, hosts: &[HostId]) -> u64 {
     hosts.iter().map(|host| world.host(*host).log.dropped).sum()
 }
 
-pub(crate) fn is_off(world: &World) -> bool {
+pub(crate) fn is_disabled(world: &World) -> bool {
     world.is_lean
 }
 
@@ -162,7 +162,7 @@ pub fn processes(world: &World) -> Vec<String> {
 
 /// Returns the number of lines that were ever logged.
 pub fn count(world: &World) -> u64 {
-    world.logged
+    world.logged_lines
 }
 
 /// Returns the number of lines that were dropped from full logs.
@@ -172,8 +172,8 @@ pub fn dropped(world: &World) -> u64 {
 
 /// Returns the time of each `WARN` and `ERROR` line, oldest first.
 pub fn warning_times(world: &World) -> Vec<SimTime> {
-    let all = world.hosts().flat_map(|(_, host)| &host.log.entries);
-    let mut times: Vec<SimTime> = all.filter(|it| it.event.level > Level::Info).map(|it| it.at).collect();
+    let entries = world.hosts().flat_map(|(_, host)| &host.log.entries);
+    let mut times: Vec<SimTime> = entries.filter(|it| it.event.level > Level::Info).map(|it| it.at).collect();
     times.order();
     times
 }

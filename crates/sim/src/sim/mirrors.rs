@@ -16,22 +16,22 @@ impl World {
     ) -> Result<Applied, CommandError> {
         self.check_new_process(ApplicationKind::MirrorMaker, name)?;
         let config = MirrorConfig::read(properties).map_err(|error| CommandError(error.0))?;
-        let [(first, a), (second, b)] = [self.site(&config.clusters[0])?, self.site(&config.clusters[1])?];
+        let [(first, a), (second, b)] = [self.resolve_site(&config.clusters[0])?, self.resolve_site(&config.clusters[1])?];
         if first == second {
             return Err(CommandError(format!("{} and {} are the same cluster", a.alias, b.alias)));
         }
         // Run next to the target, as Kafka recommends, so a slow link delays reads instead of failing writes.
         let target = if config.flows[1].is_enabled && !config.flows[0].is_enabled { first } else { second };
         let host = HostId(self.host_count() as u32);
-        self.place(host, target);
-        let cause = self.commanded(line);
-        self.join_link(host);
+        self.assign_to_cluster(host, target);
+        let cause = self.record_command(line);
+        self.inherit_cluster_link(host);
         self.start_process(ApplicationKind::MirrorMaker, name, Box::new(MirrorMaker::new(config, [a, b])), cause);
         Ok(Applied::Done)
     }
 
     /// Applies any existing cut or slowdown between the clusters to a new host.
-    fn join_link(&mut self, host: HostId) {
+    fn inherit_cluster_link(&mut self, host: HostId) {
         let (near, far): (Vec<HostId>, Vec<HostId>) =
             self.server_ids().partition(|node| self.cluster_of(*node) == self.cluster_of(host));
         for node in far {
@@ -47,14 +47,14 @@ impl World {
     fn cluster_at(&self, servers: &str) -> Result<Option<Cluster>, CommandError> {
         let mut config = CommonClientConfigs::default();
         config.set_servers(servers).map_err(|error| CommandError(error.0))?;
-        let is_given = |own: &Endpoint| {
+        let is_bootstrap_server = |address: &Endpoint| {
             config
                 .bootstrap
                 .iter()
-                .any(|given| given.port == own.port && (given.host == own.host || super::is_loopback(&given.host)))
+                .any(|server| server.port == address.port && (server.host == address.host || super::is_loopback(&server.host)))
         };
         let by_host = config.bootstrap.first().and_then(|server| self.cluster_named(&server.host).ok());
-        Ok(by_host.or_else(|| self.clusters().find(|cluster| self.addresses(*cluster).iter().any(is_given))))
+        Ok(by_host.or_else(|| self.clusters().find(|cluster| self.addresses(*cluster).iter().any(is_bootstrap_server))))
     }
 
     /// Says which of a MirrorMaker's addresses were replaced, because no simulated broker has them.
@@ -71,18 +71,18 @@ impl World {
     }
 
     /// Resolves a MirrorMaker's bootstrap servers to a cluster, or else its alias.
-    fn site(&self, (alias, servers): &(String, String)) -> Result<(Cluster, Site), CommandError> {
+    fn resolve_site(&self, (alias, servers): &(String, String)) -> Result<(Cluster, Site), CommandError> {
         let cluster = match (self.cluster_at(servers)?, self.cluster_named(alias)) {
             (Some(cluster), _) | (None, Ok(cluster)) => cluster,
-            (None, Err(why)) if self.spec().second.is_none() || *servers == format!("{alias}:9092") => return Err(why),
+            (None, Err(error)) if self.spec().second.is_none() || *servers == format!("{alias}:9092") => return Err(error),
             (None, Err(_)) => {
                 let address = |cluster| {
                     let first = self.addresses(cluster).first().map(ToString::to_string).unwrap_or_default();
                     format!("{first} for cluster {}", self.spec_of(cluster).name)
                 };
-                let all = self.clusters().map(address).collect::<Vec<_>>().join(" or ");
+                let choices = self.clusters().map(address).collect::<Vec<_>>().join(" or ");
                 return Err(CommandError(format!(
-                    "no broker is listening at {alias}.bootstrap.servers={servers}: use {all}, or name a cluster with \
+                    "no broker is listening at {alias}.bootstrap.servers={servers}: use {choices}, or name a cluster with \
                      `cluster --name {alias}`"
                 )));
             }

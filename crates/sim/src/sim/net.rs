@@ -52,7 +52,7 @@ pub(super) enum LaneItem {
 pub(super) struct InFlight {
     pub(super) sent: EventId,
     pub(super) arrives: SimTime,
-    pub(super) cargo: LaneItem,
+    pub(super) payload: LaneItem,
 }
 
 /// One direction of a connection.
@@ -112,13 +112,13 @@ impl Connections {
 }
 
 impl Connection {
-    pub(super) fn new(client: HostId, server: Option<HostId>, listener: Endpoint, seed: u64, name: u32) -> Self {
+    pub(super) fn new(client: HostId, server: Option<HostId>, listener: Endpoint, seed: u64, conn_number: u32) -> Self {
         let lane = |direction: &str| Lane {
             // Most lanes carry one message at a time.
             in_flight: VecDeque::with_capacity(1),
             free_at: SimTime::ZERO,
             last_arrival: SimTime::ZERO,
-            rng: Rng::stream(seed, &format!("connection {name} to {direction}")),
+            rng: Rng::stream(seed, &format!("connection {conn_number} to {direction}")),
         };
         Self {
             client,
@@ -135,7 +135,7 @@ impl Connection {
 
     /// Returns the messages in flight in both directions.
     pub(super) fn messages(&self) -> impl Iterator<Item = &Message> {
-        self.to_client.in_flight.iter().chain(&self.to_server.in_flight).filter_map(|item| match &item.cargo {
+        self.to_client.in_flight.iter().chain(&self.to_server.in_flight).filter_map(|item| match &item.payload {
             LaneItem::Message(message) => Some(message),
             LaneItem::Open | LaneItem::Close => None,
         })
@@ -169,35 +169,35 @@ impl Connection {
 
     /// Returns `true` if a close is in flight toward `side`.
     pub(super) fn is_closing(&self, side: Side) -> bool {
-        self.lane_to(side).in_flight.iter().any(|in_flight| matches!(in_flight.cargo, LaneItem::Close))
+        self.lane_to(side).in_flight.iter().any(|in_flight| matches!(in_flight.payload, LaneItem::Close))
     }
 
     /// Returns `true` if the server's end is gone and the client hasn't been told, as after a power loss.
     pub(super) fn is_half_open(&self) -> bool {
-        self.is_quiet() && self.client_open && !self.server_open
+        self.is_idle() && self.client_open && !self.server_open
     }
 
     /// Returns `true` if both ends are closed and nothing is in flight.
-    pub(super) fn is_over(&self) -> bool {
-        self.is_quiet() && !self.client_open && !self.server_open
+    pub(super) fn is_finished(&self) -> bool {
+        self.is_idle() && !self.client_open && !self.server_open
     }
 
-    fn is_quiet(&self) -> bool {
+    fn is_idle(&self) -> bool {
         self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty()
     }
 
     /// Returns the arrival time, with random jitter, for `size` bytes sent toward `side` now.
-    pub(super) fn arrival(
+    pub(super) fn reserve_arrival(
         &mut self,
         side: Side,
         now: SimTime,
         size: impl FnOnce() -> usize,
-        way: &NetworkProfile,
+        network: &NetworkProfile,
     ) -> SimTime {
-        let lane = self.lane(side);
-        let on_the_wire = way.bandwidth_bytes_per_s.map_or(0, |bandwidth| size() as u64 * 1_000_000 / bandwidth);
-        lane.free_at = lane.free_at.max(now) + SimDuration(on_the_wire);
-        let latency = way.latency + SimDuration(lane.rng.below(way.jitter.0 + 1));
+        let lane = self.lane_to_mut(side);
+        let transmit_us = network.bandwidth_bytes_per_s.map_or(0, |bandwidth| size() as u64 * 1_000_000 / bandwidth);
+        lane.free_at = lane.free_at.max(now) + SimDuration(transmit_us);
+        let latency = network.latency + SimDuration(lane.rng.below(network.jitter.0 + 1));
         lane.last_arrival = lane.last_arrival.max(lane.free_at + latency);
         lane.last_arrival
     }
@@ -205,7 +205,7 @@ impl Connection {
     /// Delays the message that was just sent toward `side` if any of its packets are lost, and returns its arrival time.
     /// Lost packets are resent after a timeout that doubles with each attempt.
     pub(super) fn retransmit(&mut self, side: Side, size: usize, loss_per_million: u32) -> SimTime {
-        let lane = self.lane(side);
+        let lane = self.lane_to_mut(side);
         let (mut packets, mut timeout) = (size.div_ceil(PACKET_BYTES).max(1), RETRANSMISSION_TIMEOUT);
         let mut arrives = lane.free_at;
         loop {
@@ -226,38 +226,38 @@ impl Connection {
 
     /// Returns the event that sent the `n`th item in flight toward `side`, if that item is a message.
     pub(super) fn nth_message(&self, side: Side, n: usize) -> Option<EventId> {
-        let nth = self.lane_to(side).in_flight.get(n)?;
-        matches!(nth.cargo, LaneItem::Message(_)).then_some(nth.sent)
+        let item = self.lane_to(side).in_flight.get(n)?;
+        matches!(item.payload, LaneItem::Message(_)).then_some(item.sent)
     }
 
     /// Returns the side that an in-flight message is headed to.
     pub(super) fn side_of_message(&self, message: EventId) -> Option<Side> {
-        let is_it = |f: &InFlight| f.sent == message && matches!(f.cargo, LaneItem::Message(_));
-        [Side::Client, Side::Server].into_iter().find(|side| self.lane_to(*side).in_flight.iter().any(is_it))
+        let is_message = |item: &InFlight| item.sent == message && matches!(item.payload, LaneItem::Message(_));
+        [Side::Client, Side::Server].into_iter().find(|side| self.lane_to(*side).in_flight.iter().any(is_message))
     }
 
     /// Delays a message and everything after it. Returns the affected messages with their new arrival times.
-    pub(super) fn put_off(&mut self, side: Side, message: EventId, by: SimDuration) -> Vec<(EventId, SimTime)> {
-        let lane = self.lane(side);
+    pub(super) fn delay_message(&mut self, side: Side, message: EventId, duration: SimDuration) -> Vec<(EventId, SimTime)> {
+        let lane = self.lane_to_mut(side);
         let first = lane.in_flight.iter().position(|f| f.sent == message).expect("the message is in flight");
-        let until = lane.in_flight[first].arrives + by;
+        let until = lane.in_flight[first].arrives + duration;
         lane.last_arrival = lane.last_arrival.max(until);
-        let mut put_off = Vec::new();
+        let mut delayed = Vec::new();
         for in_flight in lane.in_flight.iter_mut().skip(first).take_while(|f| f.arrives < until) {
             in_flight.arrives = until;
-            if matches!(in_flight.cargo, LaneItem::Message(_)) {
-                put_off.push((in_flight.sent, until));
+            if matches!(in_flight.payload, LaneItem::Message(_)) {
+                delayed.push((in_flight.sent, until));
             }
         }
-        put_off
+        delayed
     }
 
-    pub(super) fn put(&mut self, side: Side, in_flight: InFlight) {
-        self.lane(side).in_flight.push_back(in_flight);
+    pub(super) fn push(&mut self, side: Side, in_flight: InFlight) {
+        self.lane_to_mut(side).in_flight.push_back(in_flight);
     }
 
-    pub(super) fn take(&mut self, side: Side) -> Option<InFlight> {
-        self.lane(side).in_flight.pop_front()
+    pub(super) fn pop(&mut self, side: Side) -> Option<InFlight> {
+        self.lane_to_mut(side).in_flight.pop_front()
     }
 
     fn lane_to(&self, side: Side) -> &Lane {
@@ -267,8 +267,8 @@ impl Connection {
         }
     }
 
-    fn lane(&mut self, towards: Side) -> &mut Lane {
-        match towards {
+    fn lane_to_mut(&mut self, toward: Side) -> &mut Lane {
+        match toward {
             Side::Client => &mut self.to_client,
             Side::Server => &mut self.to_server,
         }

@@ -17,52 +17,51 @@ use bytes::Bytes;
 /// The state of each external connection, and the responses received on it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outside {
-    ends: SortedMap<ConnId, End>,
+    connections: SortedMap<ConnId, ExternalConnection>,
     /// Connections with activity that hasn't been collected yet.
-    news: SortedSet<ConnId>,
+    updated: SortedSet<ConnId>,
 }
 
-/// The external end of a connection.
 #[derive(Clone, Debug, Default)]
-struct End {
+struct ExternalConnection {
     /// Whether the simulation closed it. Earlier responses can still be taken.
-    closed: bool,
-    came_back: Vec<Message>,
+    is_closed: bool,
+    responses: Vec<Message>,
 }
 
 impl Outside {
     pub(super) fn handle(&mut self, input: Input) {
         let conn = match input {
             Input::Connected(conn) => {
-                self.ends.insert(conn, End::default());
+                self.connections.insert(conn, ExternalConnection::default());
                 conn
             }
             Input::Disconnected(conn) => {
-                self.ends.entry(conn).or_default().closed = true;
+                self.connections.entry(conn).or_default().is_closed = true;
                 conn
             }
             Input::Received(conn, message) => {
-                self.ends.entry(conn).or_default().came_back.push(message);
+                self.connections.entry(conn).or_default().responses.push(message);
                 conn
             }
             _ => return,
         };
-        self.news.insert(conn);
+        self.updated.insert(conn);
     }
 
-    fn take(&mut self, conn: ConnId) -> Vec<Message> {
-        let Some(end) = self.ends.get_mut(&conn) else { return Vec::new() };
-        let came_back = std::mem::take(&mut end.came_back);
-        if end.closed {
-            self.ends.remove(&conn);
+    fn take_responses(&mut self, conn: ConnId) -> Vec<Message> {
+        let Some(connection) = self.connections.get_mut(&conn) else { return Vec::new() };
+        let responses = std::mem::take(&mut connection.responses);
+        if connection.is_closed {
+            self.connections.remove(&conn);
         }
-        came_back
+        responses
     }
 }
 
 impl World {
     /// Adds the `outside` host if it doesn't exist yet, so faults can refer to it.
-    pub fn external_arrive(&mut self) -> HostId {
+    pub fn ensure_external_host(&mut self) -> HostId {
         if let Some(host) = self.outside {
             return host;
         }
@@ -88,7 +87,7 @@ impl World {
     }
 
     fn external_open(&mut self, listener: Endpoint) -> ConnId {
-        let host = self.external_arrive();
+        let host = self.ensure_external_host();
         let mut connected = None;
         self.with_host(host, None, |_, ctx| connected = Some(ctx.connect(listener)));
         self.drop_stale_alarms();
@@ -117,7 +116,7 @@ impl World {
         if let Some(host) = self.outside {
             self.with_host(host, None, |_, ctx| ctx.close(conn));
             if let Some(outside) = self.outside_mut() {
-                outside.ends.remove(&conn);
+                outside.connections.remove(&conn);
             }
             self.drop_stale_alarms();
         }
@@ -125,10 +124,10 @@ impl World {
 
     /// Returns the external connections that have opened, closed, or received something to [take](World::external_take)
     /// since the last call.
-    pub fn external_news(&mut self) -> SortedSet<ConnId> {
+    pub fn external_take_updates(&mut self) -> SortedSet<ConnId> {
         match self.outside_host() {
-            Some(outside) if !outside.news.is_empty() => {
-                self.outside_mut().map(|outside| std::mem::take(&mut outside.news)).unwrap_or_default()
+            Some(outside) if !outside.updated.is_empty() => {
+                self.outside_mut().map(|outside| std::mem::take(&mut outside.updated)).unwrap_or_default()
             }
             _ => SortedSet::new(),
         }
@@ -136,20 +135,20 @@ impl World {
 
     /// Takes the frames received on an external connection, including their length prefixes.
     pub fn external_take(&mut self, conn: ConnId) -> Vec<Bytes> {
-        let came_back = self.outside_mut().map(|outside| outside.take(conn)).unwrap_or_default();
-        came_back.iter().map(Message::frame).collect()
+        let responses = self.outside_mut().map(|outside| outside.take_responses(conn)).unwrap_or_default();
+        responses.iter().map(Message::frame).collect()
     }
 
     /// Discards all untaken responses, for runs where no external client is waiting for them.
-    pub fn external_forget(&mut self) {
-        for conn in self.external_news() {
-            self.outside_mut().map(|outside| outside.take(conn));
+    pub fn external_discard_responses(&mut self) {
+        for conn in self.external_take_updates() {
+            self.outside_mut().map(|outside| outside.take_responses(conn));
         }
     }
 
     /// Returns `true` if an external connection is open.
     pub fn external_is_open(&self, conn: ConnId) -> bool {
-        self.outside_host().and_then(|outside| outside.ends.get(&conn)).is_some_and(|end| !end.closed)
+        self.outside_host().and_then(|outside| outside.connections.get(&conn)).is_some_and(|connection| !connection.is_closed)
     }
 
     /// Returns `true` if the broker has handled everything sent on an external connection and would read more. Kafka
@@ -162,9 +161,9 @@ impl World {
         };
         let server = connection.server.map(|server| self.host(server));
         if !connection.is_open(Side::Server) {
-            return server.is_some_and(|host| !host.powered_off) && !connection.is_closing(Side::Client);
+            return server.is_some_and(|host| !host.is_powered_off) && !connection.is_closing(Side::Client);
         }
-        match server.map(|host| (&host.node, host.paused)) {
+        match server.map(|host| (&host.node, host.is_paused)) {
             Some((Node::Server(server), false)) => server.broker().is_some_and(|broker| broker.would_read(conn)),
             _ => false,
         }
@@ -183,4 +182,13 @@ impl World {
             _ => None,
         }
     }
+
+    #[deprecated(note = "renamed to `ensure_external_host`")]
+    pub fn external_arrive(&mut self) -> HostId { self.ensure_external_host() }
+
+    #[deprecated(note = "renamed to `external_take_updates`")]
+    pub fn external_news(&mut self) -> SortedSet<ConnId> { self.external_take_updates() }
+
+    #[deprecated(note = "renamed to `external_discard_responses`")]
+    pub fn external_forget(&mut self) { self.external_discard_responses() }
 }

@@ -27,7 +27,7 @@ pub enum RackFault {
 }
 
 impl World {
-    pub(super) fn carry_out_on_rack(
+    pub(super) fn apply_rack_fault(
         &mut self,
         line: &str,
         rack: &str,
@@ -57,8 +57,8 @@ impl World {
         if let (true, Some(error)) = (faults.is_empty(), first_error) {
             return Err(error);
         }
-        let cause = self.commanded(line);
-        faults.iter().for_each(|fault| self.inflict(fault, cause));
+        let cause = self.record_command(line);
+        faults.iter().for_each(|fault| self.inject_fault(fault, cause));
         Ok(Applied::Done)
     }
 
@@ -89,9 +89,9 @@ impl World {
             let servers = self.zookeeper_servers().zip(self.spec().first_controller_id..);
             quorum.extend(servers.map(|((host, _), id)| (host, self.spec().quorum_rack(id))));
         }
-        let mut in_turn = distinct(placed.iter().map(|(_, rack)| *rack)).into_iter().cycle();
+        let mut round_robin = distinct(placed.iter().map(|(_, rack)| *rack)).into_iter().cycle();
         for (host, rack) in quorum {
-            let default = in_turn.next();
+            let default = round_robin.next();
             placed.extend(rack.or(default).map(|rack| (host, rack)));
         }
         placed
@@ -112,9 +112,9 @@ impl ClusterSpec {
     /// Unless the brokers' racks already imply that placement, it's stored in `controller_configs`. A ZooKeeper server
     /// uses the entry of the controller that it replaces.
     pub(crate) fn spread_quorum(&mut self, listed: &[Arc<str>]) {
-        let of_brokers = distinct(self.brokers.iter().filter_map(|broker| broker.rack.as_deref()));
-        let racks = distinct(listed.iter().map(|rack| &**rack).chain(of_brokers.iter().copied()));
-        if racks == of_brokers {
+        let broker_racks = distinct(self.brokers.iter().filter_map(|broker| broker.rack.as_deref()));
+        let racks = distinct(listed.iter().map(|rack| &**rack).chain(broker_racks.iter().copied()));
+        if racks == broker_racks {
             return;
         }
         for (id, rack) in (self.first_controller_id..).zip(racks.iter().cycle()).take(self.dedicated_quorum_size()) {

@@ -46,7 +46,7 @@ impl fmt::Display for RequestFault {
         let api = api_name(self.api);
         match self.action {
             RequestAction::Drop => write!(f, "drop next {api}")?,
-            RequestAction::Delay(span) => write!(f, "delay next {api} {span}")?,
+            RequestAction::Delay(duration) => write!(f, "delay next {api} {duration}")?,
             RequestAction::Fail(error) => write!(f, "fail next {api} {error}")?,
         }
         if self.on_response {
@@ -96,7 +96,7 @@ impl ConnectionFaults {
         if self.withheld.is_some_and(|(to, since)| to == side && sent > since) {
             return None;
         }
-        let replacement = take(&mut self.replaced, |(id, _)| *id == sent);
+        let replacement = remove_first(&mut self.replaced, |(id, _)| *id == sent);
         Some(replacement.map_or(message, |(_, request)| Message::Request(request)))
     }
 }
@@ -113,7 +113,7 @@ pub fn unfired_warning(command: &str) -> String {
 
 impl World {
     pub(crate) fn add_request_fault(&mut self, line: &str, fault: RequestFault) {
-        let command = self.commanded(line);
+        let command = self.record_command(line);
         self.request_faults.pending.push((command, fault));
         self.request_faults.unfired.push((command, line.into()));
     }
@@ -123,15 +123,15 @@ impl World {
     }
 
     /// Applies the faults to a message that is about to be sent. Returns how long it's delayed.
-    pub(super) fn intercept(&mut self, conn: ConnId, message: &mut Message) -> Option<SimDuration> {
+    pub(super) fn apply_request_faults(&mut self, conn: ConnId, message: &mut Message) -> Option<SimDuration> {
         let connection = self.connections.get(conn)?;
         let server = connection.server?;
         if let Message::Response(response) = message {
             let id = response.correlation_id;
             let faults = self.connections.get_mut(conn)?.faults.as_mut()?;
-            let watched = take(&mut faults.watched, |it| it.correlation_id == id);
-            let delay = watched.and_then(|request| self.fire(conn, server, &request, Side::Client));
-            if let Some(failure) = take(&mut self.faults_of(conn).failures, |it| it.correlation_id == id) {
+            let watched = remove_first(&mut faults.watched, |it| it.correlation_id == id);
+            let delay = watched.and_then(|request| self.fire_request_fault(conn, server, &request, Side::Client));
+            if let Some(failure) = remove_first(&mut self.connection_faults_mut(conn).failures, |it| it.correlation_id == id) {
                 *response = Arc::new(with_brokers(failure, response));
             }
             return delay;
@@ -150,45 +150,45 @@ impl World {
             Arc::make_mut(&mut request).body = RequestKind::Fetch(with_session_partitions(broker, body));
         }
         if has_response(&request) {
-            self.faults_of(conn).watched.push(request.clone());
+            self.connection_faults_mut(conn).watched.push(request.clone());
         }
-        self.fire(conn, server, &request, Side::Server)
+        self.fire_request_fault(conn, server, &request, Side::Server)
     }
 
     /// Fires the oldest matching fault on a request, or on its response if the message goes `to` the client.
-    fn fire(&mut self, conn: ConnId, server: HostId, request: &Request, to: Side) -> Option<SimDuration> {
-        if self.faults_of(conn).withheld.is_some() {
+    fn fire_request_fault(&mut self, conn: ConnId, server: HostId, request: &Request, to: Side) -> Option<SimDuration> {
+        if self.connection_faults_mut(conn).withheld.is_some() {
             return None;
         }
-        let is_match = |it: &RequestFault| it.on_response == (to == Side::Client) && self.matches(it, request, server);
+        let is_match = |fault: &RequestFault| fault.on_response == (to == Side::Client) && self.fault_matches(fault, request, server);
         let index = self.pending_faults().position(is_match)?;
         let (action, event) = self.record_firing(index, request);
         let sent = EventId(self.event_count());
-        let faults = self.faults_of(conn);
+        let faults = self.connection_faults_mut(conn);
         // A request gets at most one fault.
         faults.watched.retain(|it| it.correlation_id != request.correlation_id);
         match action {
-            RequestAction::Delay(span) => return Some(span),
+            RequestAction::Delay(duration) => return Some(duration),
             RequestAction::Drop => faults.withheld = Some((to, event)),
             RequestAction::Fail(error) => {
                 let Request { api, version, correlation_id, .. } = *request;
                 let body = failed_response(request, error).expect("a fault only matches a request that it can fail");
                 faults.failures.push(Response { api, version, correlation_id, body });
                 if to == Side::Server {
-                    faults.replaced.push((sent, Arc::new(stand_in(request))));
+                    faults.replaced.push((sent, Arc::new(placeholder_request(request))));
                 }
             }
         }
         None
     }
 
-    fn matches(&self, fault: &RequestFault, request: &Request, server: HostId) -> bool {
+    fn fault_matches(&self, fault: &RequestFault, request: &Request, server: HostId) -> bool {
         let client = request.client_id.as_str();
         let has_topic = |wanted: &str| {
-            let by_id = |id| self.resolve_topic(server, wanted, id).is_some_and(|(_, own)| own == id);
+            let by_id = |id| self.resolve_topic(server, wanted, id).is_some_and(|(_, resolved_id)| resolved_id == id);
             subjects::topics(&request.body).into_iter().flatten().any(|(name, id)| name == wanted || by_id(id))
         };
-        let has_group = |wanted: &str| subjects::groups(&request.body).is_some_and(|all| all.contains(&wanted));
+        let has_group = |wanted: &str| subjects::groups(&request.body).is_some_and(|groups| groups.contains(&wanted));
         fault.api == request.api
             && fault.client.as_ref().map_or(client != HELPER_CLIENT_ID, |wanted| wanted == client)
             && fault.topic.as_deref().is_none_or(has_topic)
@@ -208,12 +208,12 @@ impl World {
         let client = Some(request.client_id.replace(char::is_control, " ")).filter(|id| !id.is_empty());
         let fired = RequestFault { client, times: 1, ..fault };
         let (line, now) = (fired.to_string(), self.now());
-        self.meter.commanded(&line);
+        self.meter.on_command(&line);
         self.meter.markers.add(now, Some(now));
         (fired.action, self.emit(None, Some(command), TraceKind::Commanded { line }))
     }
 
-    fn faults_of(&mut self, conn: ConnId) -> &mut ConnectionFaults {
+    fn connection_faults_mut(&mut self, conn: ConnId) -> &mut ConnectionFaults {
         self.connections.get_mut(conn).expect("the connection exists").faults.get_or_insert_default()
     }
 }
@@ -223,7 +223,7 @@ fn has_response(request: &Request) -> bool {
 }
 
 /// Returns a request without effects, which takes a failed one's turn at the broker. That keeps the responses in order.
-fn stand_in(failed: &Request) -> Request {
+fn placeholder_request(failed: &Request) -> Request {
     let (api, version, body) = match failed.api {
         ApiKey::Metadata => (failed.api, failed.version, RequestKind::Metadata(MetadataRequest::default())),
         _ => (ApiKey::ApiVersions, 0, RequestKind::ApiVersions(ApiVersionsRequest::default())),
@@ -239,6 +239,6 @@ fn with_brokers(mut failure: Response, actual: &Response) -> Response {
     failure
 }
 
-fn take<T>(items: &mut Vec<T>, is_wanted: impl Fn(&T) -> bool) -> Option<T> {
+fn remove_first<T>(items: &mut Vec<T>, is_wanted: impl Fn(&T) -> bool) -> Option<T> {
     items.iter().position(is_wanted).map(|index| items.remove(index))
 }

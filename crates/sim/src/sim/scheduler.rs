@@ -8,46 +8,46 @@ use std::collections::BinaryHeap;
 #[derive(Clone, Debug)]
 pub struct Scheduler<T> {
     heap: BinaryHeap<ScheduledItem<T>>,
-    planned: u64,
+    next_sequence: u64,
 }
 
 #[derive(Clone, Debug)]
 struct ScheduledItem<T> {
     at: SimTime,
-    order: u64,
-    what: T,
+    sequence: u64,
+    item: T,
 }
 
 impl<T> Scheduler<T> {
     pub fn new() -> Self {
-        Self { heap: BinaryHeap::new(), planned: 0 }
+        Self { heap: BinaryHeap::new(), next_sequence: 0 }
     }
 
-    /// Schedules `what` at time `at`.
-    pub fn plan(&mut self, at: SimTime, what: T) {
-        let order = self.take_turn();
-        self.plan_in_turn(at, order, what);
+    /// Schedules `item` at time `at`.
+    pub fn plan(&mut self, at: SimTime, item: T) {
+        let sequence = self.reserve_sequence();
+        self.plan_with_sequence(at, sequence, item);
     }
 
     /// Reserves a tie-breaking position for an item that may be scheduled later.
-    pub fn take_turn(&mut self) -> u64 {
-        self.planned += 1;
-        self.planned - 1
+    pub fn reserve_sequence(&mut self) -> u64 {
+        self.next_sequence += 1;
+        self.next_sequence - 1
     }
 
-    /// Schedules `what` at time `at`, using a position reserved by `take_turn`.
-    pub fn plan_in_turn(&mut self, at: SimTime, order: u64, what: T) {
-        self.heap.push(ScheduledItem { at, order, what });
+    /// Schedules `item` at time `at`, using a position reserved by `reserve_sequence`.
+    pub fn plan_with_sequence(&mut self, at: SimTime, sequence: u64, item: T) {
+        self.heap.push(ScheduledItem { at, sequence, item });
     }
 
     /// Returns the next item and its time.
     pub fn peek(&self) -> Option<(SimTime, &T)> {
-        self.heap.peek().map(|planned| (planned.at, &planned.what))
+        self.heap.peek().map(|scheduled| (scheduled.at, &scheduled.item))
     }
 
     /// Removes and returns the next item.
     pub fn pop(&mut self) -> Option<(SimTime, T)> {
-        self.heap.pop().map(|planned| (planned.at, planned.what))
+        self.heap.pop().map(|scheduled| (scheduled.at, scheduled.item))
     }
 
     pub fn len(&self) -> usize {
@@ -57,6 +57,12 @@ impl<T> Scheduler<T> {
     pub fn is_empty(&self) -> bool {
         self.heap.is_empty()
     }
+
+    #[deprecated(note = "renamed to `reserve_sequence`")]
+    pub fn take_turn(&mut self) -> u64 { self.reserve_sequence() }
+
+    #[deprecated(note = "renamed to `plan_with_sequence`")]
+    pub fn plan_in_turn(&mut self, at: SimTime, sequence: u64, item: T) { self.plan_with_sequence(at, sequence, item) }
 }
 
 impl<T> Default for Scheduler<T> {
@@ -68,7 +74,7 @@ impl<T> Default for Scheduler<T> {
 impl<T> Ord for ScheduledItem<T> {
     /// Reversed, because `BinaryHeap` is a max-heap.
     fn cmp(&self, other: &Self) -> Ordering {
-        (other.at, other.order).cmp(&(self.at, self.order))
+        (other.at, other.sequence).cmp(&(self.at, self.sequence))
     }
 }
 

@@ -7,7 +7,7 @@ use super::{GroupInfo, World};
 use crate::base::reports::{AcknowledgeType, ArchiveCause, SharePartitionInfo};
 use crate::base::{OrdMap, TopicPartition};
 use crate::broker::Broker;
-use crate::check::Offsets;
+use crate::check::OffsetSet;
 use crate::machine::{Fact, SharePartitionEvent, ShareRecordEvent, qualified};
 use std::sync::Arc;
 
@@ -22,12 +22,12 @@ pub struct ShareProgress {
     skipped: u64,
     redelivered: u64,
     /// The records that reached each delivery count, starting with 1.
-    deliveries: Vec<Offsets>,
-    accepted: Offsets,
-    archived: Offsets,
+    deliveries: Vec<OffsetSet>,
+    accepted: OffsetSet,
+    archived: OffsetSet,
     /// The offsets that won't be delivered again, including gaps and everything before the start offset.
-    finished: Offsets,
-    processed: Offsets,
+    finished: OffsetSet,
+    processed: OffsetSet,
     /// Whether a simulated consumer received records. Real clients don't report what they process.
     is_observed: bool,
 }
@@ -65,8 +65,8 @@ impl ShareProgress {
 
     /// Returns the number of records that were skipped, accepted, or archived without being processed.
     pub(super) fn unprocessed(&self) -> u64 {
-        let of = |it: &Offsets| it.len() - it.count_shared(&self.processed);
-        if self.is_observed { self.skipped + of(&self.accepted) + of(&self.archived) } else { 0 }
+        let count_unprocessed = |offsets: &OffsetSet| offsets.len() - offsets.count_shared(&self.processed);
+        if self.is_observed { self.skipped + count_unprocessed(&self.accepted) + count_unprocessed(&self.archived) } else { 0 }
     }
 
     /// Returns whether a record has yet to be processed.
@@ -85,7 +85,7 @@ impl ShareProgress {
         let (accepted, archived, finished) = match event {
             ShareRecordEvent::Acquired { .. } => {
                 let count = delivery_count.max(1) as usize;
-                self.deliveries.resize(self.deliveries.len().max(count), Offsets::default());
+                self.deliveries.resize(self.deliveries.len().max(count), OffsetSet::default());
                 self.redelivered += self.deliveries[0].count(span);
                 self.deliveries[0].set(span, true);
                 self.deliveries[count - 1].set(span, true);
@@ -110,7 +110,7 @@ pub(super) type Shares = OrdMap<(Arc<str>, TopicPartition), Arc<ShareProgress>>;
 
 impl World {
     /// Updates the share groups' progress.
-    pub(super) fn share_fact(&mut self, fact: &Fact) {
+    pub(super) fn observe_share_fact(&mut self, fact: &Fact) {
         let (key, event) = match fact {
             Fact::SharePartition { group, partition, event } => ((group.clone(), partition.clone()), event),
             Fact::Processed { group, partition, first_offset, last_offset, .. } if !self.shares.is_empty() => {
@@ -156,7 +156,7 @@ impl World {
 
     /// Returns the number of a partition's committed records that a share group isn't finished with.
     pub fn share_lag(&self, tp: &TopicPartition, progress: &ShareProgress) -> Option<u64> {
-        let (start, end) = (progress.start_offset?, self.law_state().committed_end(tp).unwrap_or(0));
+        let (start, end) = (progress.start_offset?, self.guarantee_state().committed_end(tp).unwrap_or(0));
         Some((end - start).max(0) as u64 - progress.finished.count((start, end)))
     }
 
@@ -172,13 +172,13 @@ impl World {
 
     /// Returns each share group and partition, with its start offset and progress.
     pub(super) fn share_positions(&self) -> impl Iterator<Item = (&Arc<str>, &TopicPartition, i64, &ShareProgress)> {
-        let lasting = self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP));
-        lasting.filter_map(|((group, tp), progress)| Some((group, tp, progress.start_offset?, &**progress)))
+        let long_lived = self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP));
+        long_lived.filter_map(|((group, tp), progress)| Some((group, tp, progress.start_offset?, &**progress)))
     }
 
     /// Returns the state of every share partition that a running leader has loaded, with names as in the trace.
     pub fn share_partitions(&self) -> Vec<SharePartitionInfo> {
-        let mut all = Vec::new();
+        let mut partitions = Vec::new();
         for (host, server) in self.servers().filter(|(host, _)| self.is_running(*host)) {
             let prefix = self.prefix(self.cluster_of(host));
             for mut info in server.broker().map(Broker::share_partitions).unwrap_or_default() {
@@ -186,11 +186,11 @@ impl World {
                     (qualified(prefix, &info.group), qualified(prefix, &info.partition.topic));
                 // A deposed leader may not know yet.
                 if self.partition(&info.partition).is_some_and(|it| it.leader == Some(server.id())) {
-                    all.push(info);
+                    partitions.push(info);
                 }
             }
         }
-        all
+        partitions
     }
 
     /// Returns a share group's state in a partition, if the leader has loaded it.
@@ -208,10 +208,10 @@ impl World {
     /// Returns a share group as its coordinator sees it, without the cluster's prefix. The start offsets take the place
     /// of committed offsets.
     pub(super) fn share_group(&self, group: &str) -> Option<GroupInfo> {
-        let own = self.split_name(group).1;
-        let info = self.broker(self.coordinator(group)?)?.share_groups().into_iter().find(|it| *it.id == *own)?;
-        let start = |(tp, it): (&TopicPartition, &ShareProgress)| {
-            Some((self.split_partition(tp).1.into_owned(), it.start_offset?))
+        let local_name = self.split_name(group).1;
+        let info = self.broker(self.coordinator(group)?)?.share_groups().into_iter().find(|it| *it.id == *local_name)?;
+        let start = |(tp, progress): (&TopicPartition, &ShareProgress)| {
+            Some((self.split_partition(tp).1.into_owned(), progress.start_offset?))
         };
         Some(GroupInfo {
             id: info.id,

@@ -9,13 +9,13 @@ use crate::wire::{ApiKey, Message, RequestKind, ResponseKind, request_head};
 use uuid::Uuid;
 
 /// What a healthy disk needs for one partition's records, on top of their size.
-pub(super) const ACCESS: SimDuration = SimDuration(100);
+pub(super) const ACCESS_TIME: SimDuration = SimDuration(100);
 
 /// That's 1 GB per second.
 const BYTES_PER_MICROSECOND: u64 = 1_000;
 
 /// Waiting requests are checked this often, in case the disk has been repaired.
-const RECHECK: u64 = 1_000_000;
+const RECHECK_INTERVAL_US: u64 = 1_000_000;
 
 const METADATA_TOPIC_ID: Uuid = Uuid::from_u128(1);
 
@@ -61,18 +61,18 @@ pub(super) fn records_in(message: &Message) -> (u64, u64) {
 
 impl World {
     /// Holds the next arrival from `from` at `to` until a slow disk is done with it. Returns `true` if it has to wait.
-    pub(super) fn waits_for_disk(&mut self, conn: ConnId, side: Side, from: HostId, to: HostId) -> bool {
-        let slowness = |id: HostId| Some(self.host(id)).filter(|host| host.running).map_or(1, |host| host.slow_disk);
-        let owner = if slowness(from) > slowness(to) { from } else { to };
-        if slowness(owner) == 1 || self.broker_on(to).is_none() {
+    pub(super) fn hold_for_slow_disk(&mut self, conn: ConnId, side: Side, from: HostId, to: HostId) -> bool {
+        let slowdown = |id: HostId| Some(self.host(id)).filter(|host| host.is_running).map_or(1, |host| host.slow_disk);
+        let owner = if slowdown(from) > slowdown(to) { from } else { to };
+        if slowdown(owner) == 1 || self.broker_on(to).is_none() {
             return false;
         }
         let Some(front) = self.connections.get(conn).and_then(|connection| connection.front(side)) else {
             return false;
         };
-        let LaneItem::Message(message) = &front.cargo else { return false };
+        let LaneItem::Message(message) = &front.payload else { return false };
         let (partitions @ 1.., bytes) = records_in(message) else { return false };
-        let work = (ACCESS * partitions + SimDuration(bytes / BYTES_PER_MICROSECOND)) * u64::from(slowness(owner));
+        let work = (ACCESS_TIME * partitions + SimDuration(bytes / BYTES_PER_MICROSECOND)) * u64::from(slowdown(owner));
         let (sent, now) = (front.sent, self.now());
         let disk = &mut self.host_mut(owner).disk_queue;
         let until = match disk.current {
@@ -87,7 +87,7 @@ impl World {
             }
         };
         // Every waiting request is due at the same moment, so the scheduler keeps them in order.
-        let next_check = SimTime((now.0 + 1).next_multiple_of(RECHECK));
+        let next_check = SimTime((now.0 + 1).next_multiple_of(RECHECK_INTERVAL_US));
         self.scheduler.plan(until.min(next_check), ScheduledAction::Arrival(conn, side));
         true
     }

@@ -169,8 +169,8 @@ impl ClusterSpec {
     /// broker's, using a port that no broker has. If there are no brokers yet, they use the first broker's default
     /// address as a base.
     pub fn voters(&self) -> Vec<(i32, Endpoint)> {
-        let to_come = Self::first_listener();
-        let own: Vec<(i32, &Endpoint)> = match self.controllers {
+        let default_listener = Self::first_listener();
+        let bases: Vec<(i32, &Endpoint)> = match self.controllers {
             Controllers::Combined => {
                 let count = match self.brokers.len() {
                     0..=2 => 1,
@@ -181,13 +181,13 @@ impl ClusterSpec {
             }
             Controllers::ZooKeeper(_) => Vec::new(),
             Controllers::Separate(count) => {
-                let first = self.brokers.first().map_or(&to_come, |broker| &broker.listener);
+                let first = self.brokers.first().map_or(&default_listener, |broker| &broker.listener);
                 (0..count).map(|n| (self.first_controller_id + i32::from(n), first)).collect()
             }
         };
-        let mut voters: Vec<(i32, Endpoint)> = Vec::with_capacity(own.len());
-        for (id, beside) in own {
-            let mut endpoint = Endpoint { port: beside.port.wrapping_add(CONTROLLER_PORT_OFFSET), ..beside.clone() };
+        let mut voters: Vec<(i32, Endpoint)> = Vec::with_capacity(bases.len());
+        for (id, base) in bases {
+            let mut endpoint = Endpoint { port: base.port.wrapping_add(CONTROLLER_PORT_OFFSET), ..base.clone() };
             let is_taken = |endpoint: &Endpoint| {
                 self.brokers.iter().any(|broker| broker.listener == *endpoint)
                     || self.uses_port(endpoint.port)

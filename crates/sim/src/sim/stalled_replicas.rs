@@ -16,12 +16,12 @@ pub fn is_stalled(world: &World, tp: &TopicPartition, broker: i32) -> bool {
 
 /// Returns the partitions that are offline or below their min ISR while replicas are waiting to be healed.
 pub fn unwritable_imports(world: &World) -> Vec<TopicPartition> {
-    let mut all = world.stalled_partitions();
-    all.retain(|tp| {
+    let mut partitions = world.stalled_partitions();
+    partitions.retain(|tp| {
         let partition = world.partition(tp);
-        partition.is_some_and(|it| it.leader.is_none() || it.isr.len() < it.min_insync_replicas.min(it.replicas.len()))
+        partition.is_some_and(|info| info.leader.is_none() || info.isr.len() < info.min_insync_replicas.min(info.replicas.len()))
     });
-    all
+    partitions
 }
 
 impl World {
@@ -40,7 +40,7 @@ impl World {
         let (host, active) = self.working_controller(cluster).ok_or_else(|| error("there is no active controller"))?;
         let StateChange { id, record, result } =
             partition_state::plan(active, &local, state).map_err(|reason| error(&reason))?;
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         let stalled: Vec<i32> = result.replicas.into_iter().filter(|replica| !state.is_in_sync(*replica)).collect();
         for replica in &stalled {
             if let Some(broker) = self.host_of_node(*replica) {
@@ -55,14 +55,14 @@ impl World {
     /// Heals one partition's stalled replicas.
     pub(crate) fn heal_partition(&mut self, line: &str, tp: &TopicPartition) -> Result<(), CommandError> {
         let error = |reason: &str| Err(CommandError(format!("cannot heal {tp}: {reason}")));
-        if self.known_partition(tp).is_none() {
+        if self.partition_registration(tp).is_none() {
             return error("it doesn't exist");
         } else if self.stalled_replicas(tp).is_empty() {
             return error("it has no stalled replicas");
         } else if !self.can_heal(tp) {
             return error("there is no active controller");
         }
-        let cause = self.commanded(line);
+        let cause = self.record_command(line);
         self.resume_replicas(tp, cause);
         self.drop_stale_alarms();
         Ok(())
@@ -97,7 +97,7 @@ impl World {
 
     /// Returns a partition's replicas that are waiting to be healed.
     pub(crate) fn stalled_replicas(&self, tp: &TopicPartition) -> Vec<i32> {
-        let (Some(partition), Some(id)) = (self.known_partition(tp), self.partition_id(tp)) else { return Vec::new() };
+        let (Some(partition), Some(id)) = (self.partition_registration(tp), self.partition_id(tp)) else { return Vec::new() };
         // In ZooKeeper mode, the lost directory stands for a failed disk.
         let is_kraft = !self.spec_of(self.split_partition(tp).0).has_zookeeper();
         let is_stalled = |replica: &i32| {

@@ -43,8 +43,8 @@ impl World {
         self.processes::<Instance>().filter(move |(_, instance)| *instance.next_config().application == *application)
     }
 
-    pub(super) fn streams(&mut self, line: &str, command: &StreamsCommand) -> Result<Applied, CommandError> {
-        let (config, instances, restarts) = match command {
+    pub(super) fn apply_streams_command(&mut self, line: &str, command: &StreamsCommand) -> Result<Applied, CommandError> {
+        let (config, instances, should_restart) = match command {
             StreamsCommand::Start(config, _) if self.instances(&config.application).next().is_some() => {
                 let name = &config.application;
                 return Err(CommandError(format!(
@@ -69,15 +69,15 @@ impl World {
         for name in &names {
             self.check_new_process(ApplicationKind::Streams, name)?;
         }
-        let cause = self.commanded(line);
-        if restarts {
+        let cause = self.record_command(line);
+        if should_restart {
             let now = self.now();
             self.meter.markers.add(now, Some(now));
         }
-        for (at, host) in hosts.into_iter().enumerate() {
+        for (index, host) in hosts.into_iter().enumerate() {
             self.with_process::<Instance>(host, cause, |instance, _| instance.configure(config.clone()));
-            let runs = instances.map_or(self.is_running(host), |count| at < count as usize);
-            self.deploy_instance(host, runs, restarts, cause);
+            let should_run = instances.map_or(self.is_running(host), |count| index < count as usize);
+            self.deploy_instance(host, should_run, should_restart, cause);
         }
         for name in names {
             let instance = Instance::new(&name, config.clone(), self.bootstrap());
@@ -87,14 +87,14 @@ impl World {
     }
 
     /// Starts, stops, or restarts an instance to bring it to the desired state.
-    fn deploy_instance(&mut self, host: HostId, runs: bool, restarts: bool, cause: EventId) {
+    fn deploy_instance(&mut self, host: HostId, should_run: bool, should_restart: bool, cause: EventId) {
         let state = self.instance(host).map(Instance::state);
-        let is_over = matches!(state, Some(InstanceState::Error | InstanceState::PendingShutdown));
-        match (self.is_running(host), runs) {
+        let is_terminating = matches!(state, Some(InstanceState::Error | InstanceState::PendingShutdown));
+        match (self.is_running(host), should_run) {
             (false, true) => self.start(host, cause),
-            (true, _) if !runs || restarts || is_over => {
-                self.host_mut(host).restarts = runs;
-                self.stop(host, cause);
+            (true, _) if !should_run || should_restart || is_terminating => {
+                self.host_mut(host).restarts_on_exit = should_run;
+                self.stop_process(host, cause);
             }
             _ => {}
         }
@@ -143,7 +143,7 @@ impl World {
             by_partition.insert(store.changelog.partition, store);
         }
         let stores: Vec<&Store> = by_partition.into_values().collect();
-        let is_complete = stores.first().is_some_and(|it| self.logs_of(&it.changelog.topic).len() == stores.len());
+        let is_complete = stores.first().is_some_and(|it| self.leader_logs(&it.changelog.topic).len() == stores.len());
         Some(Counts { stores, is_complete })
     }
 
@@ -153,24 +153,24 @@ impl World {
     pub fn overcount(&self, application: &str) -> Option<i64> {
         let counts = self.counts(application).filter(|counts| counts.is_complete)?;
         let topology = &self.instances(application).next()?.1.next_config().topology;
-        let is_whole = |log: Option<&Log>| log.is_some_and(|log| log.log_start_offset() == 0);
-        if !topology.sources().flat_map(|topic| self.logs_of(topic)).all(is_whole) {
+        let has_all_records = |log: Option<&Log>| log.is_some_and(|log| log.log_start_offset() == 0);
+        if !topology.sources().flat_map(|topic| self.leader_logs(topic)).all(has_all_records) {
             return None;
         }
-        let right = streams::replay(topology, &|topic| {
-            let mut all: Vec<Record> = self.logs_of(topic).into_iter().flatten().flat_map(committed_records).collect();
-            all.order_by_key(|record| record.timestamp_ms);
-            all
+        let expected = streams::replay(topology, &|topic| {
+            let mut records: Vec<Record> = self.leader_logs(topic).into_iter().flatten().flat_map(committed_records).collect();
+            records.order_by_key(|record| record.timestamp_ms);
+            records
         })?;
-        let too_high = |store: &&Store| {
-            let over = |key: &[u8]| store.number(key).unwrap_or(0).saturating_sub(right.number(key).unwrap_or(0));
-            store.entries().map(|(key, _)| over(key).max(0)).fold(0, i64::saturating_add)
+        let store_excess = |store: &&Store| {
+            let excess = |key: &[u8]| store.number(key).unwrap_or(0).saturating_sub(expected.number(key).unwrap_or(0));
+            store.entries().map(|(key, _)| excess(key).max(0)).fold(0, i64::saturating_add)
         };
-        Some(counts.stores.iter().map(too_high).fold(0, i64::saturating_add))
+        Some(counts.stores.iter().map(store_excess).fold(0, i64::saturating_add))
     }
 
     /// Returns the leader's log for each of a topic's partitions, or `None` for a partition with no leader.
-    fn logs_of(&self, topic: &str) -> Vec<Option<&Log>> {
+    fn leader_logs(&self, topic: &str) -> Vec<Option<&Log>> {
         let partitions = (0..).map(|index| TopicPartition::new(topic, index));
         let known = partitions.map_while(|tp| Some((self.partition(&tp)?.leader, tp)));
         known.map(|(leader, tp)| self.replica(leader?, &tp)).collect()
@@ -179,18 +179,18 @@ impl World {
 
 /// Returns a log's records, except those in open or aborted transactions.
 fn committed_records(log: &Log) -> Vec<Record> {
-    let (mut all, mut open): (Vec<Record>, SortedMap<i64, Vec<Record>>) = Default::default();
+    let (mut committed, mut open): (Vec<Record>, SortedMap<i64, Vec<Record>>) = Default::default();
     for batch in log.batches_from(log.log_start_offset()) {
         let Ok(header) = records::header(&batch.bytes) else { continue };
         if header.is_control() {
             let written = open.remove(&header.producer_id).unwrap_or_default();
             if control::end_of_transaction(&batch.bytes) == Some(true) {
-                all.extend(written);
+                committed.extend(written);
             }
             continue;
         }
-        let into = if header.is_transactional() { open.entry(header.producer_id).or_default() } else { &mut all };
-        into.extend(records::decode(&batch.bytes).unwrap_or_default().into_iter().map(|(_, record)| record));
+        let target = if header.is_transactional() { open.entry(header.producer_id).or_default() } else { &mut committed };
+        target.extend(records::decode(&batch.bytes).unwrap_or_default().into_iter().map(|(_, record)| record));
     }
-    all
+    committed
 }

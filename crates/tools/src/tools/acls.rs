@@ -1,10 +1,10 @@
 //! Implements `kafka-acls.sh` (`AclCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, optional, switch, valued};
 use super::out::{Out, ToolOutput};
-use super::topics::unreadable;
-use super::{Program, Refusal, future};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection, future_get};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use crate::wire::StrBytes;
@@ -20,7 +20,7 @@ const OPTIONS: &[Spec] = &[
         "<String: allow-principal>",
         "Principal to allow, such as User:alice, or User:* for all users.",
     ),
-    valued("bootstrap-controller", "<String: controller to connect to>", "Controllers to connect to.").unbuilt(),
+    valued("bootstrap-controller", "<String: controller to connect to>", "Controllers to connect to.").unsimulated(),
     BOOTSTRAP_SERVER,
     switch("cluster", "Select the cluster's ACLs."),
     COMMAND_CONFIG,
@@ -55,7 +55,7 @@ const OPTIONS: &[Spec] = &[
 const ABOUT: &str = "This tool helps to manage acls on kafka.";
 
 /// The operations that each resource type supports, in the order that Kafka prints them.
-const SUPPORTED: [(AclResource, &[AclOperation]); 6] = {
+const SUPPORTED_OPERATIONS: [(AclResource, &[AclOperation]); 6] = {
     use AclOperation as O;
     [
         (
@@ -144,10 +144,10 @@ struct Acls {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    check(&options)?;
+    check_args(&options)?;
     let tool = Acls { options, files: files.clone() };
     if !tool.options.has("list")
         && let Err(AclCommandError::Usage(usage)) = tool.entries()
@@ -158,38 +158,38 @@ pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, R
 }
 
 /// Validates the combination of options (`AclCommandOptions.checkArgs`).
-fn check(options: &Options) -> Result<(), ToolOutput> {
+fn check_args(options: &Options) -> Result<(), ToolOutput> {
     let has = |name: &str| options.has(name);
-    let refuse = |message: &str| Err(options.usage(message));
+    let reject = |message: &str| Err(options.usage(message));
     if ["add", "remove", "list"].iter().filter(|action| has(action)).count() != 1 {
-        return refuse("Command must include exactly one action: --list, --add, --remove. ");
+        return reject("Command must include exactly one action: --list, --add, --remove. ");
     }
-    let people = ["allow-host", "allow-principal", "deny-host", "deny-principal"];
-    options.invalid("list", &["producer", "consumer"])?;
-    options.invalid("list", &people)?;
-    options.invalid("producer", &["operation", "deny-principal", "deny-host"])?;
-    options.invalid("consumer", &["operation", "deny-principal", "deny-host"])?;
+    let principal_options = ["allow-host", "allow-principal", "deny-host", "deny-principal"];
+    options.check_not_combined("list", &["producer", "consumer"])?;
+    options.check_not_combined("list", &principal_options)?;
+    options.check_not_combined("producer", &["operation", "deny-principal", "deny-host"])?;
+    options.check_not_combined("consumer", &["operation", "deny-principal", "deny-host"])?;
     if has("principal") && !has("list") {
-        return refuse("The --principal option is only available if --list is set");
+        return reject("The --principal option is only available if --list is set");
     }
     if has("producer") && !has("topic") {
-        return refuse("With --producer you must specify a --topic");
+        return reject("With --producer you must specify a --topic");
     }
     if has("idempotent") && !has("producer") {
-        return refuse("The --idempotent option is only available if --producer is set");
+        return reject("The --idempotent option is only available if --producer is set");
     }
-    let lacks = !has("topic") || !has("group");
-    if has("consumer") && (lacks || (!has("producer") && (has("cluster") || has("transactional-id")))) {
+    let lacks_topic_or_group = !has("topic") || !has("group");
+    if has("consumer") && (lacks_topic_or_group || (!has("producer") && (has("cluster") || has("transactional-id")))) {
         let message = "With --consumer you must specify a --topic and a --group and no --cluster or \
                        --transactional-id option should be specified.";
-        return refuse(message);
+        return reject(message);
     }
     Ok(())
 }
 
-impl Program for Acls {
+impl AdminTool for Acls {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -203,8 +203,8 @@ impl Program for Acls {
         };
         for (pattern, entries) in entries {
             if self.options.has("add") {
-                out.line(format_args!("Adding ACLs for resource `{pattern}`: \n {}\n", lines(&entries)));
-                future(admin.create_acls(&entries.iter().map(|entry| acl(&pattern, entry)).collect::<Vec<_>>()))?;
+                out.line(format_args!("Adding ACLs for resource `{pattern}`: \n {}\n", format_entries(&entries)));
+                future_get(admin.create_acls(&entries.iter().map(|entry| acl(&pattern, entry)).collect::<Vec<_>>()))?;
             } else {
                 self.remove(&pattern, &entries, admin, out)?;
             }
@@ -212,7 +212,7 @@ impl Program for Acls {
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         out.line(format_args!("Error while executing ACL command: {}", thrown.message()));
         out.line(thrown.stack_trace());
         1
@@ -225,11 +225,11 @@ impl Acls {
         let principals = self.principals("principal")?;
         let filters: Vec<AclFilter> = match patterns.is_empty() {
             true => vec![AclFilter::ANY],
-            false => patterns.iter().map(filter).collect(),
+            false => patterns.iter().map(acl_filter).collect(),
         };
         let mut found = Entries::new();
         for filter in &filters {
-            for acl in future(admin.describe_acls(filter))? {
+            for acl in future_get(admin.describe_acls(filter))? {
                 let pattern = Pattern { resource: acl.resource, name: acl.name.to_string(), pattern: acl.pattern };
                 let (principal, host) = (acl.principal.to_string(), acl.host.to_string());
                 let entry = Entry { principal, host, operation: acl.operation, permission: acl.permission };
@@ -237,15 +237,15 @@ impl Acls {
             }
         }
         if principals.is_empty() {
-            print(&found, out);
+            print_acls(&found, out);
         }
         for principal in principals {
             out.line(format_args!("ACLs for principal `{principal}`"));
-            let own = found.iter().map(|(pattern, entries)| {
-                let own = entries.iter().filter(|entry| entry.principal == principal).cloned();
-                (pattern.clone(), own.collect::<SortedSet<Entry>>())
+            let for_principal = found.iter().map(|(pattern, entries)| {
+                let matching = entries.iter().filter(|entry| entry.principal == principal).cloned();
+                (pattern.clone(), matching.collect::<SortedSet<Entry>>())
             });
-            print(&own.filter(|(_, entries)| !entries.is_empty()).collect(), out);
+            print_acls(&for_principal.filter(|(_, entries)| !entries.is_empty()).collect(), out);
         }
         Ok(0)
     }
@@ -260,32 +260,32 @@ impl Acls {
         let question = match entries.is_empty() {
             true => format!("Are you sure you want to delete all ACLs for resource filter `{pattern}`? (y/n)"),
             false => {
-                let acls = lines(entries);
+                let acls = format_entries(entries);
                 format!("Are you sure you want to remove ACLs: \n {acls}\n from resource filter `{pattern}`? (y/n)")
             }
         };
-        if !self.options.has("force") && !self.confirmed(&question, out)? {
+        if !self.options.has("force") && !self.confirm(&question, out)? {
             return Ok(());
         }
-        let of_entry = |entry: &Entry| AclFilter {
-            principal: Some(text(&entry.principal)),
-            host: Some(text(&entry.host)),
+        let entry_filter = |entry: &Entry| AclFilter {
+            principal: Some(str_bytes(&entry.principal)),
+            host: Some(str_bytes(&entry.host)),
             operation: entry.operation,
             permission: entry.permission,
-            ..filter(pattern)
+            ..acl_filter(pattern)
         };
-        let filters = if entries.is_empty() { vec![filter(pattern)] } else { entries.iter().map(of_entry).collect() };
-        future(admin.delete_acls(&filters))
+        let filters = if entries.is_empty() { vec![acl_filter(pattern)] } else { entries.iter().map(entry_filter).collect() };
+        future_get(admin.delete_acls(&filters))
     }
 
     /// Prompts for confirmation on stdin. If there's no input, fails the way Kafka's tool does without a terminal.
-    fn confirmed(&self, question: &str, out: &mut Out) -> Result<bool, Throwable> {
+    fn confirm(&self, question: &str, out: &mut Out) -> Result<bool, Throwable> {
         out.line(question);
-        let typed = self.files.read("/dev/stdin").unwrap_or_default();
-        let answer = typed.lines().next().ok_or_else(|| {
-            let what = "Cannot invoke \"java.io.Console.readLine()\" because the return value of \
+        let input = self.files.read("/dev/stdin").unwrap_or_default();
+        let answer = input.lines().next().ok_or_else(|| {
+            let message = "Cannot invoke \"java.io.Console.readLine()\" because the return value of \
                         \"java.lang.System.console()\" is null";
-            Throwable::new("java.lang.NullPointerException", what)
+            Throwable::new("java.lang.NullPointerException", message)
         })?;
         Ok(answer.eq_ignore_ascii_case("y"))
     }
@@ -302,17 +302,17 @@ impl Acls {
             ("user-principal", AclResource::User),
         ];
         let named = kinds.into_iter().flat_map(|(option, resource)| {
-            options.all(option).map(move |name| Pattern { resource, name: name.trim().to_owned(), pattern })
+            options.values_of(option).map(move |name| Pattern { resource, name: name.trim().to_owned(), pattern })
         });
         let mut patterns: SortedSet<Pattern> = named.collect();
         if pattern == PatternType::Literal && (options.has("cluster") || options.has("idempotent")) {
-            patterns.insert(cluster());
+            patterns.insert(cluster_pattern());
         }
         Ok(patterns)
     }
 
     fn pattern_type(&self) -> Result<PatternType, Throwable> {
-        let Some(text) = self.options.one("resource-pattern-type")? else { return Ok(PatternType::Literal) };
+        let Some(text) = self.options.value_of("resource-pattern-type")? else { return Ok(PatternType::Literal) };
         let known = PatternType::ALL.iter().filter(|pattern| **pattern != PatternType::Unknown);
         let found = known.clone().find(|pattern| pattern.name().eq_ignore_ascii_case(text));
         found.copied().ok_or_else(|| {
@@ -333,19 +333,19 @@ impl Acls {
                 Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))
             }
         };
-        self.options.all(option).map(principal).collect()
+        self.options.values_of(option).map(principal).collect()
     }
 
     /// Returns the entries that allow or deny `operations` for the principals and hosts in the options (`getAcl`).
-    fn people(&self, operations: &[AclOperation]) -> Result<SortedSet<Entry>, Throwable> {
+    fn entries_for_principals(&self, operations: &[AclOperation]) -> Result<SortedSet<Entry>, Throwable> {
         let mut entries = SortedSet::new();
-        for (permission, who, from) in [
+        for (permission, principal_option, host_option) in [
             (AclPermission::Allow, "allow-principal", "allow-host"),
             (AclPermission::Deny, "deny-principal", "deny-host"),
         ] {
-            let given: Vec<&str> = self.options.all(from).map(str::trim).collect();
+            let given: Vec<&str> = self.options.values_of(host_option).map(str::trim).collect();
             let hosts = if given.is_empty() { vec![WILDCARD] } else { given };
-            for principal in self.principals(who)? {
+            for principal in self.principals(principal_option)? {
                 for host in &hosts {
                     entries.extend(operations.iter().map(|operation| Entry {
                         principal: principal.clone(),
@@ -363,79 +363,79 @@ impl Acls {
     fn entries(&self) -> Result<Entries, AclCommandError> {
         use AclOperation::{Create, Describe, IdempotentWrite, Read, Write};
         let options = &self.options;
-        let refuse = |message: &str| Err(AclCommandError::Usage(options.usage(message)));
-        let is_added = options.has("add");
+        let reject = |message: &str| Err(AclCommandError::Usage(options.usage(message)));
+        let is_add = options.has("add");
         let pattern = self.pattern_type()?;
-        if is_added && matches!(pattern, PatternType::Any | PatternType::Match) {
+        if is_add && matches!(pattern, PatternType::Any | PatternType::Match) {
             let name = pattern.name();
-            return refuse(&format!("A '--resource-pattern-type' value of '{name}' is not valid when adding acls."));
+            return reject(&format!("A '--resource-pattern-type' value of '{name}' is not valid when adding acls."));
         }
         let patterns = self.patterns()?;
         let mut entries = Entries::new();
-        let mut put = |resource: Option<AclResource>, operations: &[AclOperation]| -> Result<(), Throwable> {
+        let mut add_entries = |resource: Option<AclResource>, operations: &[AclOperation]| -> Result<(), Throwable> {
             for pattern in patterns.iter().filter(|pattern| resource.is_none_or(|kind| pattern.resource == kind)) {
-                entries.entry(pattern.clone()).or_default().extend(self.people(operations)?);
+                entries.entry(pattern.clone()).or_default().extend(self.entries_for_principals(operations)?);
             }
             Ok(())
         };
         if !options.has("producer") && !options.has("consumer") {
-            put(None, &self.operations())?;
+            add_entries(None, &self.operations())?;
         }
         if patterns.is_empty() {
             let message = "You must provide at least one resource: --topic <topic> or --cluster or --group <group> or \
                            --delegation-token <Delegation Token ID>";
-            return refuse(message);
+            return reject(message);
         }
         if options.has("producer") {
-            put(Some(AclResource::Topic), &[Write, Describe, Create])?;
-            put(Some(AclResource::TransactionalId), &[Write, Describe])?;
+            add_entries(Some(AclResource::Topic), &[Write, Describe, Create])?;
+            add_entries(Some(AclResource::TransactionalId), &[Write, Describe])?;
             if options.has("idempotent") {
-                put(Some(AclResource::Cluster), &[IdempotentWrite])?;
+                add_entries(Some(AclResource::Cluster), &[IdempotentWrite])?;
             }
         }
         if options.has("consumer") {
-            put(Some(AclResource::Topic), &[Read, Describe])?;
-            put(Some(AclResource::Group), &[Read])?;
+            add_entries(Some(AclResource::Topic), &[Read, Describe])?;
+            add_entries(Some(AclResource::Group), &[Read])?;
         }
         for (pattern, entries) in &entries {
-            let (_, supported) = SUPPORTED
+            let (_, supported) = SUPPORTED_OPERATIONS
                 .iter()
                 .find(|(kind, _)| *kind == pattern.resource)
                 .expect("every resource type is in `SUPPORTED`");
             if entries.iter().any(|entry| !supported.contains(&entry.operation)) {
                 let names: Vec<&str> = supported.iter().map(|operation| operation.name()).collect();
                 let (kind, names) = (pattern.resource.name(), names.join(", "));
-                return refuse(&format!("ResourceType {kind} only supports operations [{names}]"));
+                return reject(&format!("ResourceType {kind} only supports operations [{names}]"));
             }
         }
-        if is_added && entries.values().any(SortedSet::is_empty) {
-            return refuse("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
+        if is_add && entries.values().any(SortedSet::is_empty) {
+            return reject("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
         }
         Ok(entries)
     }
 
     fn operations(&self) -> Vec<AclOperation> {
-        let named = |text: &str| {
-            let is_it = |operation: &&AclOperation| operation.name().replace('_', "").eq_ignore_ascii_case(text.trim());
-            AclOperation::ALL.iter().find(is_it).copied().unwrap_or(AclOperation::Unknown)
+        let parse = |text: &str| {
+            let has_name = |operation: &&AclOperation| operation.name().replace('_', "").eq_ignore_ascii_case(text.trim());
+            AclOperation::ALL.iter().find(has_name).copied().unwrap_or(AclOperation::Unknown)
         };
-        let given: Vec<AclOperation> = self.options.all("operation").map(named).collect();
+        let given: Vec<AclOperation> = self.options.values_of("operation").map(parse).collect();
         if given.is_empty() { vec![AclOperation::All] } else { given }
     }
 }
 
-fn cluster() -> Pattern {
+fn cluster_pattern() -> Pattern {
     Pattern { resource: AclResource::Cluster, name: CLUSTER_NAME.to_owned(), pattern: PatternType::Literal }
 }
 
-fn text(text: &str) -> StrBytes {
+fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-fn filter(pattern: &Pattern) -> AclFilter {
+fn acl_filter(pattern: &Pattern) -> AclFilter {
     AclFilter {
         resource: pattern.resource,
-        name: Some(text(&pattern.name)),
+        name: Some(str_bytes(&pattern.name)),
         pattern: pattern.pattern,
         ..AclFilter::ANY
     }
@@ -444,21 +444,21 @@ fn filter(pattern: &Pattern) -> AclFilter {
 fn acl(pattern: &Pattern, entry: &Entry) -> Acl {
     Acl {
         resource: pattern.resource,
-        name: text(&pattern.name),
+        name: str_bytes(&pattern.name),
         pattern: pattern.pattern,
-        principal: text(&entry.principal),
-        host: text(&entry.host),
+        principal: str_bytes(&entry.principal),
+        host: str_bytes(&entry.host),
         operation: entry.operation,
         permission: entry.permission,
     }
 }
 
-fn lines(entries: &SortedSet<Entry>) -> String {
+fn format_entries(entries: &SortedSet<Entry>) -> String {
     entries.iter().map(|entry| format!("\t{entry}")).collect::<Vec<_>>().join("\n")
 }
 
-fn print(found: &Entries, out: &mut Out) {
+fn print_acls(found: &Entries, out: &mut Out) {
     for (pattern, entries) in found {
-        out.line(format_args!("Current ACLs for resource `{pattern}`:\n{}\n", lines(entries)));
+        out.line(format_args!("Current ACLs for resource `{pattern}`:\n{}\n", format_entries(entries)));
     }
 }

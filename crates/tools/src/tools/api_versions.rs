@@ -1,11 +1,11 @@
 //! Implements `kafka-broker-api-versions.sh` (`BrokerApiVersionsCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{JavaHash, hash_order, string_hash};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{Program, Refusal};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection};
 use crate::base::{SimDuration, SortedMap};
 use crate::client::admin::{Admin, AdminConfig, ClusterNode, Step, Throwable};
 use crate::wire::messages::ApiVersionsResponse;
@@ -20,9 +20,9 @@ struct ApiVersions {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
-    options.help_or_version_asked(ABOUT).map_or(Ok(()), Err)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
+    options.explicit_help_or_version(ABOUT).map_or(Ok(()), Err)?;
     Ok(Arc::new(ApiVersions { options, files: files.clone() }))
 }
 
@@ -38,15 +38,15 @@ impl JavaHash for ClusterNode {
     }
 }
 
-impl Program for ApiVersions {
+impl AdminTool for ApiVersions {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         // Kafka's tool has its own client, which predates the admin client and has a shorter timeout.
         config.common.client_id = Some("admin-1".into());
         config.common.request_timeout = SimDuration::from_secs(5);
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
-    fn no_client(&self, cause: Throwable) -> Throwable {
+    fn client_creation_error(&self, cause: Throwable) -> Throwable {
         cause
     }
 
@@ -58,8 +58,8 @@ impl Program for ApiVersions {
         let versions = admin.api_versions(&ids)?;
         for (broker, versions) in hash_order(brokers.into_iter().zip(versions).collect()) {
             match versions {
-                Ok(versions) => out.line(format_args!("{broker} -> {}", listed(&versions))),
-                Err(why) => out.line(format_args!("{broker} -> ERROR: {why}")),
+                Ok(versions) => out.line(format_args!("{broker} -> {}", format_api_versions(&versions))),
+                Err(error) => out.line(format_args!("{broker} -> ERROR: {error}")),
             }
         }
         Ok(0)
@@ -67,7 +67,7 @@ impl Program for ApiVersions {
 }
 
 /// Formats every API that the broker supports, plus the client APIs that it doesn't (`NodeApiVersions.toString(true)`).
-fn listed(versions: &ApiVersionsResponse) -> String {
+fn format_api_versions(versions: &ApiVersionsResponse) -> String {
     let unsupported = |(key, name, ..): &ClientApi| (*key, format!("{name}({key}): UNSUPPORTED"));
     let mut lines: SortedMap<i16, String> = CLIENT_APIS.iter().map(unsupported).collect();
     for api in &versions.api_keys {

@@ -1,17 +1,17 @@
 //! Implements `kafka-cluster.sh` (`ClusterTool`).
 
 use super::arguments::{Argument, Arguments, Grammar, Parser, flag, int, text};
-use super::files::{Files, set_up};
+use super::files::{Files, apply_configs};
 use super::java::padded;
 use super::out::Out;
-use super::{Program, Refusal, future};
+use super::{AdminTool, Rejection, future_get};
 use crate::base::Sort;
 use crate::client::admin::{Admin, AdminConfig, ClusterNode, Step, Throwable, caught};
 use crate::wire::ErrorCode;
 use std::sync::Arc;
 
 const SERVER: Argument = text(&["--bootstrap-server", "-b"], "Brokers to connect to. Optional in the simulator.");
-const CONTROLLER: Argument = text(&["--bootstrap-controller", "-C"], "Controllers to connect to.").unbuilt();
+const CONTROLLER: Argument = text(&["--bootstrap-controller", "-C"], "Controllers to connect to.").unsimulated();
 const CONFIG: Argument =
     text(&["--command-config", "-c"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text.");
 const OLD_CONFIG: Argument = text(&["--config"], "Old name of --command-config.");
@@ -21,9 +21,9 @@ const GRAMMAR: Grammar = Grammar {
     main: Parser {
         name: "",
         usage: "kafka-cluster [-h] {cluster-id,unregister,list-endpoints} ...",
-        about: "Inspects and manages the cluster.",
+        help: "Inspects and manages the cluster.",
         arguments: &[],
-        built: true,
+        is_simulated: true,
     },
     commands: &[
         Parser {
@@ -31,16 +31,16 @@ const GRAMMAR: Grammar = Grammar {
             usage: "kafka-cluster cluster-id [-h] [--config CONFIG]
                      (--bootstrap-server BOOTSTRAP_SERVER |
                      --bootstrap-controller BOOTSTRAP_CONTROLLER)",
-            about: "Print the cluster ID.",
+            help: "Print the cluster ID.",
             arguments: &[SERVER, CONTROLLER, CONFIG, OLD_CONFIG],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "unregister",
             usage: "kafka-cluster unregister [-h] [--config CONFIG] --id ID
                      (--bootstrap-server BOOTSTRAP_SERVER |
                      --bootstrap-controller BOOTSTRAP_CONTROLLER)",
-            about: "Remove a broker's registration.",
+            help: "Remove a broker's registration.",
             arguments: &[
                 SERVER,
                 CONTROLLER,
@@ -48,7 +48,7 @@ const GRAMMAR: Grammar = Grammar {
                 OLD_CONFIG,
                 int(&["--id", "-i"], "ID of the broker to unregister.").required(),
             ],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "list-endpoints",
@@ -56,7 +56,7 @@ const GRAMMAR: Grammar = Grammar {
                      [--include-fenced-brokers]
                      (--bootstrap-server BOOTSTRAP_SERVER |
                      --bootstrap-controller BOOTSTRAP_CONTROLLER)",
-            about: "List the brokers and their addresses.",
+            help: "List the brokers and their addresses.",
             arguments: &[
                 SERVER,
                 CONTROLLER,
@@ -64,7 +64,7 @@ const GRAMMAR: Grammar = Grammar {
                 OLD_CONFIG,
                 flag(&["--include-fenced-brokers"], "Also list fenced brokers."),
             ],
-            built: true,
+            is_simulated: true,
         },
     ],
     help_exit: 1,
@@ -76,22 +76,22 @@ struct Cluster {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    Ok(Arc::new(Cluster { arguments: GRAMMAR.read(args)?, files: files.clone() }))
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    Ok(Arc::new(Cluster { arguments: GRAMMAR.parse(args)?, files: files.clone() }))
 }
 
-impl Program for Cluster {
+impl AdminTool for Cluster {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         if self.arguments.has("--config") && self.arguments.has("--command-config") {
             let message = "--config and --command-config cannot be specified together.";
             return Err(Throwable::new("net.sourceforge.argparse4j.inf.ArgumentParserException", message));
         }
-        set_up(config, &self.files.configs(self.arguments.command_config("--config"))?)
+        apply_configs(config, &self.files.load_configs(self.arguments.command_config("--config"))?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         match self.arguments.command {
-            "cluster-id" => match future(admin.describe_cluster(false))?.cluster_id {
+            "cluster-id" => match future_get(admin.describe_cluster(false))?.cluster_id {
                 Some(id) => out.line(format_args!("Cluster ID: {id}")),
                 None => out.line("No cluster ID found. The Kafka version is probably too old."),
             },
@@ -106,22 +106,22 @@ impl Cluster {
     fn unregister(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
         let id: i32 = self
             .arguments
-            .one("--id")
+            .value_of("--id")
             .and_then(|id| id.parse().ok())
             .expect("the parser checked that `--id` is a number");
         match caught(admin.unregister_broker(id))? {
             Ok(()) => out.line(format_args!("Broker {id} is no longer registered.")),
-            Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) => {
+            Err(error) if error.is(ErrorCode::UNSUPPORTED_VERSION) => {
                 out.line("The target cluster does not support the broker unregistration API.");
             }
-            Err(why) => {
+            Err(error) => {
                 let (_, now_ms) = admin.clock();
-                if why.error().is_some() && !why.is(ErrorCode::REQUEST_TIMED_OUT) {
-                    let who = "[AdminClient clientId=adminclient-1] Unregister broker request for broker ID";
-                    let text = format!("{who} {id} failed: {}", why.message());
+                if error.error().is_some() && !error.is(ErrorCode::REQUEST_TIMED_OUT) {
+                    let prefix = "[AdminClient clientId=adminclient-1] Unregister broker request for broker ID";
+                    let text = format!("{prefix} {id} failed: {}", error.message());
                     out.log(now_ms, "ERROR", text, "org.apache.kafka.clients.admin.KafkaAdminClient");
                 }
-                return Err(Throwable::around(Throwable::EXECUTION, why).into());
+                return Err(Throwable::around(Throwable::EXECUTION, error).into());
             }
         }
         Ok(())
@@ -130,11 +130,11 @@ impl Cluster {
     fn list_endpoints(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
         let cluster = match caught(admin.describe_cluster(self.arguments.has("--include-fenced-brokers")))? {
             Ok(cluster) => cluster,
-            Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) => {
-                out.line(why.message());
+            Err(error) if error.is(ErrorCode::UNSUPPORTED_VERSION) => {
+                out.line(error.message());
                 return Ok(());
             }
-            Err(why) => return Err(Throwable::around(Throwable::EXECUTION, why).into()),
+            Err(error) => return Err(Throwable::around(Throwable::EXECUTION, error).into()),
         };
         print_endpoints(&cluster.nodes, out);
         Ok(())

@@ -2,7 +2,7 @@
 
 use super::files::Files;
 use super::out::Out;
-use super::{NotBuilt, Read, Refusal, ToolOutput};
+use super::{UnsimulatedFeature, ParseResult, Rejection, ToolOutput};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::{HttpCall, HttpError};
 use crate::machine::{Ctx, Input};
@@ -42,7 +42,7 @@ pub(super) struct Curl {
     server: Endpoint,
     request: HttpRequest,
     max_time: SimDuration,
-    given: CurlOptions,
+    options: CurlOptions,
 }
 
 /// The given options by long name, with their values.
@@ -66,20 +66,20 @@ impl CurlOptions {
     }
 }
 
-fn misused(text: &str) -> Refusal {
+fn usage_error(text: &str) -> Rejection {
     let stderr = format!("curl: {text}\ncurl: try 'curl --help' for more information\n");
     ToolOutput { stdout: String::new(), stderr, exit: 2 }.into()
 }
 
-fn not_built(argument: Option<usize>, what: &str) -> Refusal {
-    Refusal::NotBuilt(NotBuilt { argument, what: format!("`curl {what}`") })
+fn unsimulated(argument: Option<usize>, feature: &str) -> Rejection {
+    Rejection::Unsimulated(UnsimulatedFeature { argument, what: format!("`curl {feature}`") })
 }
 
-fn options(args: &[String]) -> Read<CurlOptions> {
-    let (mut given, mut words) = (CurlOptions::default(), args.iter().enumerate());
-    while let Some((at, word)) = words.next() {
+fn parse_options(args: &[String]) -> ParseResult<CurlOptions> {
+    let (mut options, mut words) = (CurlOptions::default(), args.iter().enumerate());
+    while let Some((index, word)) = words.next() {
         if !word.starts_with('-') {
-            given.0.push(("--url", word.clone()));
+            options.0.push(("--url", word.clone()));
             continue;
         }
         // Short options can be combined, and the last one can have its value attached: `-sXPOST`.
@@ -89,82 +89,82 @@ fn options(args: &[String]) -> Read<CurlOptions> {
             let flag = if is_long { word.clone() } else { format!("-{letter}") };
             rest = if is_long { "" } else { &rest[letter.len_utf8()..] };
             let found = OPTIONS.iter().find(|(short, long, ..)| *short == flag || *long == flag);
-            let (_, name, takes, _) = found.ok_or_else(|| not_built(Some(at), &flag))?;
-            let value = match (takes.is_empty(), rest.is_empty()) {
+            let (_, name, placeholder, _) = found.ok_or_else(|| unsimulated(Some(index), &flag))?;
+            let value = match (placeholder.is_empty(), rest.is_empty()) {
                 (true, _) => "",
                 (false, false) => std::mem::take(&mut rest),
-                (false, true) => words.next().ok_or_else(|| misused(&format!("option {flag}: requires parameter")))?.1,
+                (false, true) => words.next().ok_or_else(|| usage_error(&format!("option {flag}: requires parameter")))?.1,
             };
             if *name == "--output" && value != "/dev/null" {
-                return Err(not_built(Some(at), &format!("{flag} FILE")));
+                return Err(unsimulated(Some(index), &format!("{flag} FILE")));
             }
-            given.0.push((name, value.to_owned()));
+            options.0.push((name, value.to_owned()));
         }
     }
-    Ok(given)
+    Ok(options)
 }
 
 fn help() -> String {
     let mut text = String::from("Send an HTTP request to a service of this cluster.\nUsage: curl [options...] <url>\n");
-    for (short, long, takes, about) in OPTIONS {
-        let title = format!("{short}{} {long} {takes}", if short.is_empty() { "   " } else { "," });
+    for (short, long, placeholder, about) in OPTIONS {
+        let title = format!("{short}{} {long} {placeholder}", if short.is_empty() { "   " } else { "," });
         text += &format!(" {title:<30}  {about}\n");
     }
     text
 }
 
 /// Returns the request body from the options, if there is one.
-fn body(given: &CurlOptions, files: &Files) -> Read<Option<String>> {
+fn request_body(options: &CurlOptions, files: &Files) -> ParseResult<Option<String>> {
     let mut parts = Vec::new();
-    for (name, value) in given.0.iter().filter(|(name, _)| name.starts_with("--data") || *name == "--json") {
+    for (name, value) in options.0.iter().filter(|(name, _)| name.starts_with("--data") || *name == "--json") {
         let Some(path) = value.strip_prefix('@').filter(|_| *name != "--data-raw") else {
             parts.push(value.clone());
             continue;
         };
         let text = files.read(if path == "-" { "/dev/stdin" } else { path });
-        let text = text.map_err(|_| given.failure(26, &format!("Failed to open {path}")))?;
+        let text = text.map_err(|_| options.failure(26, &format!("Failed to open {path}")))?;
         parts.push(if *name == "--data" { text.replace(['\r', '\n'], "") } else { text.to_owned() });
     }
     Ok((!parts.is_empty()).then(|| parts.join("&")))
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Read<Curl> {
-    let given = options(args)?;
-    if given.has("--help") {
+pub(super) fn parse(args: &[String], files: &Files) -> ParseResult<Curl> {
+    let options = parse_options(args)?;
+    if options.has("--help") {
         return Err(ToolOutput { stdout: help(), ..ToolOutput::default() }.into());
     }
-    if given.0.iter().filter(|(name, _)| *name == "--url").count() > 1 {
-        return Err(not_built(None, "URL URL"));
+    if options.0.iter().filter(|(name, _)| *name == "--url").count() > 1 {
+        return Err(unsimulated(None, "URL URL"));
     }
-    let url = given.last("--url").ok_or_else(|| misused("(2) no URL specified"))?;
-    let url = Url::parse(url).map_err(|why| match why.starts_with("Protocol") {
-        true => given.failure(1, &why),
-        false => given.failure(3, &format!("URL rejected: {why}")),
+    let url = options.last("--url").ok_or_else(|| usage_error("(2) no URL specified"))?;
+    let url = Url::parse(url).map_err(|reason| match reason.starts_with("Protocol") {
+        true => options.failure(1, &reason),
+        false => options.failure(3, &format!("URL rejected: {reason}")),
     })?;
     if !is_local(&url.endpoint.host) {
         let text = format!("Could not resolve host: {} (only this cluster's hosts are simulated)", url.endpoint.host);
-        return Err(given.failure(6, &text).into());
+        return Err(options.failure(6, &text).into());
     }
-    let body = body(&given, files)?;
-    let method = given.last("--request").unwrap_or(if body.is_some() { "POST" } else { "GET" });
+    let body = request_body(&options, files)?;
+    let method = options.last("--request").unwrap_or(if body.is_some() { "POST" } else { "GET" });
     let mut request = HttpRequest::new(method, &url.target).with_header("Host", &url.endpoint.to_string());
     request = request.with_header("User-Agent", "curl").with_header("Accept", "*/*");
-    if given.has("--json") {
+    if options.has("--json") {
         request = request.with_header("Content-Type", "application/json").with_header("Accept", "application/json");
     } else if body.is_some() {
         request = request.with_header("Content-Type", "application/x-www-form-urlencoded");
     }
-    let headers = given.0.iter().filter(|(name, _)| *name == "--header");
+    let headers = options.0.iter().filter(|(name, _)| *name == "--header");
     for (name, value) in headers.filter_map(|(_, header)| header.split_once(':')) {
         request = request.with_header(name.trim(), value.trim());
     }
-    let max_time = match given.last("--max-time").filter(|seconds| *seconds != "0") {
+    let max_time = match options.last("--max-time").filter(|seconds| *seconds != "0") {
         Some(seconds) => format!("{seconds}s")
             .parse()
-            .map_err(|_| misused("option --max-time: expected a proper numerical parameter"))?,
+            .map_err(|_| usage_error("option --max-time: expected a proper numerical parameter"))?,
         None => DEFAULT_MAX_TIME,
     };
-    Ok(Curl { server: url.endpoint, request: request.with_body(body.unwrap_or_default()), max_time, given })
+    Ok(Curl { server: url.endpoint, request: request.with_body(body.unwrap_or_default()), max_time, options })
 }
 
 /// A curl process that's waiting for its response.
@@ -172,46 +172,46 @@ pub(super) fn read(args: &[String], files: &Files) -> Read<Curl> {
 pub(super) struct CurlProcess {
     curl: Curl,
     call: HttpCall,
-    since: SimTime,
+    started_at: SimTime,
 }
 
 impl CurlProcess {
     pub(super) fn start(curl: Curl, ctx: &mut Ctx<'_>) -> Self {
         let call = HttpCall::start(&curl.server, curl.request.clone(), curl.max_time, ctx);
-        Self { curl, call, since: ctx.now() }
+        Self { curl, call, started_at: ctx.now() }
     }
 
     /// Handles an input. Returns the exit status once curl has finished.
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
         let outcome = self.call.handle(input, ctx)?;
-        let Curl { server: Endpoint { host, port }, given, .. } = &self.curl;
-        let ms = ctx.now().since(self.since).0 / 1_000;
+        let Curl { server: Endpoint { host, port }, options, .. } = &self.curl;
+        let ms = ctx.now().since(self.started_at).0 / 1_000;
         let failure = match &outcome {
-            Ok(response) if response.status >= 400 && given.has("--fail") => {
-                given.failure(22, &format!("The requested URL returned error: {}", response.status))
+            Ok(response) if response.status >= 400 && options.has("--fail") => {
+                options.failure(22, &format!("The requested URL returned error: {}", response.status))
             }
             Ok(response) => {
                 self.print(response, out);
                 ToolOutput::default()
             }
             Err(HttpError::Refused) => {
-                given.failure(7, &format!("Failed to connect to {host} port {port} after {ms} ms: Connection refused"))
+                options.failure(7, &format!("Failed to connect to {host} port {port} after {ms} ms: Connection refused"))
             }
-            Err(HttpError::Closed) => given.failure(52, "Empty reply from server"),
+            Err(HttpError::Closed) => options.failure(52, "Empty reply from server"),
             Err(HttpError::TimedOut) => {
-                given.failure(28, &format!("Operation timed out after {ms} milliseconds with 0 bytes received"))
+                options.failure(28, &format!("Operation timed out after {ms} milliseconds with 0 bytes received"))
             }
         };
         let status = format!("{:03}", outcome.map_or(0, |response| response.status));
-        let format = given.last("--write-out").unwrap_or_default();
+        let format = options.last("--write-out").unwrap_or_default();
         out.print(format.replace("\\n", "\n").replace("%{http_code}", &status).replace("%{response_code}", &status));
         out.error(failure.stderr);
         Some(failure.exit)
     }
 
     fn print(&self, response: &HttpResponse, out: &mut Out) {
-        let given = &self.curl.given;
-        if given.has("--verbose") {
+        let options = &self.curl.options;
+        if options.has("--verbose") {
             let request = self.curl.request.bytes();
             let request = String::from_utf8_lossy(&request[..request.len() - self.curl.request.body.len()]);
             request.lines().for_each(|line| out.error_line(format_args!("> {line}")));
@@ -222,10 +222,10 @@ impl CurlProcess {
         for (_, note) in response.headers.iter().filter(|(name, _)| name == NOTE_HEADER) {
             out.error_line(format_args!("{}{note}.", std::mem::take(&mut gap)));
         }
-        if given.has("--output") {
+        if options.has("--output") {
             return;
         }
-        if given.has("--include") {
+        if options.has("--include") {
             response.head().lines().for_each(|line| out.line(line));
         }
         out.print(response.text());

@@ -1,11 +1,11 @@
 //! Implements `kafka-delete-records.sh` (`DeleteRecordsCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{Json, hash_order};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, valued};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{Program, Refusal};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use std::sync::Arc;
@@ -25,9 +25,9 @@ const OPTIONS: &[Spec] = &[
 
 const ABOUT: &str = "This tool helps to delete records of the given partitions down to the specified offset.";
 const LOGGER: &str = "org.apache.kafka.clients.admin.internals.DeleteRecordsHandler";
-const FAILED: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION: &str = "org.apache.kafka.tools.AdminOperationException";
-const MAPPING: &str = "com.fasterxml.jackson.databind.JsonMappingException";
+const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
+const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
+const JSON_MAPPING_EXCEPTION: &str = "com.fasterxml.jackson.databind.JsonMappingException";
 
 #[derive(Debug)]
 struct DeleteRecords {
@@ -35,38 +35,38 @@ struct DeleteRecords {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    options.required(&["offset-json-file"])?;
+    options.check_required(&["offset-json-file"])?;
     Ok(Arc::new(DeleteRecords { options, files: files.clone() }))
 }
 
-impl Program for DeleteRecords {
+impl AdminTool for DeleteRecords {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let before = offsets(self.text()?)?;
-        let twice: Vec<String> = before.iter().filter(|(_, all)| all.len() > 1).map(|(tp, _)| tp.to_string()).collect();
-        if !twice.is_empty() {
-            let message = format!("Offset json file contains duplicate topic partitions: {}", twice.join(","));
-            return Err(Throwable::new(FAILED, message).into());
+        let delete_before = parse_offsets(self.read_json_file()?)?;
+        let duplicates: Vec<String> = delete_before.iter().filter(|(_, offsets)| offsets.len() > 1).map(|(tp, _)| tp.to_string()).collect();
+        if !duplicates.is_empty() {
+            let message = format!("Offset json file contains duplicate topic partitions: {}", duplicates.join(","));
+            return Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message).into());
         }
         out.line("Executing records delete operation");
-        let before: SortedMap<TopicPartition, i64> = before.into_iter().map(|(tp, all)| (tp, all[0])).collect();
-        let deleted = admin.delete_records(&before)?;
+        let delete_before: SortedMap<TopicPartition, i64> = delete_before.into_iter().map(|(tp, offsets)| (tp, offsets[0])).collect();
+        let deleted = admin.delete_records(&delete_before)?;
         let (_, now_ms) = admin.clock();
         for (tp, error) in deleted.iter().filter_map(|(tp, result)| Some((tp, result.as_ref().err()?.error()?))) {
-            let what = format!("DeleteRecords request for topic partition {tp} failed due to an unexpected error");
-            out.log(now_ms, "ERROR", format_args!("[AdminClient clientId=adminclient-1] {what} {error}"), LOGGER);
+            let message = format!("DeleteRecords request for topic partition {tp} failed due to an unexpected error");
+            out.log(now_ms, "ERROR", format_args!("[AdminClient clientId=adminclient-1] {message} {error}"), LOGGER);
         }
         out.line("Records delete operation completed:");
         for (tp, result) in hash_order(deleted.into_iter().collect()) {
             match result {
                 Ok(low_watermark) => out.line(format_args!("partition: {tp}\tlow_watermark: {low_watermark}")),
-                Err(why) => out.line(format_args!("partition: {tp}\terror: {why}")),
+                Err(error) => out.line(format_args!("partition: {tp}\terror: {error}")),
             }
         }
         Ok(0)
@@ -74,8 +74,8 @@ impl Program for DeleteRecords {
 }
 
 impl DeleteRecords {
-    fn text(&self) -> Result<&str, Throwable> {
-        let path = self.options.one("offset-json-file")?.unwrap_or_default();
+    fn read_json_file(&self) -> Result<&str, Throwable> {
+        let path = self.options.value_of("offset-json-file")?.unwrap_or_default();
         let unreadable =
             |cause| Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
         self.files.read(path).map_err(unreadable)
@@ -84,41 +84,41 @@ impl DeleteRecords {
 
 /// Parses `{"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}` into each partition's
 /// offsets, in `HashMap` order.
-fn offsets(text: &str) -> Result<Vec<(TopicPartition, Vec<i64>)>, Throwable> {
-    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION, "The input string is not a valid JSON"))?;
-    let version = object(&json)?.field("version").map_or(Ok(1), int)?;
+fn parse_offsets(text: &str) -> Result<Vec<(TopicPartition, Vec<i64>)>, Throwable> {
+    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
+    let version = expect_object(&json)?.field("version").map_or(Ok(1), expect_int)?;
     if version != 1 {
-        return Err(Throwable::new(OPERATION, format!("Not supported version field value {version}")));
+        return Err(Throwable::new(OPERATION_EXCEPTION, format!("Not supported version field value {version}")));
     }
-    let list = json.field("partitions").ok_or_else(|| Throwable::new(OPERATION, "Missing partitions field"))?;
+    let list = json.field("partitions").ok_or_else(|| Throwable::new(OPERATION_EXCEPTION, "Missing partitions field"))?;
     let list =
-        list.elements().ok_or_else(|| Throwable::new(MAPPING, format!("Expected JSON array, received {list}")))?;
+        list.elements().ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON array, received {list}")))?;
     let mut offsets: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
     for entry in list {
-        let entry = object(entry)?;
+        let entry = expect_object(entry)?;
         let field = |name: &str| {
-            entry.field(name).ok_or_else(|| Throwable::new(MAPPING, format!("No such field exists: `{name}`")))
+            entry.field(name).ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("No such field exists: `{name}`")))
         };
-        let Json::Text(topic) = field("topic")? else { return Err(not_a("String", field("topic")?)) };
-        let tp = TopicPartition::new(topic.as_str(), int(field("partition")?)?);
-        let Json::Number(offset) = field("offset")? else { return Err(not_a("Long", field("offset")?)) };
+        let Json::Text(topic) = field("topic")? else { return Err(type_mismatch("String", field("topic")?)) };
+        let tp = TopicPartition::new(topic.as_str(), expect_int(field("partition")?)?);
+        let Json::Number(offset) = field("offset")? else { return Err(type_mismatch("Long", field("offset")?)) };
         offsets.entry(tp).or_default().push(*offset);
     }
     Ok(hash_order(offsets.into_iter().collect()))
 }
 
-fn object(json: &Json) -> Result<&Json, Throwable> {
+fn expect_object(json: &Json) -> Result<&Json, Throwable> {
     match json {
         Json::Object(_) => Ok(json),
-        other => Err(Throwable::new(MAPPING, format!("Expected JSON object, received {other}"))),
+        other => Err(Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON object, received {other}"))),
     }
 }
 
-fn int(json: &Json) -> Result<i32, Throwable> {
+fn expect_int(json: &Json) -> Result<i32, Throwable> {
     let number = if let Json::Number(number) = json { i32::try_from(*number).ok() } else { None };
-    number.ok_or_else(|| not_a("Integer", json))
+    number.ok_or_else(|| type_mismatch("Integer", json))
 }
 
-fn not_a(kind: &str, json: &Json) -> Throwable {
-    Throwable::new(MAPPING, format!("Expected `{kind}` value, received {json}"))
+fn type_mismatch(kind: &str, json: &Json) -> Throwable {
+    Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected `{kind}` value, received {json}"))
 }

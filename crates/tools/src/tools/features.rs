@@ -1,10 +1,10 @@
 //! Implements `kafka-features.sh` (`FeatureCommand`).
 
 use super::arguments::{Argument, Arguments, Grammar, Parser, flag, text};
-use super::files::{Files, set_up};
+use super::files::{Files, apply_configs};
 use super::java::{hash_order, parse_short};
 use super::out::Out;
-use super::{Program, Refusal, TERSE, future};
+use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::SortedMap;
 use crate::client::admin::{Admin, AdminConfig, FeatureUpdate, Step, Throwable, UpgradeType, caught};
 use crate::cluster::MetadataVersion;
@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 const CONNECTION: [Argument; 3] = [
     text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
-    text(&["--bootstrap-controller"], "Controllers to connect to.").unbuilt(),
+    text(&["--bootstrap-controller"], "Controllers to connect to.").unsimulated(),
     text(&["--command-config"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text."),
 ];
 const METADATA: Argument = text(&["--metadata"], "Deprecated. The metadata.version level, such as 4.0.");
@@ -32,9 +32,9 @@ const GRAMMAR: Grammar = Grammar {
                       --bootstrap-controller BOOTSTRAP_CONTROLLER)
                       {describe,upgrade,downgrade,disable,version-mapping,feature-dependencies}
                       ...",
-        about: "Shows and changes feature levels.",
+        help: "Shows and changes feature levels.",
         arguments: &CONNECTION,
-        built: true,
+        is_simulated: true,
     },
     commands: &[
         command(
@@ -100,7 +100,7 @@ const fn command(
     about: &'static str,
     arguments: &'static [Argument],
 ) -> Parser {
-    Parser { name, usage, about, arguments, built: true }
+    Parser { name, usage, help: about, arguments, is_simulated: true }
 }
 
 /// The features other than `metadata.version`, in Kafka's order. Each one lists the `metadata.version` levels at which
@@ -120,17 +120,17 @@ struct Features {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    Ok(Arc::new(Features { arguments: GRAMMAR.read(args)?, files: files.clone() }))
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    Ok(Arc::new(Features { arguments: GRAMMAR.parse(args)?, files: files.clone() }))
 }
 
-impl Program for Features {
+impl AdminTool for Features {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &self.files.configs(self.arguments.one("--command-config"))?)
+        apply_configs(config, &self.files.load_configs(self.arguments.value_of("--command-config"))?)
     }
 
     fn ignored_configs(&self) -> Vec<String> {
-        let levels = self.arguments.all("--feature").filter_map(|text| text.split_once('='));
+        let levels = self.arguments.values_of("--feature").filter_map(|text| text.split_once('='));
         let enabled = levels.filter(|(name, level)| *name == "streams.version" && *level != "0");
         enabled.filter(|_| self.arguments.command == "upgrade").map(|(name, _)| name.to_owned()).collect()
     }
@@ -141,28 +141,28 @@ impl Program for Features {
             "version-mapping" => self.version_mapping(out)?,
             "feature-dependencies" => self.feature_dependencies(out)?,
             "disable" => {
-                let updates = self.disabled()?;
-                self.update("disable", updates, admin, out)?;
+                let updates = self.disable_updates()?;
+                self.apply_updates("disable", updates, admin, out)?;
             }
             operation => {
                 let mut updates = self.updates(operation, out)?;
                 let skipped = skip_enabling_share_groups(&mut updates, admin, out)?;
                 if !(skipped && updates.is_empty()) {
-                    self.update(operation, updates, admin, out)?;
+                    self.apply_updates(operation, updates, admin, out)?;
                 }
             }
         }
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         out.error_line(thrown.message());
         1
     }
 }
 
 fn describe(admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let features = future(admin.describe_features())?;
+    let features = future_get(admin.describe_features())?;
     let epoch = features.epoch.map_or("-".to_owned(), |epoch| epoch.to_string());
     for (name, (min, max)) in &features.supported {
         let finalized = features.finalized.get(name).copied().unwrap_or(0);
@@ -180,9 +180,9 @@ fn skip_enabling_share_groups(
     admin: &mut Admin<'_, '_>,
     out: &mut Out,
 ) -> Step<bool> {
-    let enables = |it: &FeatureUpdate| it.feature == SHARE_FEATURE && it.level == 1 && it.kind == UpgradeType::Upgrade;
-    let Some(index) = updates.iter().position(enables) else { return Ok(false) };
-    let level = future(admin.describe_features())?.finalized.get(SHARE_FEATURE).copied().unwrap_or(0);
+    let is_enabling = |update: &FeatureUpdate| update.feature == SHARE_FEATURE && update.level == 1 && update.kind == UpgradeType::Upgrade;
+    let Some(index) = updates.iter().position(is_enabling) else { return Ok(false) };
+    let level = future_get(admin.describe_features())?.finalized.get(SHARE_FEATURE).copied().unwrap_or(0);
     if level <= 1 {
         return Ok(false);
     }
@@ -206,18 +206,18 @@ fn metadata_version_name(level: i16) -> Option<String> {
 
 /// Parses a release number or a `metadata.version` name (`MetadataVersion.fromVersionString`). Both `4.0` and `4.0.1`
 /// mean the last `4.0-IV` level.
-fn metadata_version(text: &str) -> Option<MetadataVersion> {
+fn parse_metadata_version(text: &str) -> Option<MetadataVersion> {
     let mut segments = text.splitn(3, '.');
     let key = match (segments.next(), segments.next()) {
         (Some(major), Some(minor)) => format!("{major}.{minor}"),
         _ => text.to_owned(),
     };
     let levels = (MetadataVersion::MINIMUM.0..=MetadataVersion::LATEST.0).rev().map(MetadataVersion);
-    let stands_for = |version: &MetadataVersion| {
+    let matches_key = |version: &MetadataVersion| {
         let name = version.to_string();
         name == key || name.split_once("-IV").is_some_and(|(release, _)| release == key)
     };
-    levels.into_iter().find(stands_for)
+    levels.into_iter().find(matches_key)
 }
 
 /// Returns a feature's default level for a metadata version (`Feature.defaultLevel`).
@@ -228,10 +228,10 @@ fn default_level(since: &[i16], version: MetadataVersion) -> i16 {
 impl Features {
     fn version_mapping(&self, out: &mut Out) -> Result<(), Throwable> {
         let latest = MetadataVersion::LATEST.to_string();
-        let release = self.arguments.one("--release-version").unwrap_or(&latest);
-        let version = metadata_version(release).ok_or_else(|| {
+        let release = self.arguments.value_of("--release-version").unwrap_or(&latest);
+        let version = parse_metadata_version(release).ok_or_else(|| {
             let range = format!("{} to {latest}", MetadataVersion::MINIMUM);
-            Throwable::new(TERSE, format!("Unknown release version '{release}'. Supported versions are: {range}"))
+            Throwable::new(TERSE_EXCEPTION, format!("Unknown release version '{release}'. Supported versions are: {range}"))
         })?;
         out.line(format_args!("metadata.version={} ({release})", version.0));
         for (name, since) in FEATURES {
@@ -241,16 +241,16 @@ impl Features {
     }
 
     fn feature_dependencies(&self, out: &mut Out) -> Result<(), Throwable> {
-        for text in self.arguments.all("--feature") {
-            let (name, level) = name_and_level(text)?;
+        for text in self.arguments.values_of("--feature") {
+            let (name, level) = parse_name_and_level(text)?;
             if name == MetadataVersion::FEATURE {
                 let version = metadata_version_name(level)
-                    .ok_or_else(|| Throwable::new(TERSE, format!("Unknown metadata.version {level}")))?;
+                    .ok_or_else(|| Throwable::new(TERSE_EXCEPTION, format!("Unknown metadata.version {level}")))?;
                 out.line(format_args!("{name}={level} ({version}) has no dependencies."));
                 continue;
             }
             let found = FEATURES.iter().find(|(known, _)| *known == name);
-            let (_, since) = found.ok_or_else(|| Throwable::new(TERSE, format!("Unknown feature: {name}")))?;
+            let (_, since) = found.ok_or_else(|| Throwable::new(TERSE_EXCEPTION, format!("Unknown feature: {name}")))?;
             if level < 0 || level as usize > since.len() {
                 let message = format!("No feature:{name} with feature level {level}");
                 return Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message));
@@ -273,42 +273,42 @@ impl Features {
     /// Returns the feature updates for `upgrade` or `downgrade`.
     fn updates(&self, operation: &str, out: &mut Out) -> Result<Vec<FeatureUpdate>, Throwable> {
         let kind = if operation == "upgrade" { UpgradeType::Upgrade } else { self.downgrade_type() };
-        let (metadata, release) = (self.arguments.one("--metadata"), self.arguments.one("--release-version"));
+        let (metadata, release) = (self.arguments.value_of("--metadata"), self.arguments.value_of("--release-version"));
         if release.is_some() && (metadata.is_some() || self.arguments.has("--feature")) {
-            return Err(Throwable::new(TERSE, "Can not specify `release-version` with other feature flags."));
+            return Err(Throwable::new(TERSE_EXCEPTION, "Can not specify `release-version` with other feature flags."));
         }
         let mut updates = Vec::new();
         if let Some(release) = release {
-            let version = known_version(release)?;
-            updates.push(update(MetadataVersion::FEATURE, version.0, kind));
+            let version = require_metadata_version(release)?;
+            updates.push(feature_update(MetadataVersion::FEATURE, version.0, kind));
             for (name, since) in FEATURES {
                 let level = default_level(since, version);
                 if kind != UpgradeType::Upgrade || level > 0 {
-                    updates.push(update(name, level, kind));
+                    updates.push(feature_update(name, level, kind));
                 }
             }
             return Ok(updates);
         }
         if let Some(metadata) = metadata {
             out.line(" `metadata` flag is deprecated and may be removed in a future release.");
-            updates.push(update(MetadataVersion::FEATURE, known_version(metadata)?.0, kind));
+            updates.push(feature_update(MetadataVersion::FEATURE, require_metadata_version(metadata)?.0, kind));
         }
-        for text in self.arguments.all("--feature") {
-            let (name, level) = name_and_level(text)?;
-            add(&mut updates, update(&name, level, kind))?;
+        for text in self.arguments.values_of("--feature") {
+            let (name, level) = parse_name_and_level(text)?;
+            add_update(&mut updates, feature_update(&name, level, kind))?;
         }
         Ok(updates)
     }
 
-    fn disabled(&self) -> Result<Vec<FeatureUpdate>, Throwable> {
+    fn disable_updates(&self) -> Result<Vec<FeatureUpdate>, Throwable> {
         let mut updates = Vec::new();
-        for name in self.arguments.all("--feature") {
-            add(&mut updates, update(name, 0, self.downgrade_type()))?;
+        for name in self.arguments.values_of("--feature") {
+            add_update(&mut updates, feature_update(name, 0, self.downgrade_type()))?;
         }
         Ok(updates)
     }
 
-    fn update(
+    fn apply_updates(
         &self,
         operation: &str,
         updates: Vec<FeatureUpdate>,
@@ -316,29 +316,29 @@ impl Features {
         out: &mut Out,
     ) -> Step<()> {
         if updates.is_empty() {
-            return Err(Throwable::new(TERSE, format!("You must specify at least one feature to {operation}")).into());
+            return Err(Throwable::new(TERSE_EXCEPTION, format!("You must specify at least one feature to {operation}")).into());
         }
         let dry_run = self.arguments.has("--dry-run");
         let by_name = updates.into_iter().map(|update| (update.feature.clone(), update)).collect();
         let updates: Vec<FeatureUpdate> = hash_order(by_name).into_iter().map(|(_, update)| update).collect();
         let results = match caught(admin.update_features(&updates, dry_run))? {
             Ok(results) => results,
-            Err(why) => vec![Some(why); updates.len()],
+            Err(error) => vec![Some(error); updates.len()],
         };
         let results: SortedMap<&str, (i16, Option<Throwable>)> =
-            updates.iter().zip(results).map(|(update, why)| (update.feature.as_str(), (update.level, why))).collect();
-        let failures = results.values().filter(|(_, why)| why.is_some()).count();
-        for (name, (level, why)) in results {
-            let disables = operation == "disable";
-            match why {
-                Some(why) => {
-                    let helper = if dry_run { "Can not" } else { "Could not" };
-                    let to = if disables { String::new() } else { format!(" to {level}") };
-                    out.line(format_args!("{helper} {operation} {name}{to}. {}", why.message()));
+            updates.iter().zip(results).map(|(update, error)| (update.feature.as_str(), (update.level, error))).collect();
+        let failures = results.values().filter(|(_, error)| error.is_some()).count();
+        for (name, (level, error)) in results {
+            let is_disable = operation == "disable";
+            match error {
+                Some(error) => {
+                    let prefix = if dry_run { "Can not" } else { "Could not" };
+                    let to = if is_disable { String::new() } else { format!(" to {level}") };
+                    out.line(format_args!("{prefix} {operation} {name}{to}. {}", error.message()));
                 }
                 None => {
                     let verb = if dry_run { "can be" } else { "was" };
-                    let done = if disables { "disabled.".to_owned() } else { format!("{operation}d to {level}.") };
+                    let done = if is_disable { "disabled.".to_owned() } else { format!("{operation}d to {level}.") };
                     out.line(format_args!("{name} {verb} {done}"));
                 }
             }
@@ -346,15 +346,15 @@ impl Features {
         if failures == 0 {
             return Ok(());
         }
-        Err(Throwable::new(TERSE, format!("{failures} out of {} operation(s) failed.", updates.len())).into())
+        Err(Throwable::new(TERSE_EXCEPTION, format!("{failures} out of {} operation(s) failed.", updates.len())).into())
     }
 }
 
-fn update(feature: &str, level: i16, kind: UpgradeType) -> FeatureUpdate {
+fn feature_update(feature: &str, level: i16, kind: UpgradeType) -> FeatureUpdate {
     FeatureUpdate { feature: feature.to_owned(), level, kind }
 }
 
-fn add(updates: &mut Vec<FeatureUpdate>, update: FeatureUpdate) -> Result<(), Throwable> {
+fn add_update(updates: &mut Vec<FeatureUpdate>, update: FeatureUpdate) -> Result<(), Throwable> {
     if updates.iter().any(|known| known.feature == update.feature) {
         let message = format!("Feature {} was specified more than once.", update.feature);
         return Err(Throwable::new(Throwable::RUNTIME, message));
@@ -363,22 +363,22 @@ fn add(updates: &mut Vec<FeatureUpdate>, update: FeatureUpdate) -> Result<(), Th
     Ok(())
 }
 
-fn known_version(text: &str) -> Result<MetadataVersion, Throwable> {
-    metadata_version(text).ok_or_else(|| {
+fn require_metadata_version(text: &str) -> Result<MetadataVersion, Throwable> {
+    parse_metadata_version(text).ok_or_else(|| {
         let levels = (MetadataVersion::MINIMUM.0..=MetadataVersion::LATEST.0).map(MetadataVersion);
         let names: Vec<String> = levels.map(|version| version.to_string()).collect();
         let supported = format!("Supported metadata.version are {}", names.join(", "));
-        Throwable::new(TERSE, format!("Unknown metadata.version {text}. {supported}"))
+        Throwable::new(TERSE_EXCEPTION, format!("Unknown metadata.version {text}. {supported}"))
     })
 }
 
 /// Parses `feature=level`.
-fn name_and_level(text: &str) -> Result<(String, i16), Throwable> {
-    let wrong =
-        |why: String| Throwable::new(Throwable::RUNTIME, format!("Can't parse feature=level string {text}: {why}"));
-    let (name, level) = text.split_once('=').ok_or_else(|| wrong("equals sign not found.".into()))?;
+fn parse_name_and_level(text: &str) -> Result<(String, i16), Throwable> {
+    let invalid =
+        |reason: String| Throwable::new(Throwable::RUNTIME, format!("Can't parse feature=level string {text}: {reason}"));
+    let (name, level) = text.split_once('=').ok_or_else(|| invalid("equals sign not found.".into()))?;
     let level = level.trim();
-    let parsed = parse_short(level).map_err(|_| wrong(format!("unable to parse {level} as a short.")))?;
+    let parsed = parse_short(level).map_err(|_| invalid(format!("unable to parse {level} as a short.")))?;
     Ok((name.trim().to_owned(), parsed))
 }
 
@@ -388,7 +388,7 @@ mod tests {
 
     #[test]
     fn a_release_maps_to_its_last_metadata_version() {
-        let level = |text: &str| metadata_version(text).map(|version| version.0);
+        let level = |text: &str| parse_metadata_version(text).map(|version| version.0);
         assert_eq!(level("4.1"), Some(27));
         assert_eq!(level("4.0"), Some(25));
         assert_eq!(level("3.9"), Some(21));

@@ -1,6 +1,6 @@
 //! The files that a tool can read: stdin, and the files named in its arguments.
 
-use super::java::properties;
+use super::java::parse_properties;
 use super::options::Options;
 use crate::client::ConfigError;
 use crate::client::admin::{AdminConfig, Throwable};
@@ -18,7 +18,7 @@ impl Files {
     }
 
     /// Adds the files named in the arguments.
-    pub(super) fn with(self, named: &[(String, String)]) -> Self {
+    pub(super) fn with_files(self, named: &[(String, String)]) -> Self {
         Self { named: named.to_vec(), ..self }
     }
 
@@ -38,8 +38,8 @@ impl Files {
     ///
     /// # Errors
     /// Fails if the file doesn't exist.
-    pub(super) fn configs(&self, path: Option<&str>) -> Result<Vec<(String, String)>, Throwable> {
-        path.map_or_else(|| Ok(Vec::new()), |path| self.read(path).map(properties))
+    pub(super) fn load_configs(&self, path: Option<&str>) -> Result<Vec<(String, String)>, Throwable> {
+        path.map_or_else(|| Ok(Vec::new()), |path| self.read(path).map(parse_properties))
     }
 }
 
@@ -48,14 +48,14 @@ impl Files {
 /// # Errors
 /// Fails if the file doesn't exist.
 pub(super) fn command_config(options: &Options, name: &str, files: &Files) -> Result<Vec<(String, String)>, Throwable> {
-    files.configs(options.one(name)?)
+    files.load_configs(options.value_of(name)?)
 }
 
 /// Applies configs to an admin client.
 ///
 /// # Errors
 /// Returns `ConfigException` for a value that Kafka rejects.
-pub(super) fn set_up(config: &mut AdminConfig, configs: &[(String, String)]) -> Result<(), Throwable> {
-    let refused = |error: ConfigError| Throwable::new(Throwable::CONFIG, error.to_string());
-    configs.iter().try_for_each(|(name, value)| config.set(name, value)).map_err(refused)
+pub(super) fn apply_configs(config: &mut AdminConfig, configs: &[(String, String)]) -> Result<(), Throwable> {
+    let config_exception = |error: ConfigError| Throwable::new(Throwable::CONFIG, error.to_string());
+    configs.iter().try_for_each(|(name, value)| config.set(name, value)).map_err(config_exception)
 }

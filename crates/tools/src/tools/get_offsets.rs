@@ -1,13 +1,13 @@
 //! Implements `kafka-get-offsets.sh` (`GetOffsetShell`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{parse_int, parse_long, split};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::topics::{PARTITION_LIMIT, TopicFilter, unreadable};
-use super::{Program, Refusal, TERSE, future};
+use super::topics::{PARTITION_LIMIT, TopicFilter, parse_failure};
+use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use std::sync::Arc;
@@ -38,29 +38,29 @@ struct GetOffsets {
 
 const PENDING_UPLOAD: &str = "earliest-pending-upload";
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(|why| match why {
-        OptionParseError::Refused(thrown) => {
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(|error| match error {
+        OptionParseError::Rejected(thrown) => {
             let stderr = format!("Error occurred: {}\n", thrown.message());
-            Refusal::Ends(ToolOutput { stdout: String::new(), stderr, exit: 1 })
+            Rejection::Exit(ToolOutput { stdout: String::new(), stderr, exit: 1 })
         }
-        unbuilt => unreadable(unbuilt),
+        unsimulated => parse_failure(unsimulated),
     })?;
-    options.help_or_version_asked(ABOUT).map_or(Ok(()), Err)?;
-    if options.all("time").any(|time| time == PENDING_UPLOAD) {
+    options.explicit_help_or_version(ABOUT).map_or(Ok(()), Err)?;
+    if options.values_of("time").any(|time| time == PENDING_UPLOAD) {
         let argument = args.iter().position(|arg| arg.ends_with(PENDING_UPLOAD));
         let what = format!("tiered storage (`{PENDING_UPLOAD}`)");
-        return Err(Refusal::NotBuilt(super::NotBuilt { argument, what }));
+        return Err(Rejection::Unsimulated(super::UnsimulatedFeature { argument, what }));
     }
-    if let Ok(Some(servers)) = options.one("bootstrap-server") {
-        super::servers::check(servers).map_err(|message| options.usage(message))?;
+    if let Ok(Some(servers)) = options.value_of("bootstrap-server") {
+        super::bootstrap_servers::validate(servers).map_err(|message| options.usage(message))?;
     }
     Ok(Arc::new(GetOffsets { options, files: files.clone() }))
 }
 
-impl Program for GetOffsets {
+impl AdminTool for GetOffsets {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)?;
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)?;
         config.common.client_id = Some("GetOffsetShell".into());
         Ok(())
     }
@@ -68,16 +68,16 @@ impl Program for GetOffsets {
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let options = &self.options;
         if options.has("topic-partitions") && (options.has("topic") || options.has("partitions")) {
-            return Err(terse("--topic-partitions cannot be used with --topic or --partitions").into());
+            return Err(terse_exception("--topic-partitions cannot be used with --topic or --partitions").into());
         }
-        let timestamp = timestamp(options)?;
-        let filters = filters(options)?;
+        let timestamp = parse_timestamp(options)?;
+        let filters = parse_filters(options)?;
         let partitions = self.partitions(&filters, admin)?;
         if partitions.is_empty() {
-            return Err(terse("Could not match any topic-partitions with the specified filters").into());
+            return Err(terse_exception("Could not match any topic-partitions with the specified filters").into());
         }
-        let wanted: SortedMap<TopicPartition, i64> = partitions.into_iter().map(|tp| (tp, timestamp)).collect();
-        let offsets = admin.list_offsets(&wanted, None)?;
+        let timestamps: SortedMap<TopicPartition, i64> = partitions.into_iter().map(|tp| (tp, timestamp)).collect();
+        let offsets = admin.list_offsets(&timestamps, None)?;
         // Kafka sorts by the `topic-partition` string, so partition 10 comes before partition 2.
         let mut lines: SortedMap<String, String> = SortedMap::new();
         for (tp, listed) in offsets {
@@ -86,9 +86,9 @@ impl Program for GetOffsets {
                     lines.insert(tp.to_string(), format!("{}:{}:{}", tp.topic, tp.partition, listed.offset));
                 }
                 Ok(_) => {}
-                Err(why) => {
-                    let what = format!("Skip getting offsets for topic-partition {tp} due to error");
-                    out.error_line(format_args!("{what}: {why}"));
+                Err(error) => {
+                    let message = format!("Skip getting offsets for topic-partition {tp} due to error");
+                    out.error_line(format_args!("{message}: {error}"));
                 }
             }
         }
@@ -96,9 +96,9 @@ impl Program for GetOffsets {
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         out.error_line(format_args!("Error occurred: {}", thrown.message()));
-        if thrown.class() != TERSE {
+        if thrown.class() != TERSE_EXCEPTION {
             out.error_line(thrown.stack_trace());
         }
         1
@@ -107,10 +107,10 @@ impl Program for GetOffsets {
 
 impl GetOffsets {
     fn partitions(&self, filters: &[Filter], admin: &mut Admin<'_, '_>) -> Step<SortedSet<TopicPartition>> {
-        let listed = future(admin.list_topics(!self.options.has("exclude-internal-topics")))?;
+        let listed = future_get(admin.list_topics(!self.options.has("exclude-internal-topics")))?;
         let allowed = |name: &String| filters.iter().any(|filter| filter.topics.allows(name));
         let names: SortedSet<String> = listed.into_iter().map(|topic| topic.name).filter(allowed).collect();
-        let topics = future(admin.describe_all_topics(&names, PARTITION_LIMIT))?;
+        let topics = future_get(admin.describe_all_topics(&names, PARTITION_LIMIT))?;
         let mut partitions = SortedSet::new();
         for topic in topics {
             let allowed = |p: &i32| filters.iter().any(|filter| filter.allows(&topic.name, *p));
@@ -121,13 +121,13 @@ impl GetOffsets {
     }
 }
 
-fn terse(message: &str) -> Throwable {
-    Throwable::new(TERSE, message)
+fn terse_exception(message: &str) -> Throwable {
+    Throwable::new(TERSE_EXCEPTION, message)
 }
 
 /// Converts `--time` to a ListOffsets timestamp.
-fn timestamp(options: &Options) -> Result<i64, Throwable> {
-    let text = options.one("time")?.unwrap_or("latest");
+fn parse_timestamp(options: &Options) -> Result<i64, Throwable> {
+    let text = options.value_of("time")?.unwrap_or("latest");
     match text {
         "latest" => Ok(-1),
         "earliest" => Ok(-2),
@@ -135,9 +135,9 @@ fn timestamp(options: &Options) -> Result<i64, Throwable> {
         "earliest-local" => Ok(-4),
         "latest-tiered" => Ok(-5),
         number => parse_long(number).map_err(|_| {
-            let right = "-1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or \
+            let expected = "-1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or \
                          latest-tiered, or a specified long format timestamp";
-            terse(&format!("Malformed time argument {number}. Please use {right}"))
+            terse_exception(&format!("Malformed time argument {number}. Please use {expected}"))
         }),
     }
 }
@@ -159,38 +159,38 @@ enum Partitions {
 
 impl Filter {
     fn allows(&self, topic: &str, partition: i32) -> bool {
-        let index = match &self.partitions {
+        let has_partition = match &self.partitions {
             Partitions::Set(set) => set.is_empty() || set.contains(&partition),
             Partitions::Range(from, to) => (*from..*to).contains(&partition),
         };
-        index && self.topics.allows(topic)
+        has_partition && self.topics.allows(topic)
     }
 }
 
-fn filters(options: &Options) -> Result<Vec<Filter>, Throwable> {
-    if let Some(patterns) = options.one("topic-partitions")? {
+fn parse_filters(options: &Options) -> Result<Vec<Filter>, Throwable> {
+    if let Some(patterns) = options.value_of("topic-partitions")? {
         // Java's lambda can't throw this checked exception, so it's wrapped in another one.
-        return split(patterns, ',').into_iter().map(rule).collect();
+        return split(patterns, ',').into_iter().map(parse_rule).collect();
     }
-    let topics = TopicFilter::new(options.one("topic")?.unwrap_or(".*"))?;
-    let text = options.one("partitions")?.unwrap_or_default();
-    let wrong = |_| {
-        let what = "--partitions expects a comma separated list of numeric partition ids, but received";
-        terse(&format!("{what}: {text}"))
+    let topics = TopicFilter::new(options.value_of("topic")?.unwrap_or(".*"))?;
+    let text = options.value_of("partitions")?.unwrap_or_default();
+    let invalid = |_| {
+        let message = "--partitions expects a comma separated list of numeric partition ids, but received";
+        terse_exception(&format!("{message}: {text}"))
     };
     let set = match text {
         "" => SortedSet::new(),
-        list => split(list, ',').into_iter().map(parse_int).collect::<Result<_, _>>().map_err(wrong)?,
+        list => split(list, ',').into_iter().map(parse_int).collect::<Result<_, _>>().map_err(invalid)?,
     };
     Ok(vec![Filter { topics, partitions: Partitions::Set(set) }])
 }
 
 /// Parses `topic`, `topic:3`, `topic:0-3`, `topic:5-`, or `topic:-3`. The topic is optional.
-fn rule(pattern: &str) -> Result<Filter, Throwable> {
-    let invalid = || Throwable::around(Throwable::RUNTIME, terse(&format!("Invalid rule specification: {pattern}")));
+fn parse_rule(pattern: &str) -> Result<Filter, Throwable> {
+    let invalid = || Throwable::around(Throwable::RUNTIME, terse_exception(&format!("Invalid rule specification: {pattern}")));
     let (topic, partitions) = pattern.split_once(':').map_or((pattern, ""), |(topic, partitions)| (topic, partitions));
     let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-    let number = |text: &str, otherwise: i32| if text.is_empty() { Ok(otherwise) } else { parse_int(text) };
+    let number = |text: &str, default: i32| if text.is_empty() { Ok(default) } else { parse_int(text) };
     let partitions = match partitions.split_once('-') {
         _ if partitions.is_empty() => Partitions::Range(0, i32::MAX),
         None if is_number(partitions) => Partitions::Set(SortedSet::from([parse_int(partitions)?])),
@@ -210,7 +210,7 @@ mod tests {
     #[test]
     fn parses_partition_patterns_like_kafka() {
         let allowed = |pattern: &str| {
-            let filter = rule(pattern).unwrap();
+            let filter = parse_rule(pattern).unwrap();
             (0..6).filter(|p| filter.allows("orders", *p)).collect::<Vec<i32>>()
         };
         assert_eq!(allowed("orders"), [0, 1, 2, 3, 4, 5]);
@@ -220,7 +220,7 @@ mod tests {
         assert_eq!(allowed("orders:-2"), [0, 1]);
         assert_eq!(allowed("orders:-"), [0, 1, 2, 3, 4, 5]);
         assert_eq!(allowed("nulls:1"), [0; 0]);
-        let thrown = rule("a:b:c").unwrap_err();
+        let thrown = parse_rule("a:b:c").unwrap_err();
         assert_eq!(thrown.message(), "org.apache.kafka.tools.TerseException: Invalid rule specification: a:b:c");
     }
 }

@@ -1,13 +1,13 @@
 //! Implements `kafka-groups.sh` (`GroupsCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{hash_order, padded};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::topics::unreadable;
-use super::{Program, Refusal};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection};
 use crate::base::SimDuration;
 use crate::client::admin::{Admin, AdminConfig, GroupFilter, GroupListing, Step, Throwable};
 use std::sync::Arc;
@@ -39,35 +39,35 @@ struct Groups {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(|why| match why {
-        OptionParseError::Refused(thrown) => Refusal::Ends(super::options::usage(OPTIONS, thrown.message())),
-        unbuilt => unreadable(unbuilt),
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(|error| match error {
+        OptionParseError::Rejected(thrown) => Rejection::Exit(super::options::usage(OPTIONS, thrown.message())),
+        unsimulated => parse_failure(unsimulated),
     })?;
-    check(&options)?;
+    check_args(&options)?;
     Ok(Arc::new(Groups { options, files: files.clone() }))
 }
 
-fn check(options: &Options) -> Result<(), ToolOutput> {
+fn check_args(options: &Options) -> Result<(), ToolOutput> {
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
     if !options.has("list") {
         return Err(options.usage("Command must include exactly one action: --list."));
     }
-    if let Some(kind) = options.all("group-type").next()
+    if let Some(kind) = options.values_of("group-type").next()
         && !TYPES.iter().any(|known| known.eq_ignore_ascii_case(kind))
     {
         let thrown = Throwable::new(Throwable::ILLEGAL_ARGUMENT, "--group-type must be a valid group type.");
         let stderr = format!("{}\n{}\n", thrown.message(), thrown.stack_trace());
         return Err(ToolOutput { stdout: String::new(), stderr, exit: 1 });
     }
-    options.invalid("consumer", &["group-type", "protocol", "share", "streams"])?;
-    options.invalid("share", &["consumer", "group-type", "protocol", "streams"])?;
-    options.invalid("streams", &["consumer", "group-type", "protocol", "share"])
+    options.check_not_combined("consumer", &["group-type", "protocol", "share", "streams"])?;
+    options.check_not_combined("share", &["consumer", "group-type", "protocol", "streams"])?;
+    options.check_not_combined("streams", &["consumer", "group-type", "protocol", "share"])
 }
 
-impl Program for Groups {
+impl AdminTool for Groups {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -81,13 +81,13 @@ impl Program for Groups {
             hash_order(groups.into_iter().map(|group| (group.group_id.clone(), group)).collect())
                 .into_iter()
                 .map(|(_, group)| group)
-                .filter(|group| self.is_wanted(group))
+                .filter(|group| self.matches_filters(group))
                 .collect();
-        print(&listed, out);
+        print_groups(&listed, out);
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, wall_clock_ms: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, wall_clock_ms: i64, out: &mut Out) -> i32 {
         out.line(format_args!("Error while executing groups command : {}", thrown.message()));
         out.log(wall_clock_ms, "ERROR", thrown.stack_trace(), "org.apache.kafka.tools.GroupsCommand");
         1
@@ -95,11 +95,11 @@ impl Program for Groups {
 }
 
 impl Groups {
-    fn is_wanted(&self, group: &GroupListing) -> bool {
+    fn matches_filters(&self, group: &GroupListing) -> bool {
         let options = &self.options;
         let is_type = |kind: &str| group.kind.as_deref().is_some_and(|known| known.eq_ignore_ascii_case(kind));
-        let protocol = options.all("protocol").next();
-        match options.all("group-type").next() {
+        let protocol = options.values_of("protocol").next();
+        match options.values_of("group-type").next() {
             Some(kind) => is_type(kind) && protocol.is_none_or(|protocol| protocol == group.protocol_type),
             None => match protocol {
                 Some(protocol) => protocol == group.protocol_type,
@@ -114,7 +114,7 @@ impl Groups {
     }
 }
 
-fn print(groups: &[GroupListing], out: &mut Out) {
+fn print_groups(groups: &[GroupListing], out: &mut Out) {
     let cells = |group: &GroupListing| {
         [group.group_id.clone(), group.kind.clone().unwrap_or_default(), group.protocol_type.clone()]
     };

@@ -1,11 +1,11 @@
 //! Implements `kafka-leader-election.sh` (`LeaderElectionCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{Json, hash_order, hash_order_sized};
-use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, unconvertible, valued};
+use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, conversion_exception, valued};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{Program, Refusal};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, ElectionType, Step, Throwable, caught};
 use crate::wire::ErrorCode;
@@ -34,8 +34,8 @@ const OPTIONS: &[Spec] = &[
 
 const ABOUT: &str = "This tool attempts to elect a new leader for a set of topic partitions. The type of elections \
                      supported are preferred replicas and unclean replicas.";
-const FAILED: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION: &str = "org.apache.kafka.tools.AdminOperationException";
+const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
+const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
 
 #[derive(Debug)]
 struct LeaderElection {
@@ -43,19 +43,19 @@ struct LeaderElection {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    options.invalid("admin.config", &["command-config"])?;
+    options.check_not_combined("admin.config", &["command-config"])?;
     Ok(Arc::new(LeaderElection { options, files: files.clone() }))
 }
 
-impl Program for LeaderElection {
+impl AdminTool for LeaderElection {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         config.given_default_api_timeout = Some(SimDuration::from_secs(30));
         config.common.request_timeout = SimDuration::from_secs(15);
-        let file = self.options.spelling("command-config", "admin.config");
-        set_up(config, &command_config(&self.options, file, &self.files)?)
+        let file = self.options.used_name("command-config", "admin.config");
+        apply_configs(config, &command_config(&self.options, file, &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -64,17 +64,17 @@ impl Program for LeaderElection {
         let partitions = self.partitions()?;
         let elected = match caught(admin.elect_leaders(kind, partitions.as_deref()))? {
             Ok(elected) => elected,
-            Err(why) if why.is(ErrorCode::REQUEST_TIMED_OUT) => {
-                return stopped("Timeout waiting for election results", why, out);
+            Err(error) if error.is(ErrorCode::REQUEST_TIMED_OUT) => {
+                return fail_with("Timeout waiting for election results", error, out);
             }
-            Err(why) if why.is(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => {
-                return stopped("Not authorized to perform leader election", why, out);
+            Err(error) if error.is(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => {
+                return fail_with("Not authorized to perform leader election", error, out);
             }
-            Err(why) => {
-                return Err(Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, why)).into());
+            Err(error) => {
+                return Err(Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, error)).into());
             }
         };
-        print(kind, elected, out)
+        print_results(kind, elected, out)
     }
 }
 
@@ -82,7 +82,7 @@ impl LeaderElection {
     /// Validates the combination of options (`LeaderElectionCommandOptions.validate`).
     fn check(&self) -> Result<(), Throwable> {
         let has = |name: &str| self.options.has(name);
-        let failed = |message: &str| Err(Throwable::new(FAILED, message));
+        let failed = |message: &str| Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message));
         if !has("election-type") {
             return failed("Missing required option(s): election-type");
         }
@@ -99,105 +99,105 @@ impl LeaderElection {
     }
 
     fn election_type(&self) -> Result<ElectionType, Throwable> {
-        let text = self.options.one("election-type")?.unwrap_or_default();
+        let text = self.options.value_of("election-type")?.unwrap_or_default();
         if text.eq_ignore_ascii_case("preferred") {
             return Ok(ElectionType::Preferred);
         }
         if text.eq_ignore_ascii_case("unclean") {
             return Ok(ElectionType::Unclean);
         }
-        let why = format!("Value [{text}] is not one of [[PREFERRED,UNCLEAN]]");
+        let reason = format!("Value [{text}] is not one of [[PREFERRED,UNCLEAN]]");
         let message = format!("Cannot parse argument '{text}' of option election-type");
-        let cause = Throwable::new("joptsimple.ValueConversionException", why);
+        let cause = Throwable::new("joptsimple.ValueConversionException", reason);
         Err(Throwable::new("joptsimple.OptionArgumentConversionException", message).caused_by(cause))
     }
 
     /// Returns the partitions to elect leaders for, or `None` for all partitions.
     fn partitions(&self) -> Result<Option<Vec<TopicPartition>>, Throwable> {
-        if let Some(path) = self.options.one("path-to-json-file")? {
+        if let Some(path) = self.options.value_of("path-to-json-file")? {
             let unreadable = |cause| {
-                let why = Throwable::new("java.io.IOException", format!("Unable to read file {path}"));
-                Throwable::around(Throwable::RUNTIME, why.caused_by(cause))
+                let error = Throwable::new("java.io.IOException", format!("Unable to read file {path}"));
+                Throwable::around(Throwable::RUNTIME, error.caused_by(cause))
             };
-            return from_json(self.files.read(path).map_err(unreadable)?).map(Some);
+            return parse_partitions_json(self.files.read(path).map_err(unreadable)?).map(Some);
         }
-        let topic = self.options.one("topic")?.map(str::to_owned);
-        let partition = self.options.one("partition")?;
-        let number = |text: &str| super::java::parse_int(text).map_err(|cause| unconvertible("partition", text, cause));
+        let topic = self.options.value_of("topic")?.map(str::to_owned);
+        let partition = self.options.value_of("partition")?;
+        let number = |text: &str| super::java::parse_int(text).map_err(|cause| conversion_exception("partition", text, cause));
         let partition = partition.map(number).transpose()?;
         Ok(topic.zip(partition).map(|(topic, partition)| vec![TopicPartition::new(topic, partition)]))
     }
 }
 
 /// Parses `{"partitions": [{"topic": "foo", "partition": 1}]}`. Returns the partitions in `HashSet` order.
-fn from_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
+fn parse_partitions_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
     let Ok(json) = Json::parse(text) else {
-        return Err(Throwable::new(OPERATION, "Replica election data is empty"));
+        return Err(Throwable::new(OPERATION_EXCEPTION, "Replica election data is empty"));
     };
     let Some(list) = json.field("partitions") else {
-        return Err(Throwable::new(OPERATION, "Replica election data is missing \"partitions\" field"));
+        return Err(Throwable::new(OPERATION_EXCEPTION, "Replica election data is missing \"partitions\" field"));
     };
-    let mapping = |message: String| {
+    let mapping_exception = |message: String| {
         let class = "com.fasterxml.jackson.databind.JsonMappingException";
         Throwable::around(Throwable::RUNTIME, Throwable::new(class, message))
     };
     let mut partitions = Vec::new();
-    for entry in list.elements().ok_or_else(|| mapping(format!("Expected JSON array, received {list}")))? {
-        let field = |name: &str| entry.field(name).ok_or_else(|| mapping(format!("No such field exists: `{name}`")));
+    for entry in list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))? {
+        let field = |name: &str| entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")));
         let (Json::Text(topic), Json::Number(partition)) = (field("topic")?, field("partition")?) else {
-            return Err(mapping(format!("Expected a topic and a partition, received {entry}")));
+            return Err(mapping_exception(format!("Expected a topic and a partition, received {entry}")));
         };
         partitions.push(TopicPartition::new(topic.as_str(), *partition as i32));
     }
-    let twice = |tp: &&TopicPartition| partitions.iter().filter(|other| other == tp).count() > 1;
-    let mut duplicates: Vec<TopicPartition> = partitions.iter().filter(twice).cloned().collect();
+    let is_duplicate = |tp: &&TopicPartition| partitions.iter().filter(|other| other == tp).count() > 1;
+    let mut duplicates: Vec<TopicPartition> = partitions.iter().filter(is_duplicate).cloned().collect();
     duplicates.order();
     duplicates.dedup();
     if !duplicates.is_empty() {
-        let list: Vec<String> = in_set(duplicates).iter().map(TopicPartition::to_string).collect();
+        let list: Vec<String> = hash_set_order(duplicates).iter().map(TopicPartition::to_string).collect();
         let message = format!("Replica election data contains duplicate partitions: [{}]", list.join(", "));
-        return Err(Throwable::new(OPERATION, message));
+        return Err(Throwable::new(OPERATION_EXCEPTION, message));
     }
     // `new HashSet<>(list)` has a capacity of 4/3 of the list's size, and at least 16.
-    let made_for = (partitions.len() * 4 / 3 + 1).max(16);
-    let ordered = hash_order_sized(partitions.into_iter().map(|tp| (tp, ())).collect(), made_for);
+    let capacity = (partitions.len() * 4 / 3 + 1).max(16);
+    let ordered = hash_order_sized(partitions.into_iter().map(|tp| (tp, ())).collect(), capacity);
     Ok(ordered.into_iter().map(|(tp, ())| tp).collect())
 }
 
-fn in_set(partitions: Vec<TopicPartition>) -> Vec<TopicPartition> {
+fn hash_set_order(partitions: Vec<TopicPartition>) -> Vec<TopicPartition> {
     hash_order(partitions.into_iter().map(|tp| (tp, ())).collect()).into_iter().map(|(tp, ())| tp).collect()
 }
 
-fn stopped(message: &str, why: Throwable, out: &mut Out) -> Step<i32> {
+fn fail_with(message: &str, cause: Throwable, out: &mut Out) -> Step<i32> {
     out.line(message);
-    Err(Throwable::new(FAILED, message).caused_by(why).into())
+    Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message).caused_by(cause).into())
 }
 
-fn print(kind: ElectionType, elected: Vec<(TopicPartition, Option<Throwable>)>, out: &mut Out) -> Step<i32> {
+fn print_results(kind: ElectionType, elected: Vec<(TopicPartition, Option<Throwable>)>, out: &mut Out) -> Step<i32> {
     let results = hash_order(elected);
-    let (mut done, mut needless, mut failed) = (Vec::new(), Vec::new(), Vec::new());
-    for (tp, why) in results {
-        match why {
-            None => done.push(tp),
-            Some(why) if why.is(ErrorCode::ELECTION_NOT_NEEDED) => needless.push(tp),
-            Some(why) => failed.push((tp, why)),
+    let (mut succeeded, mut not_needed, mut failed) = (Vec::new(), Vec::new(), Vec::new());
+    for (tp, error) in results {
+        match error {
+            None => succeeded.push(tp),
+            Some(error) if error.is(ErrorCode::ELECTION_NOT_NEEDED) => not_needed.push(tp),
+            Some(error) => failed.push((tp, error)),
         }
     }
     let list =
-        |tps: Vec<TopicPartition>| in_set(tps).iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(", ");
-    if !done.is_empty() {
-        out.line(format_args!("Successfully completed leader election ({kind}) for partitions {}", list(done)));
+        |tps: Vec<TopicPartition>| hash_set_order(tps).iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(", ");
+    if !succeeded.is_empty() {
+        out.line(format_args!("Successfully completed leader election ({kind}) for partitions {}", list(succeeded)));
     }
-    if !needless.is_empty() {
-        out.line(format_args!("Valid replica already elected for partitions {}", list(needless)));
+    if !not_needed.is_empty() {
+        out.line(format_args!("Valid replica already elected for partitions {}", list(not_needed)));
     }
     if failed.is_empty() {
         return Ok(0);
     }
-    let mut all = Throwable::new(FAILED, format!("{} replica(s) could not be elected", failed.len()));
-    for (tp, why) in hash_order(failed) {
-        out.line(format_args!("Error completing leader election ({kind}) for partition: {tp}: {why}"));
-        all = all.suppressing(why);
+    let mut failure = Throwable::new(COMMAND_FAILED_EXCEPTION, format!("{} replica(s) could not be elected", failed.len()));
+    for (tp, error) in hash_order(failed) {
+        out.line(format_args!("Error completing leader election ({kind}) for partition: {tp}: {error}"));
+        failure = failure.suppressing(error);
     }
-    Err(all.into())
+    Err(failure.into())
 }

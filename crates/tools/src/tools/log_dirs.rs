@@ -1,11 +1,11 @@
 //! Implements `kafka-log-dirs.sh` (`LogDirsCommand`).
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{Json, hash_order, parse_int, split};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{Program, Refusal, TERSE, future};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::SortedSet;
 use crate::client::admin::{Admin, AdminConfig, LogDir, Step, Throwable};
 use std::sync::Arc;
@@ -28,43 +28,43 @@ struct LogDirs {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    options.required(&["describe"])?;
+    options.check_required(&["describe"])?;
     Ok(Arc::new(LogDirs { options, files: files.clone() }))
 }
 
-impl Program for LogDirs {
+impl AdminTool for LogDirs {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         config.common.client_id = Some("log-dirs-tool".into());
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let topics = self.list("topic-list")?;
-        let cluster = future(admin.describe_cluster(false))?;
+        let topics = self.list_option("topic-list")?;
+        let cluster = future_get(admin.describe_cluster(false))?;
         let cluster: SortedSet<i32> = cluster.nodes.iter().map(|node| node.id).collect();
-        let wanted: SortedSet<i32> =
-            self.list("broker-list")?.iter().map(|id| parse_int(id)).collect::<Result<_, _>>()?;
-        let missing: SortedSet<i32> = wanted.difference(&cluster).copied().collect();
+        let requested: SortedSet<i32> =
+            self.list_option("broker-list")?.iter().map(|id| parse_int(id)).collect::<Result<_, _>>()?;
+        let missing: SortedSet<i32> = requested.difference(&cluster).copied().collect();
         if !missing.is_empty() {
-            let what = "ERROR: The given brokers do not exist from --broker-list";
-            let message = format!("{what}: {}. Current existent brokers: {}", joined(&missing), joined(&cluster));
-            return Err(Throwable::new(TERSE, message).into());
+            let prefix = "ERROR: The given brokers do not exist from --broker-list";
+            let message = format!("{prefix}: {}. Current existent brokers: {}", join_ids(&missing), join_ids(&cluster));
+            return Err(Throwable::new(TERSE_EXCEPTION, message).into());
         }
-        let asked = if wanted.is_empty() { cluster } else { wanted };
+        let selected = if requested.is_empty() { cluster } else { requested };
         out.line("Querying brokers for log directories information");
-        let brokers: Vec<i32> = ids(&asked);
-        let described = future(admin.describe_log_dirs(&brokers))?;
-        out.line(format_args!("Received log directory information from brokers {}", joined(&asked)));
+        let brokers: Vec<i32> = ids_in_hash_order(&selected);
+        let described = future_get(admin.describe_log_dirs(&brokers))?;
+        out.line(format_args!("Received log directory information from brokers {}", join_ids(&selected)));
         out.line(as_json(described, &topics));
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         out.error_line(thrown.message());
-        if thrown.class() != TERSE {
+        if thrown.class() != TERSE_EXCEPTION {
             out.error_line(thrown.stack_trace());
         }
         1
@@ -72,18 +72,18 @@ impl Program for LogDirs {
 }
 
 impl LogDirs {
-    fn list(&self, option: &str) -> Result<SortedSet<String>, Throwable> {
-        let text = self.options.one(option)?.unwrap_or_default();
+    fn list_option(&self, option: &str) -> Result<SortedSet<String>, Throwable> {
+        let text = self.options.value_of(option)?.unwrap_or_default();
         Ok(split(text, ',').into_iter().filter(|part| !part.is_empty()).map(str::to_owned).collect())
     }
 }
 
-fn ids(brokers: &SortedSet<i32>) -> Vec<i32> {
+fn ids_in_hash_order(brokers: &SortedSet<i32>) -> Vec<i32> {
     hash_order(brokers.iter().map(|id| (*id, ())).collect()).into_iter().map(|(id, ())| id).collect()
 }
 
-fn joined(brokers: &SortedSet<i32>) -> String {
-    ids(brokers).iter().map(i32::to_string).collect::<Vec<_>>().join(",")
+fn join_ids(brokers: &SortedSet<i32>) -> String {
+    ids_in_hash_order(brokers).iter().map(i32::to_string).collect::<Vec<_>>().join(",")
 }
 
 /// Builds a JSON object with its fields in `HashMap` order, as Jackson prints it.
@@ -96,18 +96,18 @@ fn object(fields: Vec<(&str, Json)>) -> Json {
 fn as_json(described: Vec<(i32, Vec<LogDir>)>, topics: &SortedSet<String>) -> Json {
     let broker = |(id, dirs): (i32, Vec<LogDir>)| {
         let dirs = hash_order(dirs.into_iter().map(|dir| (dir.path.clone(), dir)).collect());
-        let dirs = dirs.into_iter().map(|(_, dir)| log_dir(dir, topics)).collect();
+        let dirs = dirs.into_iter().map(|(_, dir)| log_dir_json(dir, topics)).collect();
         object(vec![("broker", Json::Number(i64::from(id))), ("logDirs", Json::Array(dirs))])
     };
     let brokers = described.into_iter().map(broker).collect();
     object(vec![("version", Json::Number(1)), ("brokers", Json::Array(brokers))])
 }
 
-fn log_dir(dir: LogDir, topics: &SortedSet<String>) -> Json {
+fn log_dir_json(dir: LogDir, topics: &SortedSet<String>) -> Json {
     // Kafka puts all the replicas in one map, then copies those of the requested topics into a second one.
-    let all = hash_order(dir.replicas.into_iter().map(|replica| (replica.partition.clone(), replica)).collect());
-    let wanted = |topic: &str| topics.is_empty() || topics.contains(topic);
-    let shown = hash_order(all.into_iter().filter(|(tp, _)| wanted(&tp.topic)).collect());
+    let replicas = hash_order(dir.replicas.into_iter().map(|replica| (replica.partition.clone(), replica)).collect());
+    let is_selected = |topic: &str| topics.is_empty() || topics.contains(topic);
+    let shown = hash_order(replicas.into_iter().filter(|(tp, _)| is_selected(&tp.topic)).collect());
     let replica = |(tp, replica): (crate::base::TopicPartition, crate::client::admin::LogDirReplica)| {
         object(vec![
             ("partition", Json::Text(tp.to_string())),

@@ -1,10 +1,10 @@
 //! Implements `kafka-metadata-quorum.sh` (`MetadataQuorumCommand`).
 
 use super::arguments::{Argument, Arguments, Grammar, Parser, flag, int, text};
-use super::files::{Files, set_up};
-use super::java::properties;
+use super::files::{Files, apply_configs};
+use super::java::parse_properties;
 use super::out::Out;
-use super::{Program, Refusal, TERSE, future};
+use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::{uuid_from_text, uuid_text};
 use crate::client::admin::{Admin, AdminConfig, QuorumInfo, QuorumReplica, Step, Throwable, VoterEndpoint};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ type Properties = Vec<(String, String)>;
 
 const CONNECTION: [Argument; 3] = [
     text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
-    text(&["--bootstrap-controller"], "Controllers to connect to.").unbuilt(),
+    text(&["--bootstrap-controller"], "Controllers to connect to.").unsimulated(),
     text(&["--command-config"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text."),
 ];
 
@@ -29,9 +29,9 @@ const GRAMMAR: Grammar = Grammar {
                              --bootstrap-controller BOOTSTRAP_CONTROLLER)
                              {describe,add-controller,remove-controller}
                              ...",
-        about: "Inspects and changes the metadata quorum.",
+        help: "Inspects and changes the metadata quorum.",
         arguments: &CONNECTION,
-        built: true,
+        is_simulated: true,
     },
     commands: &[
         Parser {
@@ -40,23 +40,23 @@ const GRAMMAR: Grammar = Grammar {
                              --bootstrap-controller BOOTSTRAP_CONTROLLER)
                              describe [-h] [--status] [--replication]
                              [--human-readable]",
-            about: "Show the quorum's state.",
+            help: "Show the quorum's state.",
             arguments: &[
                 flag(&["--status"], "Show the leader, epoch, high watermark, voters, and observers."),
                 flag(&["--replication"], "Show each replica's progress in the metadata log."),
                 flag(&["--human-readable"], "With --replication: show relative times instead of timestamps."),
             ],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "add-controller",
             usage: "kafka-metadata-quorum (--bootstrap-server BOOTSTRAP_SERVER |
                              --bootstrap-controller BOOTSTRAP_CONTROLLER)
                              add-controller [-h] [--dry-run]",
-            about: "Add a controller as a voter. Pass its config file, such as controller-104.properties, to \
+            help: "Add a controller as a voter. Pass its config file, such as controller-104.properties, to \
              --command-config.",
             arguments: &[DRY_RUN],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "remove-controller",
@@ -66,7 +66,7 @@ const GRAMMAR: Grammar = Grammar {
                              --controller-id CONTROLLER_ID
                              --controller-directory-id CONTROLLER_DIRECTORY_ID
                              [--dry-run]",
-            about: "Demote a voter to an observer.",
+            help: "Demote a voter to an observer.",
             arguments: &[
                 int(&["--controller-id", "-i"], "ID of the controller to remove.").required(),
                 text(
@@ -76,7 +76,7 @@ const GRAMMAR: Grammar = Grammar {
                 .required(),
                 DRY_RUN,
             ],
-            built: true,
+            is_simulated: true,
         },
     ],
     help_exit: 0,
@@ -88,22 +88,22 @@ struct MetadataQuorum {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    Ok(Arc::new(MetadataQuorum { arguments: GRAMMAR.read(args)?, files: files.clone() }))
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    Ok(Arc::new(MetadataQuorum { arguments: GRAMMAR.parse(args)?, files: files.clone() }))
 }
 
-impl Program for MetadataQuorum {
+impl AdminTool for MetadataQuorum {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         match self.command_config()? {
             // For `add-controller`, the file has the new controller's configs, which don't apply to a client.
-            Some(configs) if self.arguments.command != "add-controller" => set_up(config, &configs),
+            Some(configs) if self.arguments.command != "add-controller" => apply_configs(config, &configs),
             _ => Ok(()),
         }
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let has = |name: &str| self.arguments.has(name);
-        let terse = |message: &str| Err(Throwable::new(TERSE, message).into());
+        let terse = |message: &str| Err(Throwable::new(TERSE_EXCEPTION, message).into());
         match self.arguments.command {
             "add-controller" => return self.add_controller(admin, out),
             "remove-controller" => return self.remove_controller(admin, out),
@@ -122,9 +122,9 @@ impl Program for MetadataQuorum {
         }
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         out.error_line(thrown.message());
-        if thrown.class() != TERSE {
+        if thrown.class() != TERSE_EXCEPTION {
             out.error_line(thrown.stack_trace());
         }
         1
@@ -140,28 +140,28 @@ struct NewVoter {
 
 impl MetadataQuorum {
     fn command_config(&self) -> Result<Option<Properties>, Throwable> {
-        let Some(path) = self.arguments.one("--command-config") else { return Ok(None) };
-        let missing = |_| Throwable::new(TERSE, format!("Properties file {path} does not exists!"));
-        Ok(Some(properties(self.files.read(path).map_err(missing)?)))
+        let Some(path) = self.arguments.value_of("--command-config") else { return Ok(None) };
+        let missing = |_| Throwable::new(TERSE_EXCEPTION, format!("Properties file {path} does not exists!"));
+        Ok(Some(parse_properties(self.files.read(path).map_err(missing)?)))
     }
 
     fn add_controller(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let NewVoter { id, directory, endpoints } = self.new_voter()?;
         let names = endpoints.iter().map(|e| format!("{}://{}:{}", e.listener, e.host, e.port)).collect::<Vec<_>>();
-        let is_dry = self.arguments.has("--dry-run");
-        if !is_dry {
-            future(admin.add_raft_voter(id, directory, &endpoints))?;
+        let is_dry_run = self.arguments.has("--dry-run");
+        if !is_dry_run {
+            future_get(admin.add_raft_voter(id, directory, &endpoints))?;
         }
-        let done = if is_dry { "DRY RUN of adding" } else { "Added" };
+        let verb = if is_dry_run { "DRY RUN of adding" } else { "Added" };
         let (directory, endpoints) = (uuid_text(directory), names.join(", "));
-        out.line(format_args!("{done} controller {id} with directory id {directory} and endpoints: {endpoints}"));
+        out.line(format_args!("{verb} controller {id} with directory id {directory} and endpoints: {endpoints}"));
         Ok(0)
     }
 
     /// Reads the new controller's details from its config file and its `meta.properties`.
     fn new_voter(&self) -> Result<NewVoter, Throwable> {
-        let terse = |message: String| Throwable::new(TERSE, message);
-        let valid = "Is this a valid controller configuration file?";
+        let terse = |message: String| Throwable::new(TERSE_EXCEPTION, message);
+        let hint = "Is this a valid controller configuration file?";
         let configs = self.command_config()?.ok_or_else(|| {
             terse(
                 "You must supply the configuration file of the controller you are adding when using add-controller."
@@ -171,61 +171,61 @@ impl MetadataQuorum {
         let get = |name: &str| configs.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
         let roles = get("process.roles").unwrap_or_default();
         if !roles.split(',').any(|role| role.trim() == "controller") {
-            return Err(terse(format!("process.roles did not contain 'controller' in configuration file. {valid}")));
+            return Err(terse(format!("process.roles did not contain 'controller' in configuration file. {hint}")));
         }
         let id = get("node.id").and_then(|id| id.parse().ok());
-        let id = id.ok_or_else(|| terse(format!("node.id not found in configuration file. {valid}")))?;
+        let id = id.ok_or_else(|| terse(format!("node.id not found in configuration file. {hint}")))?;
         let directory = get("metadata.log.dir").or_else(|| get("log.dirs")?.split(',').next());
         let directory =
-            directory.ok_or_else(|| terse(format!("Neither metadata.log.dir nor log.dirs were found. {valid}")))?;
+            directory.ok_or_else(|| terse(format!("Neither metadata.log.dir nor log.dirs were found. {hint}")))?;
         let meta = self.files.read(&format!("{directory}/meta.properties"));
-        let meta = properties(meta.map_err(|_| terse(format!("Unable to read meta.properties from {directory}")))?);
-        let written = meta.iter().find(|(key, _)| key == "directory.id").and_then(|(_, id)| uuid_from_text(id).ok());
-        let written = written.ok_or_else(|| terse(format!("No directory id found in {directory}")))?;
+        let meta = parse_properties(meta.map_err(|_| terse(format!("Unable to read meta.properties from {directory}")))?);
+        let directory_id = meta.iter().find(|(key, _)| key == "directory.id").and_then(|(_, id)| uuid_from_text(id).ok());
+        let directory_id = directory_id.ok_or_else(|| terse(format!("No directory id found in {directory}")))?;
         let names: Vec<&str> = get("controller.listener.names").unwrap_or_default().split(',').map(str::trim).collect();
         let listeners = get("advertised.listeners").or_else(|| get("listeners")).unwrap_or_default();
         let endpoint = |listener: &str| {
             let (name, address) = listener.trim().split_once("://")?;
             let (host, port) = address.rsplit_once(':')?;
-            let is_controllers = names.contains(&name);
+            let is_controller_listener = names.contains(&name);
             let endpoint = VoterEndpoint { listener: name.into(), host: host.into(), port: port.parse().ok()? };
-            is_controllers.then_some(endpoint)
+            is_controller_listener.then_some(endpoint)
         };
-        Ok(NewVoter { id, directory: written, endpoints: listeners.split(',').filter_map(endpoint).collect() })
+        Ok(NewVoter { id, directory: directory_id, endpoints: listeners.split(',').filter_map(endpoint).collect() })
     }
 
     fn remove_controller(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let id: i32 = self
             .arguments
-            .one("--controller-id")
+            .value_of("--controller-id")
             .and_then(|id| id.parse().ok())
             .expect("the parser checked that `--controller-id` is a number");
         if id < 0 {
-            return Err(Throwable::new(TERSE, format!("Invalid negative --controller-id: {id}")).into());
+            return Err(Throwable::new(TERSE_EXCEPTION, format!("Invalid negative --controller-id: {id}")).into());
         }
-        let text = self.arguments.one("--controller-directory-id").expect("`--controller-directory-id` is required");
+        let text = self.arguments.value_of("--controller-directory-id").expect("`--controller-directory-id` is required");
         let directory = uuid_from_text(text)
-            .map_err(|why| Throwable::new(TERSE, format!("Failed to parse --controller-directory-id: {why}")))?;
-        let is_dry = self.arguments.has("--dry-run");
-        if !is_dry {
-            future(admin.remove_raft_voter(id, directory))?;
+            .map_err(|reason| Throwable::new(TERSE_EXCEPTION, format!("Failed to parse --controller-directory-id: {reason}")))?;
+        let is_dry_run = self.arguments.has("--dry-run");
+        if !is_dry_run {
+            future_get(admin.remove_raft_voter(id, directory))?;
         }
-        let done = if is_dry { "DRY RUN of removing " } else { "Removed " };
-        out.line(format_args!("{done} KRaft controller {id} with directory id {}", uuid_text(directory)));
+        let verb = if is_dry_run { "DRY RUN of removing " } else { "Removed " };
+        out.line(format_args!("{verb} KRaft controller {id} with directory id {}", uuid_text(directory)));
         Ok(0)
     }
 }
 
 /// Finds the leader among the voters. If it isn't a voter, fails like Java's `Optional.get`.
-fn leader(quorum: &QuorumInfo) -> Result<&QuorumReplica, Throwable> {
+fn find_leader(quorum: &QuorumInfo) -> Result<&QuorumReplica, Throwable> {
     let found = quorum.voters.iter().find(|voter| voter.id == quorum.leader_id);
     found.ok_or_else(|| Throwable::new("java.util.NoSuchElementException", "No value present"))
 }
 
 fn describe_status(admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-    let cluster_id = future(admin.describe_cluster(false))?.cluster_id.unwrap_or_else(|| "null".into());
-    let quorum = future(admin.describe_metadata_quorum())?;
-    let leader = leader(&quorum)?;
+    let cluster_id = future_get(admin.describe_cluster(false))?.cluster_id.unwrap_or_else(|| "null".into());
+    let quorum = future_get(admin.describe_metadata_quorum())?;
+    let leader = find_leader(&quorum)?;
     let slowest = quorum.voters.iter().min_by_key(|voter| voter.log_end_offset).unwrap_or(leader);
     let lag_ms = match (leader.last_caught_up_ms, slowest.last_caught_up_ms) {
         _ if slowest.id == leader.id => 0,
@@ -238,12 +238,12 @@ fn describe_status(admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
     out.line(format_args!("HighWatermark:          {}", quorum.high_watermark));
     out.line(format_args!("MaxFollowerLag:         {}", leader.log_end_offset - slowest.log_end_offset));
     out.line(format_args!("MaxFollowerLagTimeMs:   {lag_ms}"));
-    out.line(format_args!("CurrentVoters:          {}", replicas(&quorum, &quorum.voters)));
-    out.line(format_args!("CurrentObservers:       {}", replicas(&quorum, &quorum.observers)));
+    out.line(format_args!("CurrentVoters:          {}", format_replicas(&quorum, &quorum.voters)));
+    out.line(format_args!("CurrentObservers:       {}", format_replicas(&quorum, &quorum.observers)));
     Ok(0)
 }
 
-fn replicas(quorum: &QuorumInfo, replicas: &[QuorumReplica]) -> String {
+fn format_replicas(quorum: &QuorumInfo, replicas: &[QuorumReplica]) -> String {
     let node = |replica: &QuorumReplica| {
         let mut text = format!("{{\"id\": {}", replica.id);
         if !replica.directory_id.is_nil() {
@@ -264,12 +264,12 @@ const COLUMNS: [&str; 7] =
     ["NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"];
 
 fn describe_replication(human_readable: bool, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-    let quorum = future(admin.describe_metadata_quorum())?;
+    let quorum = future_get(admin.describe_metadata_quorum())?;
     let (_, now_ms) = admin.clock();
-    let leader = leader(&quorum)?;
-    let moment = |ms: Option<i64>, what: &str| match ms {
+    let leader = find_leader(&quorum)?;
+    let format_time = |ms: Option<i64>, label: &str| match ms {
         None => Ok("-1".to_owned()),
-        Some(ms) if human_readable => relative(ms, now_ms, what),
+        Some(ms) if human_readable => format_relative_time(ms, now_ms, label),
         Some(ms) => Ok(ms.to_string()),
     };
     let row = |replica: &QuorumReplica, status: &str| -> Result<[String; 7], Throwable> {
@@ -278,8 +278,8 @@ fn describe_replication(human_readable: bool, admin: &mut Admin<'_, '_>, out: &m
             uuid_text(replica.directory_id),
             replica.log_end_offset.to_string(),
             (leader.log_end_offset - replica.log_end_offset).to_string(),
-            moment(replica.last_fetch_ms, "last fetch")?,
-            moment(replica.last_caught_up_ms, "last caught up")?,
+            format_time(replica.last_fetch_ms, "last fetch")?,
+            format_time(replica.last_caught_up_ms, "last caught up")?,
             status.to_owned(),
         ])
     };
@@ -295,11 +295,11 @@ fn describe_replication(human_readable: bool, admin: &mut Admin<'_, '_>, out: &m
 }
 
 /// Formats a timestamp as `NNN ms ago`. A future timestamp is reported as clock drift.
-fn relative(ms: i64, now_ms: i64, what: &str) -> Result<String, Throwable> {
+fn format_relative_time(ms: i64, now_ms: i64, label: &str) -> Result<String, Throwable> {
     if ms > 0 && ms <= now_ms {
         return Ok(format!("{} ms ago", now_ms - ms));
     }
     let drift = "Error while computing relative time, possible drift in system clock.";
-    let message = format!("{drift}\nCurrent timestamp is {now_ms}, {what} timestamp is {ms}");
+    let message = format!("{drift}\nCurrent timestamp is {now_ms}, {label} timestamp is {ms}");
     Err(Throwable::new(Throwable::KAFKA, message))
 }

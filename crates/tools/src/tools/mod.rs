@@ -4,8 +4,8 @@
 //! exit status as Kafka's tool, and that counts as normal tool behavior, not as an error in the command. Anything that
 //! Kafka supports but the simulator doesn't is rejected by name before the tool runs ([`NotBuilt`]).
 //!
-//! A running [`Tool`] is a machine in the simulation, with its own client. Most tools use an admin client (`asking`).
-//! The others use a real producer (`producing`) or consumer (`consuming`), which the simulation treats like any other
+//! A running [`Tool`] is a machine in the simulation, with its own client. Most tools use an admin client (`admin_process`).
+//! The others use a real producer (`producer_process`) or consumer (`consumer_process`), which the simulation treats like any other
 //! client.
 //!
 //! An invocation includes the files named in its arguments, plus `/dev/stdin`, which has the `<<END` here-document. No
@@ -14,12 +14,12 @@
 mod acls;
 mod api_versions;
 mod arguments;
-mod asking;
+mod admin_process;
 mod cluster;
 mod configs;
 mod console;
 mod consumer_groups;
-mod consuming;
+mod consumer_process;
 mod curl;
 mod delete_records;
 mod dump_log;
@@ -33,12 +33,12 @@ mod log_dirs;
 mod metadata_quorum;
 mod options;
 mod out;
-mod pace;
+mod throttler;
 mod perf;
-mod producing;
+mod producer_process;
 mod reassign_partitions;
-mod renamed;
-mod servers;
+mod renamed_flags;
+mod bootstrap_servers;
 mod topics;
 mod transactions;
 mod verifiable;
@@ -51,14 +51,14 @@ use crate::base::{Endpoint, SimTime};
 use crate::client::admin::{Admin, AdminConfig, Step, Stop, Throwable};
 use crate::client::{Consumer, Producer};
 use crate::machine::{Ctx, Input};
-use asking::AdminToolProcess;
+use admin_process::AdminToolProcess;
 use bytes::Bytes;
-use consuming::{ConsumerToolProcess, Reader};
+use consumer_process::{ConsumerToolProcess, ConsumerTool};
 use curl::{Curl, CurlProcess};
 use dump_log::DumpLog;
 use files::Files;
 use out::Out;
-use producing::{ProducerToolProcess, Writer};
+use producer_process::{ProducerToolProcess, ProducerTool};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -89,115 +89,112 @@ pub enum ToolInput {
 }
 
 /// Kafka's tools, without `.sh`, and the argument parsers of the ones that are simulated.
-const ALL: [(&str, Arguments); 32] = [
-    ("kafka-topics", Arguments::Admin(topics::read)),
-    ("kafka-configs", Arguments::Admin(configs::read)),
-    ("kafka-consumer-groups", Arguments::Admin(consumer_groups::read)),
-    ("kafka-groups", Arguments::Admin(groups::read)),
-    ("kafka-get-offsets", Arguments::Admin(get_offsets::read)),
-    ("kafka-leader-election", Arguments::Admin(leader_election::read)),
-    ("kafka-metadata-quorum", Arguments::Admin(metadata_quorum::read)),
-    ("kafka-cluster", Arguments::Admin(cluster::read)),
-    ("kafka-features", Arguments::Admin(features::read)),
-    ("kafka-log-dirs", Arguments::Admin(log_dirs::read)),
-    ("kafka-broker-api-versions", Arguments::Admin(api_versions::read)),
-    ("kafka-console-producer", Arguments::Writer(console::producer::read)),
-    ("kafka-console-consumer", Arguments::Reader(console::consumer::read)),
-    ("kafka-console-share-consumer", Arguments::Reader(console::consumer::read_share)),
-    ("kafka-reassign-partitions", Arguments::Admin(reassign_partitions::read)),
-    ("kafka-delete-records", Arguments::Admin(delete_records::read)),
-    ("kafka-transactions", Arguments::Admin(transactions::read)),
-    ("kafka-producer-perf-test", Arguments::Writer(perf::producer::read)),
-    ("kafka-consumer-perf-test", Arguments::Reader(perf::consumer::read)),
-    ("kafka-verifiable-producer", Arguments::Writer(verifiable::producer::read)),
-    ("kafka-verifiable-consumer", Arguments::Reader(verifiable::consumer::read)),
-    ("kafka-share-groups", Arguments::Admin(consumer_groups::share::read)),
-    ("kafka-streams-groups", Arguments::Nothing),
-    ("kafka-client-metrics", Arguments::Nothing),
-    ("kafka-acls", Arguments::Admin(acls::read)),
-    ("kafka-delegation-tokens", Arguments::Nothing),
-    ("kafka-dump-log", Arguments::Disk(dump_log::read)),
-    ("kafka-storage", Arguments::Nothing),
-    ("kafka-metadata-shell", Arguments::Nothing),
-    ("kafka-replica-verification", Arguments::Nothing),
-    ("kafka-e2e-latency", Arguments::Nothing),
-    ("zookeeper-shell", Arguments::Shell),
+const KAFKA_TOOLS: [(&str, ToolParser); 32] = [
+    ("kafka-topics", ToolParser::Admin(topics::parse)),
+    ("kafka-configs", ToolParser::Admin(configs::parse)),
+    ("kafka-consumer-groups", ToolParser::Admin(consumer_groups::parse)),
+    ("kafka-groups", ToolParser::Admin(groups::parse)),
+    ("kafka-get-offsets", ToolParser::Admin(get_offsets::parse)),
+    ("kafka-leader-election", ToolParser::Admin(leader_election::parse)),
+    ("kafka-metadata-quorum", ToolParser::Admin(metadata_quorum::parse)),
+    ("kafka-cluster", ToolParser::Admin(cluster::parse)),
+    ("kafka-features", ToolParser::Admin(features::parse)),
+    ("kafka-log-dirs", ToolParser::Admin(log_dirs::parse)),
+    ("kafka-broker-api-versions", ToolParser::Admin(api_versions::parse)),
+    ("kafka-console-producer", ToolParser::Producer(console::producer::parse)),
+    ("kafka-console-consumer", ToolParser::Consumer(console::consumer::parse)),
+    ("kafka-console-share-consumer", ToolParser::Consumer(console::consumer::parse_share)),
+    ("kafka-reassign-partitions", ToolParser::Admin(reassign_partitions::parse)),
+    ("kafka-delete-records", ToolParser::Admin(delete_records::parse)),
+    ("kafka-transactions", ToolParser::Admin(transactions::parse)),
+    ("kafka-producer-perf-test", ToolParser::Producer(perf::producer::parse)),
+    ("kafka-consumer-perf-test", ToolParser::Consumer(perf::consumer::parse)),
+    ("kafka-verifiable-producer", ToolParser::Producer(verifiable::producer::parse)),
+    ("kafka-verifiable-consumer", ToolParser::Consumer(verifiable::consumer::parse)),
+    ("kafka-share-groups", ToolParser::Admin(consumer_groups::share::parse)),
+    ("kafka-streams-groups", ToolParser::Unsimulated),
+    ("kafka-client-metrics", ToolParser::Unsimulated),
+    ("kafka-acls", ToolParser::Admin(acls::parse)),
+    ("kafka-delegation-tokens", ToolParser::Unsimulated),
+    ("kafka-dump-log", ToolParser::Disk(dump_log::parse)),
+    ("kafka-storage", ToolParser::Unsimulated),
+    ("kafka-metadata-shell", ToolParser::Unsimulated),
+    ("kafka-replica-verification", ToolParser::Unsimulated),
+    ("kafka-e2e-latency", ToolParser::Unsimulated),
+    ("zookeeper-shell", ToolParser::Shell),
 ];
 
 /// Tools that don't ship with Kafka. Their names don't end in `.sh`.
-const OTHERS: [(&str, Arguments); 3] = [
-    ("curl", Arguments::Curl),
-    ("kafka-avro-console-producer", Arguments::Writer(console::producer::read_avro)),
-    ("kafka-avro-console-consumer", Arguments::Reader(console::consumer::read_avro)),
+const OTHER_TOOLS: [(&str, ToolParser); 3] = [
+    ("curl", ToolParser::Curl),
+    ("kafka-avro-console-producer", ToolParser::Producer(console::producer::parse_avro)),
+    ("kafka-avro-console-consumer", ToolParser::Consumer(console::consumer::parse_avro)),
 ];
 
 /// The exception message when an admin client can't be created.
-const NO_CLIENT: &str = "Failed to create new KafkaAdminClient";
+const CLIENT_CREATION_FAILED: &str = "Failed to create new KafkaAdminClient";
 
 /// An exception that some tools print without a stack trace.
-const TERSE: &str = "org.apache.kafka.tools.TerseException";
+const TERSE_EXCEPTION: &str = "org.apache.kafka.tools.TerseException";
 
-/// The result of parsing arguments.
-type Read<T> = Result<T, Refusal>;
+type ParseResult<T> = Result<T, Rejection>;
 
-/// Parses the arguments of a tool that uses the admin client.
-type ReadsProgram = fn(&[String], &Files) -> Read<Arc<dyn Program>>;
+type AdminToolParser = fn(&[String], &Files) -> ParseResult<Arc<dyn AdminTool>>;
 
 /// Parses the arguments of a tool that produces or consumes. The `bool` says whether stdin is interactive.
-type ReadsClient<T> = fn(&[String], &Files, bool) -> Read<Box<T>>;
+type ClientToolParser<T> = fn(&[String], &Files, bool) -> ParseResult<Box<T>>;
 
 /// A tool's argument parser, by type of tool.
 #[derive(Clone, Copy)]
-enum Arguments {
-    Admin(ReadsProgram),
-    Writer(ReadsClient<dyn Writer>),
-    Reader(ReadsClient<dyn Reader>),
-    Disk(fn(&[String]) -> Read<DumpLog>),
+enum ToolParser {
+    Admin(AdminToolParser),
+    Producer(ClientToolParser<dyn ProducerTool>),
+    Consumer(ClientToolParser<dyn ConsumerTool>),
+    Disk(fn(&[String]) -> ParseResult<DumpLog>),
     Curl,
     Shell,
-    /// The tool isn't simulated.
-    Nothing,
+    Unsimulated,
 }
 
 /// A parsed command that's ready to run.
 enum Job {
-    Asks(Arc<dyn Program>),
-    Writes(Box<dyn Writer>),
-    Reads(Box<dyn Reader>),
-    Dumps(DumpLog),
-    Curls(Curl),
+    Admin(Arc<dyn AdminTool>),
+    Producer(Box<dyn ProducerTool>),
+    Consumer(Box<dyn ConsumerTool>),
+    DumpLog(DumpLog),
+    Curl(Curl),
     Shell(zookeeper_shell::Arguments),
 }
 
 /// Returns the names of Kafka's tools, without `.sh`.
 pub fn names() -> impl Iterator<Item = &'static str> {
-    ALL.iter().map(|(name, _)| *name)
+    KAFKA_TOOLS.iter().map(|(name, _)| *name)
 }
 
 /// Returns the names of the tools that don't ship with Kafka.
 pub fn other_names() -> impl Iterator<Item = &'static str> {
-    OTHERS.iter().map(|(name, _)| *name)
+    OTHER_TOOLS.iter().map(|(name, _)| *name)
 }
 
 /// Why a tool doesn't run.
 #[derive(Debug)]
-enum Refusal {
+enum Rejection {
     /// The tool exits immediately with this output, because its arguments are invalid or only ask for text, such as
     /// help.
-    Ends(ToolOutput),
+    Exit(ToolOutput),
     /// The command uses something that isn't simulated.
-    NotBuilt(NotBuilt),
+    Unsimulated(UnsimulatedFeature),
 }
 
-impl From<ToolOutput> for Refusal {
+impl From<ToolOutput> for Rejection {
     fn from(output: ToolOutput) -> Self {
-        Self::Ends(output)
+        Self::Exit(output)
     }
 }
 
 /// A feature of Kafka's tools that isn't simulated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NotBuilt {
+pub struct UnsimulatedFeature {
     /// The 0-based index of the offending argument, or `None` if the whole tool isn't simulated.
     pub argument: Option<usize>,
     /// The tool, option, or value, in backticks.
@@ -222,17 +219,17 @@ impl Invocation {
     ///
     /// # Errors
     /// Fails if the command uses something that isn't simulated.
-    pub fn read(&self) -> Result<Reading, NotBuilt> {
-        match self.job() {
+    pub fn read(&self) -> Result<Reading, UnsimulatedFeature> {
+        match self.parse_job() {
             Ok(_) => Ok(Reading::Runs),
-            Err(Refusal::Ends(output)) => Ok(Reading::Ends(output)),
-            Err(Refusal::NotBuilt(missing)) => Err(missing),
+            Err(Rejection::Exit(output)) => Ok(Reading::Ends(output)),
+            Err(Rejection::Unsimulated(unsimulated)) => Err(unsimulated),
         }
     }
 
     /// Finds `--bootstrap-server`, however it's spelled. Returns the range of arguments that it takes up, and its value.
     pub fn bootstrap_server(&self) -> Option<(std::ops::Range<usize>, &str)> {
-        self.args.iter().enumerate().find_map(|(at, word)| {
+        self.args.iter().enumerate().find_map(|(index, word)| {
             let (name, attached) =
                 match word.strip_prefix("-b").filter(|rest| rest.contains(':') && !rest.contains('=')) {
                     Some(servers) => ("-b", Some(servers)),
@@ -242,7 +239,7 @@ impl Invocation {
             if !is_long && !matches!(name, "-b" | "-bootstrap-server") {
                 return None;
             }
-            attached.map(|servers| (at..at + 1, servers)).or_else(|| Some((at..at + 2, &**self.args.get(at + 1)?)))
+            attached.map(|servers| (index..index + 1, servers)).or_else(|| Some((index..index + 2, &**self.args.get(index + 1)?)))
         })
     }
 
@@ -253,49 +250,49 @@ impl Invocation {
 
     /// Returns the configs that this command sets and that are stored but have no effect, so the user can be warned.
     pub fn ignored_configs(&self) -> Vec<String> {
-        match self.job() {
-            Ok(Job::Asks(program)) => program.ignored_configs(),
+        match self.parse_job() {
+            Ok(Job::Admin(program)) => program.ignored_configs(),
             _ => Vec::new(),
         }
     }
 
     /// Checks that all of a client's configs are simulated. Configs that Kafka rejects are reported later, when the
     /// tool runs.
-    fn check_built<T>(&self, client: Result<T, Throwable>) -> Result<(), Refusal> {
-        let missing = client.err().and_then(|thrown| servers::not_built(&thrown, &self.args));
-        missing.map_or(Ok(()), |missing| Err(Refusal::NotBuilt(missing)))
+    fn check_simulated<T>(&self, client: Result<T, Throwable>) -> Result<(), Rejection> {
+        let unsimulated = client.err().and_then(|thrown| bootstrap_servers::unsimulated_config(&thrown, &self.args));
+        unsimulated.map_or(Ok(()), |unsimulated| Err(Rejection::Unsimulated(unsimulated)))
     }
 
-    fn job(&self) -> Result<Job, Refusal> {
-        let arguments = ALL.iter().chain(&OTHERS).find(|(name, _)| *name == self.tool);
-        let arguments = arguments.map_or(Arguments::Nothing, |(_, it)| *it);
-        let files = Files::new(self.stdin.clone()).with(&self.files);
-        match arguments {
-            Arguments::Admin(read) => read(&self.args, &files).map(Job::Asks),
-            Arguments::Writer(read) => {
-                let writer = read(&self.args, &files, self.typed)?;
-                self.check_built(writer.producer(&[])).map(|()| Job::Writes(writer))
+    fn parse_job(&self) -> Result<Job, Rejection> {
+        let parser = KAFKA_TOOLS.iter().chain(&OTHER_TOOLS).find(|(name, _)| *name == self.tool);
+        let parser = parser.map_or(ToolParser::Unsimulated, |(_, it)| *it);
+        let files = Files::new(self.stdin.clone()).with_files(&self.files);
+        match parser {
+            ToolParser::Admin(parse) => parse(&self.args, &files).map(Job::Admin),
+            ToolParser::Producer(parse) => {
+                let tool = parse(&self.args, &files, self.typed)?;
+                self.check_simulated(tool.producer_setup(&[])).map(|()| Job::Producer(tool))
             }
-            Arguments::Reader(read) => {
-                let reader = read(&self.args, &files, self.typed)?;
-                self.check_built(reader.plan(&[], 0)).map(|()| Job::Reads(reader))
+            ToolParser::Consumer(parse) => {
+                let tool = parse(&self.args, &files, self.typed)?;
+                self.check_simulated(tool.consumer_setup(&[], 0)).map(|()| Job::Consumer(tool))
             }
-            Arguments::Disk(read) => read(&self.args).map(Job::Dumps),
-            Arguments::Curl => curl::read(&self.args, &files).map(Job::Curls),
-            Arguments::Shell => zookeeper_shell::read(&self.args).map(Job::Shell),
-            Arguments::Nothing => {
+            ToolParser::Disk(parse) => parse(&self.args).map(Job::DumpLog),
+            ToolParser::Curl => curl::parse(&self.args, &files).map(Job::Curl),
+            ToolParser::Shell => zookeeper_shell::parse(&self.args).map(Job::Shell),
+            ToolParser::Unsimulated => {
                 let what = match &*self.tool {
                     "kafka-streams-groups" => "the protocol for Streams groups (KIP-1071)".to_owned(),
                     tool => format!("`{tool}.sh`"),
                 };
-                Err(Refusal::NotBuilt(NotBuilt { argument: None, what }))
+                Err(Rejection::Unsimulated(UnsimulatedFeature { argument: None, what }))
             }
         }
     }
 }
 
 /// The logic of a tool that uses the admin client.
-trait Program: fmt::Debug + Send + Sync {
+trait AdminTool: fmt::Debug + Send + Sync {
     /// Configures the admin client, starting from Kafka's defaults.
     ///
     /// # Errors
@@ -305,8 +302,8 @@ trait Program: fmt::Debug + Send + Sync {
     }
 
     /// Returns the exception to throw when the client can't be created.
-    fn no_client(&self, cause: Throwable) -> Throwable {
-        Throwable::new(Throwable::KAFKA, NO_CLIENT).caused_by(cause)
+    fn client_creation_error(&self, cause: Throwable) -> Throwable {
+        Throwable::new(Throwable::KAFKA, CLIENT_CREATION_FAILED).caused_by(cause)
     }
 
     /// See [`Invocation::ignored_configs`].
@@ -321,7 +318,7 @@ trait Program: fmt::Debug + Send + Sync {
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32>;
 
     /// Reports an exception and returns the exit status.
-    fn failed(&self, thrown: &Throwable, _wall_clock_ms: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _wall_clock_ms: i64, out: &mut Out) -> i32 {
         out.error_line(thrown.message());
         out.error_line(thrown.stack_trace());
         1
@@ -329,7 +326,7 @@ trait Program: fmt::Debug + Send + Sync {
 }
 
 /// Wraps a call's exception in an `ExecutionException`, as `future.get()` does.
-fn future<T>(step: Step<T>) -> Step<T> {
+fn future_get<T>(step: Step<T>) -> Step<T> {
     step.map_err(|stop| match stop {
         Stop::Failed(thrown) => Stop::Failed(Throwable::around(Throwable::EXECUTION, thrown)),
         stop => stop,
@@ -349,7 +346,7 @@ pub struct Tool {
     segments: Vec<(String, Vec<Bytes>)>,
     process: Process,
     printed: ToolOutput,
-    has_ended: bool,
+    has_exited: bool,
 }
 
 /// The state of a tool's process.
@@ -357,15 +354,14 @@ pub struct Tool {
 enum Process {
     /// The tool hasn't started yet, or has exited.
     None,
-    Asks(Box<AdminToolProcess>),
-    Writes(Box<ProducerToolProcess>),
-    Reads(Box<ConsumerToolProcess>),
-    Curls(Box<CurlProcess>),
+    Admin(Box<AdminToolProcess>),
+    Producer(Box<ProducerToolProcess>),
+    Consumer(Box<ConsumerToolProcess>),
+    Curl(Box<CurlProcess>),
     Shell(Box<Shell>),
 }
 
-/// The exit status after Ctrl+C.
-const INTERRUPTED: i32 = 130;
+const INTERRUPTED_EXIT_CODE: i32 = 130;
 
 impl Tool {
     /// Creates a tool that hasn't started yet.
@@ -380,7 +376,7 @@ impl Tool {
             segments: Vec::new(),
             process,
             printed,
-            has_ended: false,
+            has_exited: false,
         }
     }
 
@@ -391,7 +387,7 @@ impl Tool {
 
     /// Gives the tool access to a broker's disk. `segment` returns the batches in a file.
     pub fn on_disk(mut self, segment: impl Fn(&str) -> Option<Vec<Bytes>>) -> Self {
-        if let Ok(Job::Dumps(dump)) = self.invocation.job() {
+        if let Ok(Job::DumpLog(dump)) = self.invocation.parse_job() {
             let found = |path: String| Some((segment(&path)?, path));
             self.segments = dump.files.into_iter().filter_map(found).map(|(batches, path)| (path, batches)).collect();
         }
@@ -404,9 +400,9 @@ impl Tool {
 
     /// Returns the type (`producer` or `consumer`) and name of the tool's client. Admin clients don't count.
     pub fn client(&self) -> Option<(&'static str, &str)> {
-        let kind = match self.invocation.job() {
-            Ok(Job::Writes(_)) => "producer",
-            Ok(Job::Reads(_)) => "consumer",
+        let kind = match self.invocation.parse_job() {
+            Ok(Job::Producer(_)) => "producer",
+            Ok(Job::Consumer(_)) => "consumer",
             _ => return None,
         };
         Some((kind, &self.name))
@@ -419,21 +415,21 @@ impl Tool {
 
     pub fn producer(&self) -> Option<&Producer> {
         match &self.process {
-            Process::Writes(producing) => Some(producing.producer()),
+            Process::Producer(process) => Some(process.producer()),
             _ => None,
         }
     }
 
     pub fn consumer(&self) -> Option<&Consumer> {
         match &self.process {
-            Process::Reads(consuming) => Some(consuming.consumer()),
+            Process::Consumer(process) => Some(process.consumer()),
             _ => None,
         }
     }
 
     /// Returns the output and exit status once the tool has exited.
     pub fn output(&self) -> Option<&ToolOutput> {
-        self.has_ended.then_some(&self.printed)
+        self.has_exited.then_some(&self.printed)
     }
 
     /// Returns the output so far.
@@ -446,75 +442,75 @@ impl Tool {
         let started = if matches!(input, Input::Started) { self.start(ctx, &mut out) } else { None };
         let exit = match &mut self.process {
             Process::None => started,
-            Process::Asks(asking) => asking.handle(input, ctx, &mut out),
-            Process::Writes(producing) => producing.handle(input, ctx, &mut out),
-            Process::Reads(consuming) => consuming.handle(input, ctx, &mut out),
-            Process::Curls(curling) => curling.handle(&input, ctx, &mut out),
+            Process::Admin(process) => process.handle(input, ctx, &mut out),
+            Process::Producer(process) => process.handle(input, ctx, &mut out),
+            Process::Consumer(process) => process.handle(input, ctx, &mut out),
+            Process::Curl(process) => process.handle(&input, ctx, &mut out),
             Process::Shell(shell) => shell.handle(input, ctx, &mut out),
         };
-        self.go_on(exit, out, ctx);
+        self.flush_output(exit, out, ctx);
     }
 
     /// Handles keyboard input.
     pub fn input(&mut self, input: &ToolInput, ctx: &mut Ctx<'_>) {
         let mut out = Out::default();
         let exit = match (&mut self.process, input) {
-            (Process::Writes(producing), ToolInput::Interrupt) => producing.interrupt(INTERRUPTED, ctx, &mut out),
-            (Process::Reads(consuming), ToolInput::Interrupt) => consuming.interrupt(INTERRUPTED, ctx, &mut out),
-            (Process::Asks(asking), ToolInput::Interrupt) => {
-                asking.close(ctx);
-                Some(INTERRUPTED)
+            (Process::Producer(process), ToolInput::Interrupt) => process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out),
+            (Process::Consumer(process), ToolInput::Interrupt) => process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out),
+            (Process::Admin(process), ToolInput::Interrupt) => {
+                process.close(ctx);
+                Some(INTERRUPTED_EXIT_CODE)
             }
-            (Process::Curls(_) | Process::Shell(_), ToolInput::Interrupt) => Some(INTERRUPTED),
-            (Process::Shell(shell), ToolInput::Line(line)) => shell.typed(Some(line), ctx, &mut out),
-            (Process::Shell(shell), ToolInput::End) => shell.typed(None, ctx, &mut out),
-            (Process::Writes(producing), ToolInput::Line(line)) => producing.typed(Some(line), ctx, &mut out),
-            (Process::Writes(producing), ToolInput::End) => producing.typed(None, ctx, &mut out),
+            (Process::Curl(_) | Process::Shell(_), ToolInput::Interrupt) => Some(INTERRUPTED_EXIT_CODE),
+            (Process::Shell(shell), ToolInput::Line(line)) => shell.handle_stdin_line(Some(line), ctx, &mut out),
+            (Process::Shell(shell), ToolInput::End) => shell.handle_stdin_line(None, ctx, &mut out),
+            (Process::Producer(process), ToolInput::Line(line)) => process.handle_stdin_line(Some(line), ctx, &mut out),
+            (Process::Producer(process), ToolInput::End) => process.handle_stdin_line(None, ctx, &mut out),
             // The other tools don't read interactive input.
             (_, ToolInput::Line(_) | ToolInput::End) | (Process::None, ToolInput::Interrupt) => None,
         };
-        self.go_on(exit, out, ctx);
+        self.flush_output(exit, out, ctx);
     }
 
     /// Creates the tool's client. Returns the exit status if the tool exits before that.
     fn start(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
         let (name, brokers) = (self.name.as_str(), self.brokers.as_slice());
-        self.process = match self.invocation.job() {
-            Ok(Job::Asks(program)) => {
+        self.process = match self.invocation.parse_job() {
+            Ok(Job::Admin(program)) => {
                 let servers = self.invocation.bootstrap_server().map(|(_, servers)| servers);
-                Process::Asks(Box::new(AdminToolProcess::new(program, servers, brokers)))
+                Process::Admin(Box::new(AdminToolProcess::new(program, servers, brokers)))
             }
-            Ok(Job::Writes(writer)) => match ProducerToolProcess::new(writer, name, brokers) {
-                Ok(producing) => Process::Writes(Box::new(producing)),
+            Ok(Job::Producer(tool)) => match ProducerToolProcess::new(tool, name, brokers) {
+                Ok(process) => Process::Producer(Box::new(process)),
                 Err(thrown) => {
                     out.error(thrown.stack_trace());
                     return Some(1);
                 }
             },
-            Ok(Job::Reads(reader)) => {
-                match ConsumerToolProcess::new(reader, name, self.invocation.typed, brokers, ctx, out) {
-                    Some(consuming) => Process::Reads(Box::new(consuming)),
+            Ok(Job::Consumer(tool)) => {
+                match ConsumerToolProcess::new(tool, name, self.invocation.typed, brokers, ctx, out) {
+                    Some(process) => Process::Consumer(Box::new(process)),
                     None => return Some(1),
                 }
             }
-            Ok(Job::Curls(curl)) => Process::Curls(Box::new(CurlProcess::start(curl, ctx))),
+            Ok(Job::Curl(curl)) => Process::Curl(Box::new(CurlProcess::start(curl, ctx))),
             Ok(Job::Shell(arguments)) => {
                 let input = (self.invocation.stdin.as_deref(), self.invocation.typed);
                 match Shell::start(arguments, input, &self.zookeeper, ctx, out) {
                     Ok(shell) => Process::Shell(Box::new(shell)),
-                    Err(why) => {
-                        out.error_line(why);
+                    Err(reason) => {
+                        out.error_line(reason);
                         return Some(1);
                     }
                 }
             }
-            Ok(Job::Dumps(dump)) => return Some(dump.run(&self.segments, out)),
-            Err(Refusal::Ends(output)) => {
+            Ok(Job::DumpLog(dump)) => return Some(dump.run(&self.segments, out)),
+            Err(Rejection::Exit(output)) => {
                 *out = Out { stdout: output.stdout, stderr: output.stderr };
                 return Some(output.exit);
             }
-            Err(Refusal::NotBuilt(missing)) => {
-                out.error_line(format_args!("{} isn't simulated", missing.what));
+            Err(Rejection::Unsimulated(unsimulated)) => {
+                out.error_line(format_args!("{} isn't simulated", unsimulated.what));
                 return Some(1);
             }
         };
@@ -522,14 +518,14 @@ impl Tool {
     }
 
     /// Appends `out` to the tool's output, and exits if there's an exit status.
-    fn go_on(&mut self, exit: Option<i32>, out: Out, ctx: &mut Ctx<'_>) {
+    fn flush_output(&mut self, exit: Option<i32>, out: Out, ctx: &mut Ctx<'_>) {
         self.printed.stdout += &out.stdout;
         self.printed.stderr += &out.stderr;
-        if let Some(exit) = exit.filter(|_| !self.has_ended) {
+        if let Some(exit) = exit.filter(|_| !self.has_exited) {
             self.printed.exit = exit;
-            self.has_ended = true;
+            self.has_exited = true;
             // A producer or consumer exits the process itself when it closes.
-            if matches!(self.process, Process::None | Process::Asks(_) | Process::Curls(_) | Process::Shell(_)) {
+            if matches!(self.process, Process::None | Process::Admin(_) | Process::Curl(_) | Process::Shell(_)) {
                 ctx.exit();
             }
         }
@@ -537,12 +533,12 @@ impl Tool {
 
     pub fn next_deadline(&self) -> Option<SimTime> {
         match &self.process {
-            _ if self.has_ended => None,
+            _ if self.has_exited => None,
             Process::None => None,
-            Process::Asks(asking) => asking.next_deadline(),
-            Process::Writes(producing) => producing.next_deadline(),
-            Process::Reads(consuming) => consuming.next_deadline(),
-            Process::Curls(curling) => Some(curling.deadline()),
+            Process::Admin(process) => process.next_deadline(),
+            Process::Producer(process) => process.next_deadline(),
+            Process::Consumer(process) => process.next_deadline(),
+            Process::Curl(process) => Some(process.deadline()),
             Process::Shell(shell) => shell.next_deadline(),
         }
     }

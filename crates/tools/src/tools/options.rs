@@ -11,11 +11,10 @@ pub(super) struct Spec {
     pub(super) name: &'static str,
     value: Value,
     /// Whether the simulator supports this option.
-    built: bool,
+    is_simulated: bool,
     /// If not empty, one of these options must also be present.
     available_if: &'static [&'static str],
-    /// The help text.
-    about: &'static str,
+    help: &'static str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,24 +25,24 @@ enum Value {
     Optional,
 }
 
-pub(super) const fn switch(name: &'static str, about: &'static str) -> Spec {
-    Spec { name, value: Value::None, built: true, available_if: &[], about }
+pub(super) const fn switch(name: &'static str, help: &'static str) -> Spec {
+    Spec { name, value: Value::None, is_simulated: true, available_if: &[], help }
 }
 
-/// Defines an option that requires a value. `what` is its placeholder, such as `<String: topic>`.
-pub(super) const fn valued(name: &'static str, what: &'static str, about: &'static str) -> Spec {
-    Spec { name, value: Value::Required(what), built: true, available_if: &[], about }
+/// Defines an option that requires a value. `placeholder` is its placeholder, such as `<String: topic>`.
+pub(super) const fn valued(name: &'static str, placeholder: &'static str, help: &'static str) -> Spec {
+    Spec { name, value: Value::Required(placeholder), is_simulated: true, available_if: &[], help }
 }
 
 /// Defines an option whose value is optional.
-pub(super) const fn optional(name: &'static str, about: &'static str) -> Spec {
-    Spec { name, value: Value::Optional, built: true, available_if: &[], about }
+pub(super) const fn optional(name: &'static str, help: &'static str) -> Spec {
+    Spec { name, value: Value::Optional, is_simulated: true, available_if: &[], help }
 }
 
 impl Spec {
     /// Marks an option that Kafka has but the simulator doesn't support.
-    pub(super) const fn unbuilt(self) -> Self {
-        Self { built: false, ..self }
+    pub(super) const fn unsimulated(self) -> Self {
+        Self { is_simulated: false, ..self }
     }
 
     /// Allows the option only together with one of `options`.
@@ -68,7 +67,7 @@ pub(super) const VERSION: Spec = switch("version", "Show the Kafka version.");
 pub(super) struct Options {
     specs: &'static [Spec],
     /// The options and their values, in command-line order.
-    given: Vec<(&'static str, Option<String>)>,
+    parsed: Vec<(&'static str, Option<String>)>,
     is_empty: bool,
 }
 
@@ -76,9 +75,9 @@ pub(super) struct Options {
 #[derive(Debug)]
 pub(super) enum OptionParseError {
     /// Kafka's tool rejects them too, with an `OptionException`.
-    Refused(Throwable),
+    Rejected(Throwable),
     /// The option at this argument index isn't simulated.
-    Unbuilt(usize, String),
+    Unsimulated(usize, String),
 }
 
 fn option_exception(class: &'static str, message: String) -> Throwable {
@@ -87,16 +86,16 @@ fn option_exception(class: &'static str, message: String) -> Throwable {
 
 fn unrecognized(name: &str) -> OptionParseError {
     let message = format!("{name} is not a recognized option");
-    OptionParseError::Refused(option_exception("joptsimple.UnrecognizedOptionException", message))
+    OptionParseError::Rejected(option_exception("joptsimple.UnrecognizedOptionException", message))
 }
 
 impl Options {
     /// Parses the arguments, ignoring any that don't belong to an option.
-    pub(super) fn read(specs: &'static [Spec], args: &[String]) -> Result<Self, OptionParseError> {
-        let mut options = Self { specs, given: Vec::new(), is_empty: args.is_empty() };
+    pub(super) fn parse(specs: &'static [Spec], args: &[String]) -> Result<Self, OptionParseError> {
+        let mut options = Self { specs, parsed: Vec::new(), is_empty: args.is_empty() };
         let mut next = 0;
         while let Some(word) = args.get(next) {
-            let at = next;
+            let index = next;
             next += 1;
             if word == "--" {
                 break;
@@ -118,11 +117,11 @@ impl Options {
                     &text[..text.chars().next().map_or(0, char::len_utf8)]
                 }));
             };
-            if !spec.built {
-                return Err(OptionParseError::Unbuilt(at, format!("`{word}`")));
+            if !spec.is_simulated {
+                return Err(OptionParseError::Unsimulated(index, format!("`{word}`")));
             }
             let value = spec.take_value(attached, args, &mut next)?;
-            options.given.push((spec.name, value));
+            options.parsed.push((spec.name, value));
         }
         options.check_available()?;
         Ok(options)
@@ -132,18 +131,18 @@ impl Options {
         if self.has("help") || self.has("version") {
             return Ok(());
         }
-        let missing = |spec: &&Spec| {
+        let is_unavailable = |spec: &&Spec| {
             self.has(spec.name)
                 && !spec.available_if.is_empty()
                 && !spec.available_if.iter().any(|other| self.has(other))
         };
-        let unavailable: Vec<&str> = self.specs.iter().filter(missing).map(|spec| spec.name).collect();
+        let unavailable: Vec<&str> = self.specs.iter().filter(is_unavailable).map(|spec| spec.name).collect();
         if unavailable.is_empty() {
             return Ok(());
         }
         let unavailable = unavailable.join(", ");
         let message = format!("Option(s) [{unavailable}] are unavailable given other options on the command line");
-        Err(OptionParseError::Refused(option_exception("joptsimple.UnavailableOptionException", message)))
+        Err(OptionParseError::Rejected(option_exception("joptsimple.UnavailableOptionException", message)))
     }
 
     /// Returns `true` if there were no arguments at all.
@@ -152,22 +151,22 @@ impl Options {
     }
 
     pub(super) fn has(&self, name: &str) -> bool {
-        self.given.iter().any(|(given, _)| *given == name)
+        self.parsed.iter().any(|(option, _)| *option == name)
     }
 
     /// Returns the names of the given options in order, including repeats.
     pub(super) fn names(&self) -> impl Iterator<Item = &'static str> {
-        self.given.iter().map(|(name, _)| *name)
+        self.parsed.iter().map(|(name, _)| *name)
     }
 
     /// Returns all values of a repeatable option (`valuesOf`).
-    pub(super) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        self.given.iter().filter(move |(given, _)| *given == name).filter_map(|(_, value)| value.as_deref())
+    pub(super) fn values_of(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.parsed.iter().filter(move |(option, _)| *option == name).filter_map(|(_, value)| value.as_deref())
     }
 
     /// Returns the value of an option that can only be given once (`valueOf`).
-    pub(super) fn one(&self, name: &str) -> Result<Option<&str>, Throwable> {
-        let mut values = self.all(name);
+    pub(super) fn value_of(&self, name: &str) -> Result<Option<&str>, Throwable> {
+        let mut values = self.values_of(name);
         let first = values.next();
         if values.next().is_none() {
             return Ok(first);
@@ -177,22 +176,22 @@ impl Options {
     }
 
     pub(super) fn int(&self, name: &str) -> Result<Option<i32>, Throwable> {
-        self.one(name)?.map(|text| parse_int(text).map_err(|cause| unconvertible(name, text, cause))).transpose()
+        self.value_of(name)?.map(|text| parse_int(text).map_err(|cause| conversion_exception(name, text, cause))).transpose()
     }
 
     pub(super) fn long(&self, name: &str) -> Result<Option<i64>, Throwable> {
-        self.one(name)?.map(|text| parse_long(text).map_err(|cause| unconvertible(name, text, cause))).transpose()
+        self.value_of(name)?.map(|text| parse_long(text).map_err(|cause| conversion_exception(name, text, cause))).transpose()
     }
 
     /// Returns the output for `--help` or `--version`, if either was given
     /// (`CommandLineUtils.maybePrintHelpOrVersion`). `about` is the tool's description.
     pub(super) fn help_or_version(&self, about: &str) -> Option<ToolOutput> {
-        if self.is_empty { Some(self.usage(about)) } else { self.help_or_version_asked(about) }
+        if self.is_empty { Some(self.usage(about)) } else { self.explicit_help_or_version(about) }
     }
 
     /// Like `help_or_version`, but doesn't print the help when there are no arguments. `--bootstrap-server` is optional
     /// in the simulator, so some tools can run without any.
-    pub(super) fn help_or_version_asked(&self, about: &str) -> Option<ToolOutput> {
+    pub(super) fn explicit_help_or_version(&self, about: &str) -> Option<ToolOutput> {
         if self.has("help") {
             return Some(self.usage(about));
         }
@@ -200,7 +199,7 @@ impl Options {
     }
 
     /// Reports the first of these options that's missing (`checkRequiredArgs`).
-    pub(super) fn required(&self, names: &[&str]) -> Result<(), ToolOutput> {
+    pub(super) fn check_required(&self, names: &[&str]) -> Result<(), ToolOutput> {
         match names.iter().find(|name| !self.has(name)) {
             Some(name) => Err(self.usage(&format!("Missing required argument \"[{name}]\""))),
             None => Ok(()),
@@ -208,7 +207,7 @@ impl Options {
     }
 
     /// Checks that `used` isn't combined with any of `others` (`checkInvalidArgs`).
-    pub(super) fn invalid(&self, used: &str, others: &[&str]) -> Result<(), ToolOutput> {
+    pub(super) fn check_not_combined(&self, used: &str, others: &[&str]) -> Result<(), ToolOutput> {
         match others.iter().find(|other| self.has(used) && self.has(other)) {
             Some(other) => Err(self.usage(&format!("Option \"[{used}]\" can't be used with option \"[{other}]\""))),
             None => Ok(()),
@@ -216,7 +215,7 @@ impl Options {
     }
 
     /// Checks that two spellings of an option aren't combined. The error matches the console tools' wording.
-    pub(super) fn not_both(&self, first: &str, second: &str) -> Result<(), ToolOutput> {
+    pub(super) fn check_not_both(&self, first: &str, second: &str) -> Result<(), ToolOutput> {
         match self.has(first) && self.has(second) {
             true => Err(self.usage(&format!("Options --{first} and --{second} cannot be specified together."))),
             false => Ok(()),
@@ -224,7 +223,7 @@ impl Options {
     }
 
     /// Returns the name used for a renamed option, or `new` if the option is absent.
-    pub(super) fn spelling(&self, new: &'static str, old: &'static str) -> &'static str {
+    pub(super) fn used_name(&self, new: &'static str, old: &'static str) -> &'static str {
         if self.has(old) { old } else { new }
     }
 
@@ -236,7 +235,7 @@ impl Options {
 
 /// Returns `message` followed by a tool's options.
 pub(super) fn usage(specs: &[Spec], message: &str) -> ToolOutput {
-    ToolOutput { stdout: String::new(), stderr: format!("{message}\n{}", help(specs)), exit: 1 }
+    ToolOutput { stdout: String::new(), stderr: format!("{message}\n{}", format_help(specs)), exit: 1 }
 }
 
 /// Returns the output of `--version`.
@@ -245,7 +244,7 @@ pub(super) fn version() -> ToolOutput {
 }
 
 /// Returns the exception for a value that can't be converted to its option's type.
-pub(super) fn unconvertible(name: &str, value: &str, cause: Throwable) -> Throwable {
+pub(super) fn conversion_exception(name: &str, value: &str, cause: Throwable) -> Throwable {
     let message = format!("Cannot parse argument '{value}' of option {name}");
     let reflected = Throwable::around("joptsimple.internal.ReflectionException", cause);
     option_exception("joptsimple.OptionArgumentConversionException", message).caused_by(reflected)
@@ -279,21 +278,21 @@ impl Spec {
             return Ok(None);
         }
         let message = format!("Option {} requires an argument", self.name);
-        Err(OptionParseError::Refused(option_exception("joptsimple.OptionMissingRequiredArgumentException", message)))
+        Err(OptionParseError::Rejected(option_exception("joptsimple.OptionMissingRequiredArgumentException", message)))
     }
 }
 
 /// Formats a tool's options, one per line.
-fn help(specs: &[Spec]) -> String {
+fn format_help(specs: &[Spec]) -> String {
     let title = |spec: &Spec| match spec.value {
         Value::None => format!("--{}", spec.name),
-        Value::Required(what) => format!("--{} {what}", spec.name),
+        Value::Required(placeholder) => format!("--{} {placeholder}", spec.name),
         Value::Optional => format!("--{} [String]", spec.name),
     };
     let width = specs.iter().map(|spec| title(spec).chars().count()).max().unwrap_or_default().max(6);
     let mut text = format!("{:<width$}  Description\n{:<width$}  -----------\n", "Option", "------");
     for spec in specs {
-        text += &format!("{:<width$}  {}\n", title(spec), spec.about);
+        text += &format!("{:<width$}  {}\n", title(spec), spec.help);
     }
     text
 }
@@ -308,43 +307,43 @@ mod tests {
         optional("state", "Which.").available_if(&["describe", "list"]),
         valued("topic", "<String: topic>", "Where."),
         valued("partitions", "<Integer>", "How many."),
-        valued("away", "<String>", "Not here.").unbuilt(),
+        valued("away", "<String>", "Not here.").unsimulated(),
     ];
 
-    fn read(text: &str) -> Result<Options, OptionParseError> {
-        Options::read(SPECS, &text.split_whitespace().map(str::to_owned).collect::<Vec<_>>())
+    fn parse(text: &str) -> Result<Options, OptionParseError> {
+        Options::parse(SPECS, &text.split_whitespace().map(str::to_owned).collect::<Vec<_>>())
     }
 
-    fn refusal(text: &str) -> String {
-        match read(text) {
-            Err(OptionParseError::Refused(thrown)) => thrown.message().to_owned(),
+    fn rejection(text: &str) -> String {
+        match parse(text) {
+            Err(OptionParseError::Rejected(thrown)) => thrown.message().to_owned(),
             other => panic!("{other:?}"),
         }
     }
 
     #[test]
     fn parses_options_like_jopt() {
-        let options = read("--topic --partitions extra -list --state").unwrap();
-        assert_eq!(options.one("topic").unwrap(), Some("--partitions"));
+        let options = parse("--topic --partitions extra -list --state").unwrap();
+        assert_eq!(options.value_of("topic").unwrap(), Some("--partitions"));
         assert!(options.has("list") && options.has("state") && !options.has("partitions"));
-        assert_eq!(read("--topic=a=b").unwrap().one("topic").unwrap(), Some("a=b"));
-        assert_eq!(read("--topic= b").unwrap().one("topic").unwrap(), Some(""));
-        assert_eq!(read("--partitions -3").unwrap().int("partitions").unwrap(), Some(-3));
-        assert_eq!(read("--list --state Stable").unwrap().one("state").unwrap(), Some("Stable"));
-        assert!(!read("-- --list").unwrap().has("list"));
+        assert_eq!(parse("--topic=a=b").unwrap().value_of("topic").unwrap(), Some("a=b"));
+        assert_eq!(parse("--topic= b").unwrap().value_of("topic").unwrap(), Some(""));
+        assert_eq!(parse("--partitions -3").unwrap().int("partitions").unwrap(), Some(-3));
+        assert_eq!(parse("--list --state Stable").unwrap().value_of("state").unwrap(), Some("Stable"));
+        assert!(!parse("-- --list").unwrap().has("list"));
     }
 
     #[test]
     fn rejects_options_with_jopt_messages() {
-        assert_eq!(refusal("--bogus"), "bogus is not a recognized option");
-        assert_eq!(refusal("-xyz"), "x is not a recognized option");
-        assert_eq!(refusal("--topic"), "Option topic requires an argument");
-        assert_eq!(refusal("--state"), "Option(s) [state] are unavailable given other options on the command line");
-        let twice = read("--topic a --topic b").unwrap();
+        assert_eq!(rejection("--bogus"), "bogus is not a recognized option");
+        assert_eq!(rejection("-xyz"), "x is not a recognized option");
+        assert_eq!(rejection("--topic"), "Option topic requires an argument");
+        assert_eq!(rejection("--state"), "Option(s) [state] are unavailable given other options on the command line");
+        let twice = parse("--topic a --topic b").unwrap();
         let message = "Found multiple arguments for option topic, but you asked for only one";
-        assert_eq!(twice.one("topic").unwrap_err().message(), message);
-        let many = read("--partitions many").unwrap().int("partitions").unwrap_err();
+        assert_eq!(twice.value_of("topic").unwrap_err().message(), message);
+        let many = parse("--partitions many").unwrap().int("partitions").unwrap_err();
         assert_eq!(many.message(), "Cannot parse argument 'many' of option partitions");
-        assert!(matches!(read("--list --away x"), Err(OptionParseError::Unbuilt(1, _))));
+        assert!(matches!(parse("--list --away x"), Err(OptionParseError::Unsimulated(1, _))));
     }
 }

@@ -14,7 +14,7 @@ pub struct ToolOutput {
 
 impl ToolOutput {
     /// Returns stdout followed by stderr, for `expect error`.
-    pub fn said(&self) -> String {
+    pub fn combined_output(&self) -> String {
         format!("{}{}", self.stdout, self.stderr)
     }
 
@@ -24,10 +24,13 @@ impl ToolOutput {
         let is_text = |line: &&str| !line.trim().is_empty();
         // The ZooKeeper shell prints the reason last, just before it logs its exit.
         let mut errors = self.stderr.lines().rev();
-        let of_shell = errors.next().filter(|last| last.contains(EXITING)).and_then(|_| errors.next());
-        let printed = of_shell.or_else(|| self.stdout.lines().rfind(is_text));
+        let shell_reason = errors.next().filter(|last| last.contains(EXITING)).and_then(|_| errors.next());
+        let printed = shell_reason.or_else(|| self.stdout.lines().rfind(is_text));
         printed.or_else(|| self.stderr.lines().find(is_text)).unwrap_or("no output")
     }
+
+    #[deprecated(note = "renamed to `combined_output`")]
+    pub fn said(&self) -> String { self.combined_output() }
 }
 
 /// A running tool's stdout and stderr.

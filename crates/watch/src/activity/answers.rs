@@ -9,22 +9,22 @@ use std::fmt::Display;
 use terrarium_model::activity::Answer;
 use terrarium_model::scene::is_system_topic;
 use terrarium_model::stage::Selection;
-use terrarium_model::text::{count, list, long};
+use terrarium_model::text::{count, format_ids, format_duration};
 use terrarium_model::timeline::MarkKind;
 
 /// Says who took over from the leader that crashed at `at`, if one did.
 pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answer> {
     let has_crashed = |id: &&i32| track.chronicle.processes(**id).iter().any(|it| it.at == at && !it.up);
-    let text = track.watch.scene().brokers.keys().filter(has_crashed).find_map(|id| successors(track, *id, at, now))?;
+    let text = track.watch.scene().brokers.keys().filter(has_crashed).find_map(|id| describe_successors(track, *id, at, now))?;
     Some(Answer { since: at, text })
 }
 
-fn successors(track: &Track, broker: i32, at: SimTime, now: SimTime) -> Option<String> {
-    let (scene, chronicle) = (track.watch.scene(), &track.chronicle);
+fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) -> Option<String> {
+    let (scene, timeline) = (track.watch.scene(), &track.chronicle);
     let (mut moved, mut offline, mut waiting, mut regained) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let (mut leaders, mut last_election) = (SortedSet::new(), at);
     for tp in scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic)) {
-        let history = chronicle.leaderships(tp);
+        let history = timeline.leaderships(tp);
         let Some(old) = history.iter().rfind(|it| it.at <= at).filter(|it| it.leader == Some(broker)) else { continue };
         let later = || history.iter().filter(|it| it.at > at && it.at <= now && it.epoch > old.epoch);
         match later().find_map(|it| Some((it.leader?, it.at))) {
@@ -41,30 +41,30 @@ fn successors(track: &Track, broker: i32, at: SimTime, now: SimTime) -> Option<S
     let mut sentences = Vec::new();
     if !moved.is_empty() {
         let leaders: Vec<i32> = leaders.into_iter().collect();
-        let who = match leaders.len() {
+        let new_leaders = match leaders.len() {
             1 => format!("Broker {}", leaders[0]),
-            2 | 3 => format!("Brokers {}", list(&leaders)),
+            2 | 3 => format!("Brokers {}", format_ids(&leaders)),
             n => format!("{n} brokers"),
         };
-        let (what, delay) = (named(&moved, "partition"), long(last_election.since(at)));
-        sentences.push(format!("{who} took over {what}, {delay} after broker {broker} crashed."));
-        let mut meanwhile = chronicle.marks().iter().filter(|mark| (at..=last_election).contains(&mark.at));
-        if meanwhile.any(|mark| mark.kind == MarkKind::Fenced && mark.about == Some(Selection::Broker(broker))) {
-            let owner = if scene.ensemble.is_some() { "zookeeper" } else { "broker" };
-            sentences.push(format!("The controller first waited for `{owner}.session.timeout.ms`."));
+        let (partitions, delay) = (name_or_count(&moved, "partition"), format_duration(last_election.since(at)));
+        sentences.push(format!("{new_leaders} took over {partitions}, {delay} after broker {broker} crashed."));
+        let mut marks_in_between = timeline.marks().iter().filter(|mark| (at..=last_election).contains(&mark.at));
+        if marks_in_between.any(|mark| mark.kind == MarkKind::Fenced && mark.about == Some(Selection::Broker(broker))) {
+            let config_prefix = if scene.ensemble.is_some() { "zookeeper" } else { "broker" };
+            sentences.push(format!("The controller first waited for `{config_prefix}.session.timeout.ms`."));
         }
     }
     if !offline.is_empty() {
-        let what = named(&offline, "partition");
-        sentences.push(format!("No broker could take over {what}, because no other in-sync replica was available."));
+        let partitions = name_or_count(&offline, "partition");
+        sentences.push(format!("No broker could take over {partitions}, because no other in-sync replica was available."));
     }
     if !regained.is_empty() {
-        let what = named(&regained, "partition");
-        sentences.push(format!("No other broker took over {what} before broker {broker} came back."));
+        let partitions = name_or_count(&regained, "partition");
+        sentences.push(format!("No other broker took over {partitions} before broker {broker} came back."));
     }
     if !waiting.is_empty() {
-        let what = named(&waiting, "partition");
-        sentences.push(format!("Broker {broker} crashed, and no new leader has been elected for {what} yet."));
+        let partitions = name_or_count(&waiting, "partition");
+        sentences.push(format!("Broker {broker} crashed, and no new leader has been elected for {partitions} yet."));
     }
     (!sentences.is_empty()).then(|| sentences.join(" "))
 }
@@ -82,7 +82,7 @@ pub(super) fn rebalance(
         return (None, None);
     }
     let answer = |text| Some(Answer { since: at, text });
-    if let Some(text) = pauses(track, name, group, at, now) {
+    if let Some(text) = describe_pauses(track, name, group, at, now) {
         return (answer(text), None);
     }
     let scene = track.watch.scene();
@@ -95,22 +95,22 @@ pub(super) fn rebalance(
 }
 
 /// Describes the rebalance that added a consumer, once every partition is being read again.
-fn pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> Option<String> {
+fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> Option<String> {
     let (scene, history) = (track.watch.scene(), track.chronicle.assignments_of(group));
     let member = scene.consumers.get(name).and_then(|it| it.member.as_deref()).map_or(name, member_client);
     let before = history.iter().rev().filter(|it| it.at <= at).find_map(|it| it.assigned.as_ref());
     let owned_before = || before.into_iter().flatten().map(|(_, partitions)| partitions);
     let old: SortedSet<&TopicPartition> = owned_before().flatten().collect();
-    let (decided, target) = history.iter().filter(|it| it.at > at && it.at <= now).find_map(|it| {
-        let members = it.assigned.as_ref()?;
+    let (decided, target) = history.iter().filter(|assignment| assignment.at > at && assignment.at <= now).find_map(|assignment| {
+        let members = assignment.assigned.as_ref()?;
         let (_, target) = members.iter().find(|(client, _)| &**client == member || &**client == name)?;
         // The first round of a cooperative rebalance leaves out the partitions that move.
         let assigned: SortedSet<&TopicPartition> = members.iter().flat_map(|(_, partitions)| partitions).collect();
-        old.is_subset(&assigned).then_some((it.at, target))
+        old.is_subset(&assigned).then_some((assignment.at, target))
     })?;
     let (mut revokers, mut revoked, mut unowned) = (SortedSet::new(), SortedSet::new(), SortedMap::new());
-    let (mut longest, mut has_partitions) = (SimDuration::ZERO, target.is_empty());
-    for (time, host, fact) in track.watch.whole_digest().rebalances.ownership(group).filter(|it| it.0 > at) {
+    let (mut longest_pause, mut has_partitions) = (SimDuration::ZERO, target.is_empty());
+    for (time, host, fact) in track.watch.whole_digest().rebalances.ownership_changes(group).filter(|it| it.0 > at) {
         if *time > now || *time > decided && has_partitions && unowned.is_empty() {
             break;
         }
@@ -124,36 +124,36 @@ fn pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> 
             }
             Fact::PartitionsAssigned { owned, .. } | Fact::ShareAssigned { owned, .. } => {
                 for since in owned.iter().filter_map(|tp| unowned.remove(&tp)) {
-                    longest = longest.max(time.since(since));
+                    longest_pause = longest_pause.max(time.since(since));
                 }
                 has_partitions |= !owned.is_empty() && &*scene.host_name(host.0) == name;
             }
             _ => {}
         }
     }
-    let (who, pause) = (named(revokers.iter(), "consumer"), long(longest));
+    let (consumers, pause) = (name_or_count(revokers.iter(), "consumer"), format_duration(longest_pause));
     // A crashed member revokes nothing, so only the members that revoked something say whether they kept reading.
     let kept_reading = owned_before()
-        .any(|all| all.iter().any(|tp| revoked.contains(&tp)) && all.iter().any(|tp| !revoked.contains(&tp)));
+        .any(|owned| owned.iter().any(|tp| revoked.contains(&tp)) && owned.iter().any(|tp| !revoked.contains(&tp)));
     let stopped = if revoked.is_empty() {
         "No consumer had to stop.".into()
     } else if !kept_reading {
-        format!("{who} stopped reading for up to {pause} while the group rebalanced.")
+        format!("{consumers} stopped reading for up to {pause} while the group rebalanced.")
     } else {
-        format!("{who} stopped reading only {}, which had no consumer for {pause}.", named(revoked.iter(), "partition"))
+        format!("{consumers} stopped reading only {}, which had no consumer for {pause}.", name_or_count(revoked.iter(), "partition"))
     };
-    let received = if target.is_empty() { "no partitions".into() } else { named(target, "partition") };
+    let received = if target.is_empty() { "no partitions".into() } else { name_or_count(target, "partition") };
     (has_partitions && unowned.is_empty()).then(|| format!("{stopped} `{name}` got {received}."))
 }
 
 /// Says whether a producer with `acks=1` lost anything, if there is one.
 pub(super) fn acks(track: &Track) -> Option<Answer> {
-    let world = track.watch.whole().world();
-    let worst = |acks: i16| {
+    let world = track.watch.full_session().world();
+    let most_lost = |acks: i16| {
         let producers = track.watch.scene().producers.iter().filter(|(_, view)| view.acks == acks);
         producers.filter_map(|(name, _)| Some((world.lost_of(name)?, name))).max()
     };
-    let (lost, name) = worst(1)?;
+    let (lost, name) = most_lost(1)?;
     if lost == 0 {
         let text =
             format!("`{name}` lost nothing in this run, but `acks=1` can lose records when a leader is replaced.");
@@ -162,16 +162,16 @@ pub(super) fn acks(track: &Track) -> Option<Answer> {
     let is_cause = world.losses().iter().all(|loss| loss.causes.contains(&Allowance::AcksOne));
     let cause = if is_cause { " that only the old leader had" } else { "" };
     let mut text = format!("No. With `acks=1`, `{name}` lost {}{cause}.", count(lost as i64, "acknowledged record"));
-    if let Some((lost, name)) = worst(-1) {
+    if let Some((lost, name)) = most_lost(-1) {
         text +=
             &format!(" With `acks=all`, `{name}` lost {}.", if lost == 0 { "none".into() } else { lost.to_string() });
     }
-    let shown = track.chronicle.marks().iter().rfind(|mark| matches!(mark.kind, MarkKind::Cut | MarkKind::Broken));
-    Some(Answer { since: shown.map_or(track.chronicle.ready(), |mark| mark.at), text })
+    let last_loss_mark = track.chronicle.marks().iter().rfind(|mark| matches!(mark.kind, MarkKind::Cut | MarkKind::Broken));
+    Some(Answer { since: last_loss_mark.map_or(track.chronicle.ready(), |mark| mark.at), text })
 }
 
 /// Names one or two things, and counts more.
-fn named(things: impl IntoIterator<Item: Display>, noun: &str) -> String {
-    let names: Vec<String> = things.into_iter().map(|name| format!("`{name}`")).collect();
+fn name_or_count(items: impl IntoIterator<Item: Display>, noun: &str) -> String {
+    let names: Vec<String> = items.into_iter().map(|name| format!("`{name}`")).collect();
     if names.len() > 2 { count(names.len() as i64, noun) } else { names.join(" and ") }
 }

@@ -9,35 +9,35 @@ use crate::narrate::{command_kind, node_name};
 use crate::script::{Fault, Line, LocatedNode, Statement};
 use crate::session::{Session, TypedCommand};
 use crate::sim::Command;
-use crate::why::{command_words, fault_words};
+use crate::why::{describe_command, describe_fault};
 use terrarium_model::activity::{Activity, UserAction};
 use terrarium_model::detour::cancels_script;
 use terrarium_model::timeline::MarkKind;
 use terrarium_sim::script::only_reads_text;
 
 /// How many of the latest commands are reported. Each report parses them again.
-const COMMANDS: usize = 100;
+const MAX_REPORTED_COMMANDS: usize = 100;
 
 /// The most characters of a command that a label quotes.
-const QUOTED: usize = 60;
+const MAX_QUOTED_CHARS: usize = 60;
 
 /// Reports on a branch as it was at `now`.
 pub fn activity(track: &Track, now: SimTime) -> Activity {
-    let (session, mut activity) = (track.watch.whole(), Activity::default());
-    let mut newcomer = None;
-    for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(COMMANDS)) {
+    let (session, mut activity) = (track.watch.full_session(), Activity::default());
+    let mut newest_consumer = None;
+    for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS)) {
         let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
         activity.actions.extend(action(session, nth, typed, &line.kind));
         if let Statement::Change(Command::Consumer { name, config, reads }) = line.kind
             && !matches!(reads, Reads::All(_) | Reads::Partitions(_))
             && let Some(group) = config.group_id.filter(|_| typed.at <= now)
         {
-            newcomer = Some((name, group, typed.at));
+            newest_consumer = Some((name, group, typed.at));
         }
     }
     let crashes = activity.actions.iter().filter(|it| it.at <= now && command_kind(&it.line) == MarkKind::Crash);
     activity.takeover = crashes.rev().find_map(|crash| answers::takeover(track, crash.at, now));
-    if let Some((name, group, at)) = newcomer {
+    if let Some((name, group, at)) = newest_consumer {
         (activity.rebalance, activity.joining) = answers::rebalance(track, &name, &group, at, now);
     }
     Activity { acks: answers::acks(track), has_script_left: has_script_left(session), ..activity }
@@ -55,42 +55,42 @@ fn has_script_left(session: &Session) -> bool {
 fn changes_cluster(line: &Line) -> bool {
     match &line.kind {
         Statement::Fault(_) | Statement::Change(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => true,
-        Statement::Tool(_) | Statement::Shell(_) => !only_looks(&line.kind, &line.text),
+        Statement::Tool(_) | Statement::Shell(_) => !is_read_only(&line.kind, &line.text),
         Statement::Several(lines) => lines.iter().any(changes_cluster),
         _ => false,
     }
 }
 
-fn only_looks(statement: &Statement, text: &str) -> bool {
+fn is_read_only(statement: &Statement, text: &str) -> bool {
     only_reads_text(statement) || text.split_whitespace().any(|word| matches!(word, "--describe" | "--list" | "--help"))
 }
 
 /// Describes the `nth` typed command, unless it only looked at the cluster.
 fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &Statement) -> Option<UserAction> {
     let name = |node: &LocatedNode| node_name(node, session, nth);
-    let only_looks = only_looks(statement, &typed.line);
-    let words = match statement {
-        Statement::Fault(fault) => Some(fault_words(fault, &name)),
+    let read_only = is_read_only(statement, &typed.line);
+    let description = match statement {
+        Statement::Fault(fault) => Some(describe_fault(fault, &name)),
         Statement::Change(Command::Connect(_)) => None,
-        Statement::Change(command) => command_words(command),
-        Statement::Tool(_) | Statement::Shell(_) if !only_looks && !cancels_script(&typed.line) => None,
+        Statement::Change(command) => describe_command(command),
+        Statement::Tool(_) | Statement::Shell(_) if !read_only && !cancels_script(&typed.line) => None,
         Statement::At { .. } | Statement::Several(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => None,
         _ => return None,
     };
-    let start: String = typed.line.chars().take_while(|c| !matches!(c, '\n' | '`')).take(QUOTED).collect();
+    let start: String = typed.line.chars().take_while(|c| !matches!(c, '\n' | '`')).take(MAX_QUOTED_CHARS).collect();
     let quoted = if start == typed.line { start } else { format!("{start}…") };
-    let question = match (statement, &words) {
+    let question = match (statement, &description) {
         (Statement::Fault(Fault::Crash(node)), _) => format!("What if {} hadn’t crashed?", name(node)),
         (Statement::Change(Command::Consumer { name, .. } | Command::Producer { name, .. }), _) => {
             format!("What if you hadn’t added `{name}`?")
         }
-        (_, Some(words)) => format!("What if you hadn’t {words}?"),
+        (_, Some(description)) => format!("What if you hadn’t {description}?"),
         (_, None) => format!("What if you hadn’t run `{quoted}`?"),
     };
     Some(UserAction {
         at: typed.at,
         line: typed.line.clone(),
-        label: format!("You {}", words.unwrap_or_else(|| format!("ran {quoted}"))),
+        label: format!("You {}", description.unwrap_or_else(|| format!("ran {quoted}"))),
         question,
         is_fault: matches!(command_kind(&typed.line), MarkKind::Crash | MarkKind::Fault),
     })

@@ -9,10 +9,10 @@ use std::collections::VecDeque;
 /// Replays the branches one at a time, in slices.
 #[derive(Debug)]
 pub struct BranchesLoader {
-    left: VecDeque<(Branch, Replay)>,
+    remaining: VecDeque<(Branch, Replay)>,
     tracks: Vec<Track>,
-    open: u32,
-    next: u32,
+    open_id: u32,
+    next_id: u32,
     permille: u16,
 }
 
@@ -23,12 +23,12 @@ impl BranchesLoader {
     /// Fails if the bytes aren't a save that this version can read.
     pub fn new(save: &[u8]) -> Result<Self, LoadError> {
         let Tree { branches, next } = Tree::of(save)?;
-        let open = branches.iter().find(|(_, own)| own.is_none()).map_or(0, |(branch, _)| branch.id);
-        let mut left = VecDeque::new();
-        for (branch, own) in branches {
-            left.push_back((branch, Replay::new(own.as_deref().unwrap_or(save))?));
+        let open = branches.iter().find(|(_, branch_save)| branch_save.is_none()).map_or(0, |(branch, _)| branch.id);
+        let mut remaining = VecDeque::new();
+        for (branch, branch_save) in branches {
+            remaining.push_back((branch, Replay::new(branch_save.as_deref().unwrap_or(save))?));
         }
-        Ok(Self { left, tracks: Vec::new(), open, next, permille: 0 })
+        Ok(Self { remaining, tracks: Vec::new(), open_id: open, next_id: next, permille: 0 })
     }
 
     /// Returns the progress, in thousandths.
@@ -43,19 +43,22 @@ impl BranchesLoader {
     ///
     /// # Panics
     /// Panics if it has already returned the branches.
-    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> {
-        let (done, all) = (self.tracks.len(), self.tracks.len() + self.left.len());
-        let (branch, replay) = self.left.front_mut().expect("a loader is not used after it finishes");
-        match replay.go_on(turns)? {
-            ReplayProgress::Part(part) => self.permille = ((done * 1_000 + usize::from(part)) / all) as u16,
+    pub fn advance(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> {
+        let (done, total) = (self.tracks.len(), self.tracks.len() + self.remaining.len());
+        let (branch, replay) = self.remaining.front_mut().expect("a loader is not used after it finishes");
+        match replay.advance(turns)? {
+            ReplayProgress::Part(permille) => self.permille = ((done * 1_000 + usize::from(permille)) / total) as u16,
             ReplayProgress::Whole(watched) => {
                 self.tracks.push(Track { branch: branch.clone(), ..Track::new(*watched) });
-                self.left.pop_front();
+                self.remaining.pop_front();
             }
         }
-        Ok(self.left.is_empty().then(|| {
+        Ok(self.remaining.is_empty().then(|| {
             let tracks = std::mem::take(&mut self.tracks);
-            Branches { tracks, open: self.open, next: self.next, undone: Vec::new(), rerun: None }
+            Branches { tracks, open_id: self.open_id, next_id: self.next_id, undone: Vec::new(), rerun: None }
         }))
     }
+
+    #[deprecated(note = "renamed to `advance`")]
+    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> { self.advance(turns) }
 }

@@ -9,7 +9,7 @@ mod what_if;
 
 pub use loading::BranchesLoader;
 pub use track::Track;
-pub(crate) use what_if::{UNSET, aftermath};
+pub(crate) use what_if::{UNSET, settling_time};
 
 use crate::base::SimTime;
 use crate::history::Watch;
@@ -19,19 +19,19 @@ use crate::session::{Branch, Fork, Tree};
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, WhatIf};
 use terrarium_model::playback::{Frame, Goal, SeekResult, Undoable};
 use terrarium_model::scene::Delta;
-use terrarium_model::timeline::Chapter;
+use terrarium_model::timeline::TimelineDelta;
 use what_if::Rerun;
 
 /// The maximum length of a branch name, in characters.
-const LONGEST_NAME: usize = 40;
+const MAX_NAME_LEN: usize = 40;
 
 /// All the branches of a session.
 #[derive(Debug)]
 pub struct Branches {
     /// Sorted by branch ID.
     tracks: Vec<Track>,
-    open: u32,
-    next: u32,
+    open_id: u32,
+    next_id: u32,
     undone: Vec<RemovedBranch>,
     /// The what-if being computed, or why the last one failed.
     rerun: Option<Result<Rerun, String>>,
@@ -44,13 +44,13 @@ struct RemovedBranch {
     /// Its children, as they were before they moved to its parent.
     children: Vec<Branch>,
     /// The branch that was open afterward, and how many of that branch's commands were undone at the time.
-    after: (u32, usize),
+    state_after_undo: (u32, usize),
 }
 
 impl Branches {
     /// Creates a session with one branch.
-    pub fn new(watched: (Watch, Chapter)) -> Self {
-        Self { tracks: vec![Track::new(watched)], open: 0, next: 1, undone: Vec::new(), rerun: None }
+    pub fn new(watched: (Watch, TimelineDelta)) -> Self {
+        Self { tracks: vec![Track::new(watched)], open_id: 0, next_id: 1, undone: Vec::new(), rerun: None }
     }
 
     /// Returns the branch with this ID.
@@ -64,12 +64,12 @@ impl Branches {
 
     /// Returns the open branch.
     pub fn open(&self) -> &Track {
-        self.get(self.open).expect("the open branch is never removed")
+        self.get(self.open_id).expect("the open branch is never removed")
     }
 
     /// Returns the open branch, so that the caller can advance it.
     pub fn open_mut(&mut self) -> &mut Track {
-        self.get_mut(self.open).expect("the open branch is never removed")
+        self.get_mut(self.open_id).expect("the open branch is never removed")
     }
 
     /// Returns all branches, oldest first.
@@ -80,15 +80,15 @@ impl Branches {
     /// Returns the branch list for the page.
     pub fn list(&self) -> BranchList {
         let all = self.tracks.iter().map(|it| BranchView { branch: it.branch.clone(), end: it.end() }).collect();
-        BranchList { all, open: self.open, refused: self.rerun.as_ref().and_then(|it| it.as_ref().err().cloned()) }
+        BranchList { all, open: self.open_id, refused: self.rerun.as_ref().and_then(|it| it.as_ref().err().cloned()) }
     }
 
     /// Encodes all branches as a save that reopens at the open branch's current time.
     pub fn to_save(&self) -> Vec<u8> {
-        let saved = |it: &Track| (it.branch.clone(), (it.branch.id != self.open).then(|| it.watch.whole().to_save()));
-        let tree = Tree { branches: self.tracks.iter().map(saved).collect(), next: self.next };
+        let save_entry = |track: &Track| (track.branch.clone(), (track.branch.id != self.open_id).then(|| track.watch.full_session().to_save()));
+        let tree = Tree { branches: self.tracks.iter().map(save_entry).collect(), next: self.next_id };
         let watch = &self.open().watch;
-        watch.whole().to_save_with(Some(watch.position().at), tree)
+        watch.full_session().to_save_with(Some(watch.position().at), tree)
     }
 
     /// Runs a user command.
@@ -101,32 +101,32 @@ impl Branches {
     pub fn command(&mut self, line: &str, branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
         let changes = check_line(line).changes;
         if !(branch && changes && self.open().watch.tip().is_some()) {
-            let done = self.open_mut().command(line, false)?;
+            let outcome = self.open_mut().command(line, false)?;
             if changes {
                 self.undone.clear();
             }
-            return Ok(done);
+            return Ok(outcome);
         }
         let mut track = self.open().clone();
-        let done = track.command(line, true)?;
-        let (at, commands) = (track.end(), track.watch.whole().log().len() as u32);
-        track.branch.fork = Some(Fork { parent: self.open, at, line: line.to_owned(), setting: None, commands });
-        self.open = self.add(track);
-        Ok(done)
+        let outcome = track.command(line, true)?;
+        let (at, commands) = (track.end(), track.watch.full_session().log().len() as u32);
+        track.branch.fork = Some(Fork { parent: self.open_id, at, line: line.to_owned(), setting: None, commands });
+        self.open_id = self.add(track);
+        Ok(outcome)
     }
 
     /// Adds a branch and returns its ID.
     fn add(&mut self, mut track: Track) -> u32 {
-        let id = self.next;
-        (track.branch.id, track.branch.name) = (id, self.free_name("what if", id));
-        self.next += 1;
+        let id = self.next_id;
+        (track.branch.id, track.branch.name) = (id, self.unique_name("what if", id));
+        self.next_id += 1;
         self.undone.clear();
         self.tracks.push(track);
         id
     }
 
     /// Returns `name`, with a number appended if a branch other than `id` already uses it.
-    fn free_name(&self, name: &str, id: u32) -> String {
+    fn unique_name(&self, name: &str, id: u32) -> String {
         let is_free = |name: &String| self.tracks.iter().all(|it| it.branch.id == id || it.branch.name != *name);
         let numbered = (2..=self.tracks.len() + 1).map(|n| format!("{name} {n}"));
         [name.to_owned()].into_iter().chain(numbered).find(is_free).expect("there are more names than branches")
@@ -136,12 +136,12 @@ impl Branches {
     pub fn edit(&mut self, edit: &BranchEdit) {
         match edit {
             BranchEdit::Rename(id, name) if !name.trim().is_empty() => {
-                let name = self.free_name(&name.trim().chars().take(LONGEST_NAME).collect::<String>(), *id);
+                let name = self.unique_name(&name.trim().chars().take(MAX_NAME_LEN).collect::<String>(), *id);
                 if let Some(track) = self.get_mut(*id) {
                     track.branch.name = name;
                 }
             }
-            BranchEdit::Remove(id) if *id != self.open => {
+            BranchEdit::Remove(id) if *id != self.open_id => {
                 // A branch waiting for redo may be a child of this one.
                 self.undone.clear();
                 self.remove(*id);
@@ -161,7 +161,7 @@ impl Branches {
                 branch.fork = Some(Fork { parent, at: fork.at.min(at), ..fork });
             }
         }
-        Some(RemovedBranch { track, children, after: (self.open, self.open().undone.len()) })
+        Some(RemovedBranch { track, children, state_after_undo: (self.open_id, self.open().undone.len()) })
     }
 
     /// Returns the open branch's fork if the next undo would remove the whole branch.
@@ -172,23 +172,23 @@ impl Branches {
 
     /// Returns the branch that the next redo would restore, if any.
     fn branch_to_redo(&self) -> Option<&Branch> {
-        let last = self.undone.last().filter(|last| last.after == (self.open, self.open().undone.len()));
+        let last = self.undone.last().filter(|last| last.state_after_undo == (self.open_id, self.open().undone.len()));
         last.map(|last| &last.track.branch)
     }
 
     /// Returns what undo and redo would apply to.
     pub fn undoable(&self) -> Undoable {
         let Undoable { undo, redo } = self.open().watch.undoable();
-        let words = |branch: &Branch| format!("the branch “{}”", branch.name);
+        let label = |branch: &Branch| format!("the branch “{}”", branch.name);
         Undoable {
-            undo: self.fork_to_undo().map(|_| words(&self.open().branch)).or(undo),
-            redo: self.branch_to_redo().map(words).or(redo),
+            undo: self.fork_to_undo().map(|_| label(&self.open().branch)).or(undo),
+            redo: self.branch_to_redo().map(label).or(redo),
         }
     }
 
     /// Prepares a what-if on the open branch. Seeking to [`Goal::WhatIf`] computes it.
-    pub fn what_if(&mut self, what: &WhatIf) {
-        self.rerun = Some(Rerun::new(self.open(), what));
+    pub fn what_if(&mut self, what_if: &WhatIf) {
+        self.rerun = Some(Rerun::new(self.open(), what_if));
     }
 
     /// Starts a seek to another time or branch. Returns `false` if there is no such target.
@@ -209,25 +209,25 @@ impl Branches {
     }
 
     /// Continues the seek for about `turns` turns, and returns its result once it arrives.
-    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
+    pub fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
         match goal {
-            Goal::WhatIf => self.rerun_on(turns),
+            Goal::WhatIf => self.continue_rerun(turns),
             Goal::Branch(id) => Some(self.switch(id, self.open().watch.position().at)),
             Goal::Undo if self.fork_to_undo().is_some() => {
-                let (id, fork) = (self.open, self.fork_to_undo()?.clone());
-                let sought = self.switch(fork.parent, fork.at);
+                let (id, fork) = (self.open_id, self.fork_to_undo()?.clone());
+                let seek_result = self.switch(fork.parent, fork.at);
                 let undone = self.remove(id);
                 self.undone.extend(undone);
-                Some(sought)
+                Some(seek_result)
             }
-            Goal::Redo if self.branch_to_redo().is_some() => self.undone.pop().map(|it| self.bring_back(it)),
-            _ => self.open_mut().seek_on(goal, turns),
+            Goal::Redo if self.branch_to_redo().is_some() => self.undone.pop().map(|it| self.restore(it)),
+            _ => self.open_mut().continue_seek(goal, turns),
         }
     }
 
-    fn bring_back(&mut self, RemovedBranch { mut track, children, .. }: RemovedBranch) -> SeekResult {
+    fn restore(&mut self, RemovedBranch { mut track, children, .. }: RemovedBranch) -> SeekResult {
         let (id, at) = (track.branch.id, track.watch.position().at);
-        track.branch.name = self.free_name(&track.branch.name, id);
+        track.branch.name = self.unique_name(&track.branch.name, id);
         self.tracks.insert(self.tracks.partition_point(|it| it.branch.id < id), track);
         for child in children {
             if let Some(track) = self.get_mut(child.id) {
@@ -237,8 +237,8 @@ impl Branches {
         self.switch(id, at)
     }
 
-    fn rerun_on(&mut self, turns: u64) -> Option<SeekResult> {
-        match self.rerun.take()?.and_then(|mut rerun| Ok((rerun.go_on(turns)?, rerun))) {
+    fn continue_rerun(&mut self, turns: u64) -> Option<SeekResult> {
+        match self.rerun.take()?.and_then(|mut rerun| Ok((rerun.run_turns(turns)?, rerun))) {
             Ok((false, rerun)) => {
                 self.rerun = Some(Ok(rerun));
                 None
@@ -248,9 +248,9 @@ impl Branches {
                 let id = self.add(track);
                 Some(self.switch(id, at))
             }
-            Err(refusal) => {
-                self.rerun = Some(Err(refusal));
-                Some(self.open().stay())
+            Err(error) => {
+                self.rerun = Some(Err(error));
+                Some(self.open().current_seek_result())
             }
         }
     }
@@ -259,13 +259,16 @@ impl Branches {
     fn switch(&mut self, id: u32, at: SimTime) -> SeekResult {
         let before = &self.open().watch;
         let (scene, title) = (before.scene().clone(), before.session().title().map(str::to_owned));
-        self.open = id;
+        self.open_id = id;
         let track = self.open_mut();
         title.iter().for_each(|title| track.watch.rename(title));
-        let mut sought = track.go(at);
-        sought.frame.delta = Delta::between(&scene, track.watch.scene());
-        sought.branch = Some((track.chronicle.whole(), track.undone.clone()));
-        sought.tour = track.watch.tour().cloned();
-        sought
+        let mut seek_result = track.seek_to(at);
+        seek_result.frame.delta = Delta::between(&scene, track.watch.scene());
+        seek_result.branch = Some((track.chronicle.whole(), track.undone.clone()));
+        seek_result.tour = track.watch.tour().cloned();
+        seek_result
     }
+
+    #[deprecated(note = "renamed to `continue_seek`")]
+    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> { self.continue_seek(goal, turns) }
 }

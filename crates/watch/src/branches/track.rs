@@ -5,7 +5,7 @@ use crate::history::Watch;
 use crate::script::{Error, Reply};
 use crate::session::Branch;
 use terrarium_model::playback::{Frame, Goal, SeekResult};
-use terrarium_model::timeline::{Chapter, Chronicle};
+use terrarium_model::timeline::{TimelineDelta, TimelineLog};
 
 /// A branch with its session and its timeline.
 #[derive(Clone, Debug)]
@@ -13,63 +13,63 @@ pub struct Track {
     pub branch: Branch,
     pub watch: Watch,
     /// The branch's full history. Any caller that takes a frame from `watch` must pass its chapter to this.
-    pub chronicle: Chronicle,
-    pub(super) undone: Vec<Chapter>,
+    pub chronicle: TimelineLog,
+    pub(super) undone: Vec<TimelineDelta>,
 }
 
 impl Track {
     /// Creates a session's first branch.
-    pub fn new((watch, history): (Watch, Chapter)) -> Self {
-        let mut chronicle = Chronicle::default();
-        chronicle.hear(history);
-        Self { branch: Branch::default(), watch, chronicle, undone: Vec::new() }
+    pub fn new((watch, history): (Watch, TimelineDelta)) -> Self {
+        let mut timeline = TimelineLog::default();
+        timeline.apply(history);
+        Self { branch: Branch::default(), watch, chronicle: timeline, undone: Vec::new() }
     }
 
     /// Returns the time at which its history ends.
     pub fn end(&self) -> SimTime {
-        self.watch.whole().world().now()
+        self.watch.full_session().world().now()
     }
 
     /// Seeks to `at` in a single call, stopping at the end of history.
-    pub(crate) fn go(&mut self, at: SimTime) -> SeekResult {
+    pub(crate) fn seek_to(&mut self, at: SimTime) -> SeekResult {
         self.watch.seek(Goal::Time(at));
-        self.watch.seek_on(u64::MAX).unwrap_or_else(|| self.stay())
+        self.watch.continue_seek(u64::MAX).unwrap_or_else(|| self.current_seek_result())
     }
 
     /// Returns the current moment as if it were the result of a seek.
-    pub(super) fn stay(&self) -> SeekResult {
+    pub(super) fn current_seek_result(&self) -> SeekResult {
         let frame = Frame { position: self.watch.position(), ..self.watch.recent() };
         SeekResult { frame, tip: self.watch.tip(), ..SeekResult::default() }
     }
 
     /// Advances toward `to` in large, unwatched strides. Returns whether it arrived.
-    pub(crate) fn leap(&mut self, to: SimTime) -> bool {
-        let (frame, arrived) = self.watch.leap(to);
-        frame.into_iter().for_each(|frame| self.chronicle.hear(frame.chapter));
+    pub(crate) fn fast_forward(&mut self, to: SimTime) -> bool {
+        let (frame, arrived) = self.watch.advance_unwatched(to);
+        frame.into_iter().for_each(|frame| self.chronicle.apply(frame.chapter));
         arrived
     }
 
-    /// Like [`Watch::seek_on`], but also updates the chronicle.
-    pub(super) fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
-        let sought = self.watch.seek_on(turns)?;
+    /// Like [`Watch::continue_seek`], but also updates the chronicle.
+    pub(super) fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
+        let seek_result = self.watch.continue_seek(turns)?;
         let events = self.watch.position().events;
         match goal {
             Goal::Undo => self.undone.push(self.chronicle.cut(events)),
-            Goal::Redo => self.undone.pop().into_iter().for_each(|chapter| self.chronicle.hear(chapter)),
-            Goal::Unseen(_) if sought.tip.is_none() => drop(self.chronicle.cut(events)),
+            Goal::Redo => self.undone.pop().into_iter().for_each(|delta| self.chronicle.apply(delta)),
+            Goal::Unseen(_) if seek_result.tip.is_none() => drop(self.chronicle.cut(events)),
             _ => {}
         }
-        Some(sought)
+        Some(seek_result)
     }
 
     /// Like [`Watch::command`], but also updates the chronicle.
-    pub(crate) fn command(&mut self, line: &str, anew: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
-        let (reply, frame, forgot) = self.watch.command(line, anew)?;
-        if let Some(events) = forgot {
+    pub(crate) fn command(&mut self, line: &str, starts_branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
+        let (reply, frame, truncated_at) = self.watch.command(line, starts_branch)?;
+        if let Some(events) = truncated_at {
             self.chronicle.cut(events);
             self.undone.clear();
         }
-        frame.iter().for_each(|frame| self.chronicle.hear(frame.chapter.clone()));
-        Ok((reply, frame, forgot))
+        frame.iter().for_each(|frame| self.chronicle.apply(frame.chapter.clone()));
+        Ok((reply, frame, truncated_at))
     }
 }

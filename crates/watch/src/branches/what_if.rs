@@ -2,11 +2,11 @@
 
 use super::track::Track;
 use crate::base::{SimDuration, SimTime};
-use crate::queries::{check_line, setting_in_force};
+use crate::queries::{check_line, effective_setting};
 use crate::script::{CommandResult, Origin};
 use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
-use terrarium_model::activity::WITHOUT;
+use terrarium_model::activity::WITHOUT_PREFIX;
 use terrarium_model::compare::WhatIf;
 use terrarium_model::forms::Owner;
 use terrarium_model::playback::Goal;
@@ -17,16 +17,16 @@ pub(crate) const UNSET: &str = "no value";
 
 /// Returns the minimum time to simulate after a change. By default, Kafka detects a dead broker after 9 s and a dead
 /// consumer after 45 s.
-pub(crate) fn aftermath(line: &str) -> SimDuration {
+pub(crate) fn settling_time(line: &str) -> SimDuration {
     SimDuration::from_secs(if line.contains(" consumer ") || line.contains(" group ") { 60 } else { 20 })
 }
 
 /// Returns a moment just before a client or a group's first consumer started, and one just after.
-fn around_start(track: &mut Track, owner: &Owner) -> (SimTime, SimTime) {
+fn bisect_start_time(track: &mut Track, owner: &Owner) -> (SimTime, SimTime) {
     let (mut before, mut after) = (SimTime::ZERO, track.end());
     while after.since(before) > SimDuration::from_millis(10) {
         let middle = SimTime(before.0.midpoint(after.0));
-        track.go(middle);
+        track.seek_to(middle);
         let scene = track.watch.scene();
         let has_started = match owner {
             Owner::Producer(name) | Owner::Consumer(name) => scene.hosts.values().any(|host| host.name == *name),
@@ -44,91 +44,91 @@ pub(super) struct Rerun {
     track: Track,
     fork: Fork,
     /// Identifies the change's output, which shows whether it failed. `None` if a command was left out.
-    change: Option<Origin>,
-    later: VecDeque<TypedCommand>,
+    change_origin: Option<Origin>,
+    later_commands: VecDeque<TypedCommand>,
     end: SimTime,
     /// The script line at which the parent stopped, if it did.
-    stopped: Option<u32>,
+    stopped_line: Option<u32>,
 }
 
 impl Rerun {
     /// Applies the change to a clone of `parent`.
-    pub(super) fn new(parent: &Track, what: &WhatIf) -> Result<Self, String> {
-        if let Some(line) = what.line.strip_prefix(WITHOUT) {
-            return Self::without(parent, what, line);
+    pub(super) fn new(parent: &Track, what_if: &WhatIf) -> Result<Self, String> {
+        if let Some(line) = what_if.line.strip_prefix(WITHOUT_PREFIX) {
+            return Self::without_command(parent, what_if, line);
         }
-        let verdict = check_line(&what.line);
+        let verdict = check_line(&what_if.line);
         if !verdict.changes {
             return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
         }
         let mut track = parent.clone();
-        let client = what.setting.as_ref().filter(|_| what.line.starts_with("override "));
-        let (fork_at, started) = client.map_or((what.at, what.at), |(owner, ..)| around_start(&mut track, owner));
-        track.go(started);
+        let client = what_if.setting.as_ref().filter(|_| what_if.line.starts_with("override "));
+        let (fork_at, started) = client.map_or((what_if.at, what_if.at), |(owner, ..)| bisect_start_time(&mut track, owner));
+        track.seek_to(started);
         let session = track.watch.session();
-        let setting = what.setting.clone().map(|(owner, name, value)| {
-            let old = setting_in_force(session.world(), &owner, &name);
+        let setting = what_if.setting.clone().map(|(owner, name, value)| {
+            let old = effective_setting(session.world(), &owner, &name);
             ChangedSetting { name, values: [old.as_deref().unwrap_or(UNSET).to_owned(), value] }
         });
-        if let Some(same) = setting.as_ref().filter(|it| it.values[0] == it.values[1]) {
-            return Err(format!("{} is already {} at this point", same.name, same.values[0]));
+        if let Some(unchanged) = setting.as_ref().filter(|it| it.values[0] == it.values[1]) {
+            return Err(format!("{} is already {} at this point", unchanged.name, unchanged.values[0]));
         }
         if let Some((owner, name, value)) = client {
             // A restart finds out whether this client can have the setting.
             track.clone().command(&owner.set_line(name, value), true).map_err(|error| error.message)?;
-            track.go(fork_at);
+            track.seek_to(fork_at);
         }
         let (at, before) = (track.watch.session().world().now(), track.watch.session().log().len());
-        track.command(&what.line, true).map_err(|error| error.message)?;
-        let fork = Fork { parent: parent.branch.id, at, line: what.line.clone(), setting, commands: 0 };
-        Ok(Self { change: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
+        track.command(&what_if.line, true).map_err(|error| error.message)?;
+        let fork = Fork { parent: parent.branch.id, at, line: what_if.line.clone(), setting, commands: 0 };
+        Ok(Self { change_origin: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
     }
 
     /// Takes a clone of `parent` back to just before the command `line`, which the user typed at `what.at`.
-    fn without(parent: &Track, what: &WhatIf, line: &str) -> Result<Self, String> {
-        let is_wanted = |it: &TypedCommand| it.at == what.at && it.line.trim() == line.trim() && it.refused.is_none();
-        let Some(nth) = parent.watch.whole().log().iter().position(is_wanted) else {
-            return Err(format!("cannot leave out `{line}`: you didn’t run it at {}", what.at));
+    fn without_command(parent: &Track, what_if: &WhatIf, line: &str) -> Result<Self, String> {
+        let is_target = |typed: &TypedCommand| typed.at == what_if.at && typed.line.trim() == line.trim() && typed.refused.is_none();
+        let Some(nth) = parent.watch.full_session().log().iter().position(is_target) else {
+            return Err(format!("cannot leave out `{line}`: you didn’t run it at {}", what_if.at));
         };
         let mut track = parent.clone();
         // Several commands can have the same time, so a seek alone can't stop between them.
-        track.go(what.at + SimDuration(1));
+        track.seek_to(what_if.at + SimDuration(1));
         for _ in nth..track.watch.session().log().len() {
             track.watch.seek(Goal::Undo);
-            track.seek_on(Goal::Undo, u64::MAX).ok_or("cannot rewind to that command")?;
+            track.continue_seek(Goal::Undo, u64::MAX).ok_or("cannot rewind to that command")?;
         }
-        track.watch.forget_undone();
+        track.watch.clear_redo();
         track.undone.clear();
-        let fork = Fork { parent: parent.branch.id, at: what.at, line: what.line.clone(), setting: None, commands: 0 };
+        let fork = Fork { parent: parent.branch.id, at: what_if.at, line: what_if.line.clone(), setting: None, commands: 0 };
         Ok(Self::continuing(parent, track, fork, nth + 1))
     }
 
     /// Prepares to rerun the parent's commands from the one at index `next`.
     fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
-        let whole = parent.watch.whole();
+        let session = parent.watch.full_session();
         // An override starts to matter only when something goes wrong.
         let mut marks = parent.chronicle.marks().iter().filter(|_| fork.line.starts_with("override "));
         let fault = marks.rfind(|mark| mark.at > fork.at && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
         Self {
             track,
-            change: None,
-            later: whole.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
+            change_origin: None,
+            later_commands: session.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
             end: parent
                 .end()
-                .max(fault.map_or(fork.at, |mark| mark.at) + aftermath(fork.line.trim_start_matches(WITHOUT))),
-            stopped: whole.stopped().map(|error| error.line),
+                .max(fault.map_or(fork.at, |mark| mark.at) + settling_time(fork.line.trim_start_matches(WITHOUT_PREFIX))),
+            stopped_line: session.stopped().map(|error| error.line),
             fork,
         }
     }
 
     /// Continues for about `turns` turns. Returns whether the branch is complete.
-    pub(super) fn go_on(&mut self, turns: u64) -> Result<bool, String> {
+    pub(super) fn run_turns(&mut self, turns: u64) -> Result<bool, String> {
         let until = self.track.watch.position().steps.saturating_add(turns);
         while self.track.watch.position().steps < until {
             // The change may make a script line fail. The lines after it are still part of the scenario.
-            self.track.watch.skip_refused_lines(self.stopped);
-            if self.track.leap(self.later.front().map_or(self.end, |typed| typed.at)) {
-                let Some(typed) = self.later.pop_front() else { return self.failure().map_or(Ok(true), Err) };
+            self.track.watch.skip_rejected_lines(self.stopped_line);
+            if self.track.fast_forward(self.later_commands.front().map_or(self.end, |typed| typed.at)) {
+                let Some(typed) = self.later_commands.pop_front() else { return self.failure().map_or(Ok(true), Err) };
                 // The log records a rejected command, and the comparison reports it.
                 let _ = self.track.command(&typed.line, false);
             }
@@ -138,14 +138,14 @@ impl Rerun {
 
     /// Returns why the change failed, if it did. A tool only knows once the cluster has responded.
     fn failure(&self) -> Option<String> {
-        if let Some(error) = crate::session::limits::exhausted(self.track.watch.session()) {
+        if let Some(error) = crate::session::limits::memory_limit_error(self.track.watch.session()) {
             return Some(error.message.clone());
         }
         let outputs = self.track.watch.session().outputs();
-        outputs.iter().filter(|output| Some(output.origin) == self.change).find_map(|output| match &output.said {
+        outputs.iter().filter(|output| Some(output.origin) == self.change_origin).find_map(|output| match &output.said {
             CommandResult::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
                 // Java prints a chain of exceptions with the root cause last.
-                let output = tool.said();
+                let output = tool.combined_output();
                 let cause = output.rsplit("Exception: ").next().map(str::trim).filter(|cause| !cause.is_empty());
                 Some(match cause {
                     None if output.contains("UnknownTopicOrPartition") => {
@@ -161,7 +161,7 @@ impl Rerun {
 
     /// Returns the branch and the time of its change.
     pub(super) fn finish(mut self) -> (Track, SimTime) {
-        let (at, commands) = (self.fork.at, self.track.watch.whole().log().len() as u32);
+        let (at, commands) = (self.fork.at, self.track.watch.full_session().log().len() as u32);
         self.track.branch.fork = Some(Fork { commands, ..self.fork });
         (self.track, at)
     }

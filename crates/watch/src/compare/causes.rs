@@ -8,9 +8,9 @@ use terrarium_model::scene::{Process, ProducerView, Scene};
 use terrarium_model::text::count;
 
 /// Explains why a producer isn't getting an acknowledgment.
-pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option<String> {
+pub(super) fn explain_blocked_write(scene: &Scene, producer: &ProducerView) -> Option<String> {
     let name = scene.host_name(producer.host);
-    if let Some(state) = host_trouble(scene, producer.host) {
+    if let Some(state) = host_problem(scene, producer.host) {
         return Some(format!("`{name}` {state}"));
     }
     let Some((tp, _)) = &producer.oldest else { return Some(format!("`{name}` was waiting for metadata")) };
@@ -20,16 +20,16 @@ pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option
         (cached >= 0 && Some(cached) != scene.partitions.get(tp)?.leader)
             .then(|| format!("`{name}` was still sending to broker {cached}, which was no longer the leader"))
     };
-    of_too_few_survivors(scene, tp)
+    explain_too_few_survivors(scene, tp)
         .filter(|_| producer.acks == -1)
-        .or_else(|| of_missing_leader(scene, tp))
-        .or_else(|| of_bad_link(scene, producer.host, tp))
-        .or_else(|| of_blocked_replication(scene, tp).filter(|_| producer.acks == -1))
+        .or_else(|| explain_missing_leader(scene, tp))
+        .or_else(|| explain_bad_link(scene, producer.host, tp))
+        .or_else(|| explain_blocked_replication(scene, tp).filter(|_| producer.acks == -1))
         .or_else(stale_leader)
 }
 
 /// Explains why a group or a standalone consumer isn't reading a partition.
-pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) -> Option<String> {
+pub(super) fn explain_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) -> Option<String> {
     let consumer = match scene.groups.get(name) {
         None if !scene.consumers.contains_key(name) => return Some(format!("`{name}` wasn’t running")),
         None => scene.consumers.get(name)?,
@@ -42,18 +42,18 @@ pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) ->
         Some(group) => {
             let is_running = |host| scene.hosts.get(&host).is_some_and(|view| view.process == Process::Running);
             // A new consumer doesn't know its member ID until its JoinGroup gets a response.
-            let is_silent = |member: &MemberInfo| {
+            let is_unresponsive = |member: &MemberInfo| {
                 !member.awaits_join && scene.consumer_of(member).is_none_or(|(_, view)| !is_running(view.host))
             };
-            let awaited = group.members.iter().find(|it| is_silent(it)).filter(|_| group.state.rebalances());
-            if let Some(member) = group.owner(tp).filter(|it| is_silent(it)).or(awaited) {
+            let awaited = group.members.iter().find(|it| is_unresponsive(it)).filter(|_| group.state.rebalances());
+            if let Some(member) = group.owner(tp).filter(|it| is_unresponsive(it)).or(awaited) {
                 // A static member keeps its first client ID when another consumer takes its place.
-                let who = member
+                let member_name = member
                     .instance
                     .as_ref()
                     .map_or(format!("`{}`", member.client), |id| format!("static member `{id}`"));
                 return Some(format!(
-                    "{who} stopped sending heartbeats, and the group waited for its session to expire"
+                    "{member_name} stopped sending heartbeats, and the group waited for its session to expire"
                 ));
             }
             if group.state.rebalances() {
@@ -66,16 +66,16 @@ pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) ->
     let name = scene.host_name(consumer.host);
     let is_busy =
         consumer.overworked.is_some() || scene.clients.get(&consumer.host).is_some_and(|client| client.backlog > 0);
-    let state = host_trouble(scene, consumer.host).or(is_busy.then_some("was still processing its last poll"));
-    state.map(|state| format!("`{name}` {state}")).or_else(|| of_bad_link(scene, consumer.host, tp))
+    let state = host_problem(scene, consumer.host).or(is_busy.then_some("was still processing its last poll"));
+    state.map(|state| format!("`{name}` {state}")).or_else(|| explain_bad_link(scene, consumer.host, tp))
 }
 
 /// Explains why a partition has no leader that can respond.
-pub(super) fn of_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+pub(super) fn explain_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<String> {
     let Some(leader) = scene.partitions.get(tp)?.leader else {
         return Some(format!("`{tp}` had no leader, because no eligible replica was available"));
     };
-    let state = process_trouble(scene.broker_process(leader))?;
+    let state = process_problem(scene.broker_process(leader))?;
     let wait = match scene.ensemble.is_none() && scene.quorum_of(leader).active.is_none() {
         true => "there was no active controller to replace it",
         false => "the controller hadn’t replaced it yet",
@@ -84,7 +84,7 @@ pub(super) fn of_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<St
 }
 
 /// Explains why replacing a dead leader won't be enough for `acks=all` writes.
-pub(super) fn of_too_few_survivors(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+pub(super) fn explain_too_few_survivors(scene: &Scene, tp: &TopicPartition) -> Option<String> {
     let partition = scene.partitions.get(tp)?;
     let is_up = |id: i32| scene.broker_process(id).is_up();
     let survivors = partition.replicas.iter().filter(|id| is_up(**id)).count() as i64;
@@ -96,31 +96,30 @@ pub(super) fn of_too_few_survivors(scene: &Scene, tp: &TopicPartition) -> Option
 }
 
 /// Explains why a partition's high watermark isn't advancing, although it has a leader.
-pub(super) fn of_held_watermark(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+pub(super) fn explain_stalled_watermark(scene: &Scene, tp: &TopicPartition) -> Option<String> {
     let isr = &scene.partitions.get(tp)?.isr;
     if scene.hw_held(tp) {
         let replicas = count(isr.len() as i64, "in-sync replica");
         return Some(format!("`{}` had {replicas} but needed {}", tp.topic, scene.min_isr(tp)));
     }
-    isr.iter().find_map(|id| Some(format!("{} but still in the ISR", of_lagging_replica(scene, tp, *id)?)))
+    isr.iter().find_map(|id| Some(format!("{} but still in the ISR", explain_lagging_replica(scene, tp, *id)?)))
 }
 
 /// Explains why a partition's leader can't acknowledge `acks=all` writes.
-pub(super) fn of_blocked_replication(scene: &Scene, tp: &TopicPartition) -> Option<String> {
-    of_held_watermark(scene, tp).map(|cause| format!("{cause}, which blocks `acks=all` writes"))
+pub(super) fn explain_blocked_replication(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+    explain_stalled_watermark(scene, tp).map(|cause| format!("{cause}, which blocks `acks=all` writes"))
 }
 
 /// Explains why a replica can't keep up with its leader.
-pub(super) fn of_lagging_replica(scene: &Scene, tp: &TopicPartition, broker: i32) -> Option<String> {
+pub(super) fn explain_lagging_replica(scene: &Scene, tp: &TopicPartition, broker: i32) -> Option<String> {
     let link = scene.broker_link(scene.partitions.get(tp)?.leader?, broker);
-    let state = host_trouble(scene, scene.brokers.get(&broker)?.host)
+    let state = host_problem(scene, scene.brokers.get(&broker)?.host)
         .or(link.cut.then_some("was cut off from the leader"))
         .or(link.latency.map(|_| "was on a slow link"))?;
     Some(format!("broker {broker} {state}"))
 }
 
-/// Explains a loss of acknowledged records.
-pub(super) fn of_loss(loss: &Loss) -> Option<String> {
+pub(super) fn explain_loss(loss: &Loss) -> Option<String> {
     let clause = |cause: &Allowance| match cause {
         Allowance::AcksOne => "the leader acknowledged writes before its followers had them",
         Allowance::UncleanElection => "an unclean election chose a replica that didn’t have them",
@@ -135,23 +134,23 @@ pub(super) fn of_loss(loss: &Loss) -> Option<String> {
 }
 
 /// Quotes the error with which a producer failed a record.
-pub(super) fn of_failure(producer: &str, error: &str) -> String {
+pub(super) fn explain_failure(producer: &str, error: &str) -> String {
     format!("`{producer}` got “{}”", error.trim_end_matches('.'))
 }
 
-fn of_bad_link(scene: &Scene, client: u32, tp: &TopicPartition) -> Option<String> {
+fn explain_bad_link(scene: &Scene, client: u32, tp: &TopicPartition) -> Option<String> {
     let leader = scene.partitions.get(tp)?.leader?;
     let link = scene.link(client, scene.brokers.get(&leader)?.host);
     let state = link.cut.then_some("was cut off from").or(link.latency.map(|_| "had a slow link to"))?;
     Some(format!("`{}` {state} the leader, broker {leader}", scene.host_name(client)))
 }
 
-fn host_trouble(scene: &Scene, host: u32) -> Option<&'static str> {
+fn host_problem(scene: &Scene, host: u32) -> Option<&'static str> {
     let view = scene.hosts.get(&host)?;
-    process_trouble(view.process).or((view.slow_disk > 1 || view.slow_cpu > 1).then_some("was slow"))
+    process_problem(view.process).or((view.slow_disk > 1 || view.slow_cpu > 1).then_some("was slow"))
 }
 
-fn process_trouble(process: Process) -> Option<&'static str> {
+fn process_problem(process: Process) -> Option<&'static str> {
     match process {
         Process::Running => None,
         Process::Paused => Some("was frozen"),

@@ -1,6 +1,6 @@
 //! The figures that two runs are compared on: how each one is measured, worded, and explained.
 
-use super::survey::{Stall, Survey, partitions, readable};
+use super::survey::{Stall, Survey, user_partitions, readable_records};
 use super::{causes, reruns};
 use crate::base::reports::Series;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
@@ -8,11 +8,11 @@ use crate::branches::Track;
 use crate::sim::World;
 use terrarium_model::compare::outages;
 use terrarium_model::scene::{Process, Scene};
-use terrarium_model::text::{count, long};
+use terrarium_model::text::{count, format_duration};
 use terrarium_model::timeline::{Mark, MarkKind};
 use terrarium_sim::check::{skipped_at_start, skipped_uncommitted, stranded_records};
 
-const SECOND: u64 = 1_000_000;
+const MICROS_PER_SECOND: u64 = 1_000_000;
 
 /// One side of a comparison, positioned at its end.
 #[derive(Clone, Copy)]
@@ -31,13 +31,13 @@ impl<'a> Run<'a> {
     }
 
     fn marks(self, kinds: &'a [MarkKind]) -> impl Iterator<Item = &'a Mark> {
-        let all = self.track.chronicle.marks().iter();
-        all.filter(move |mark| mark.at >= self.survey.fork && kinds.contains(&mark.kind) && !mark.is_internal())
+        let marks = self.track.chronicle.marks().iter();
+        marks.filter(move |mark| mark.at >= self.survey.fork && kinds.contains(&mark.kind) && !mark.is_internal())
     }
 
     /// Returns each partition that had outages after the fork, with their total length and the end of the last one.
     fn outages(self) -> impl Iterator<Item = (&'a TopicPartition, u64, SimTime)> {
-        partitions(self.scene()).filter_map(move |tp| {
+        user_partitions(self.scene()).filter_map(move |tp| {
             let mut periods = outages(&self.track.chronicle, self.scene(), tp, self.track.end());
             periods.retain(|(_, to)| *to > self.survey.fork);
             periods.order();
@@ -57,20 +57,20 @@ impl<'a> Run<'a> {
     /// Says which partitions had an outage, unless all of them did.
     fn outage_scope(self) -> String {
         match self.outages().collect::<Vec<_>>()[..] {
-            ref all if all.is_empty() || all.len() == partitions(self.scene()).count() => String::new(),
+            ref affected if affected.is_empty() || affected.len() == user_partitions(self.scene()).count() => String::new(),
             [(tp, ..)] => format!(" on `{tp}`"),
-            ref all => format!(" on {} partitions", all.len()),
+            ref affected => format!(" on {} partitions", affected.len()),
         }
     }
 
     fn duplicate_writes(self) -> u64 {
-        let kinds = self.survey.history.iter().flat_map(|history| &history.kinds);
+        let kinds = self.survey.analysis.iter().flat_map(|history| &history.kinds);
         kinds.filter(|kind| kind.name == "duplicate").map(|kind| kind.count as u64).sum()
     }
 
     /// Returns a latency's median over the intervals after the fork in which records finished, or 0 if none did. Waits
     /// during an outage are measured separately.
-    fn typical(self, series: Series, finished: Series) -> u64 {
+    fn median_latency(self, series: Series, finished: Series) -> u64 {
         let metrics = &self.survey.metrics;
         let after_fork = metrics.samples.iter().skip(self.survey.fork.0.div_ceil(metrics.step.0.max(1)) as usize);
         let mut values: Vec<u64> =
@@ -80,8 +80,8 @@ impl<'a> Run<'a> {
     }
 
     /// Returns each under-replicated partition, with a replica that's out of sync.
-    fn out_of_sync(self) -> impl Iterator<Item = (&'a TopicPartition, i32)> {
-        partitions(self.scene()).filter_map(move |tp| {
+    fn under_replicated(self) -> impl Iterator<Item = (&'a TopicPartition, i32)> {
+        user_partitions(self.scene()).filter_map(move |tp| {
             let view = self.scene().partitions.get(tp)?;
             Some((tp, *view.replicas.iter().find(|id| !view.isr.contains(id))?))
         })
@@ -90,27 +90,27 @@ impl<'a> Run<'a> {
 
 /// Returns how many acknowledged records were lost. A comparison can end before the old leader returns and truncates its
 /// log, so the records that a new leader took over without count too.
-pub(super) fn lost(world: &World) -> u64 {
-    world.lost() + stranded_records(world.law_state(), None)
+pub(super) fn lost_records(world: &World) -> u64 {
+    world.lost() + stranded_records(world.guarantee_state(), None)
 }
 
-/// Returns one producer's share of [`lost`].
+/// Returns one producer's share of [`lost_records`].
 pub(super) fn lost_by(scene: &Scene, world: &World, name: &str) -> u64 {
-    let laws = world.law_state();
+    let guarantees = world.guarantee_state();
     let exited = || scene.hosts.iter().find(|(_, it)| *it.name == *name && it.role.writes()).map(|(host, _)| *host);
     let host = scene.producers.get(name).map(|producer| producer.host).or_else(exited).map(HostId);
-    host.map_or(0, |host| laws.lost_of(host) + stranded_records(laws, Some(host)))
+    host.map_or(0, |host| guarantees.lost_of(host) + stranded_records(guarantees, Some(host)))
 }
 
 /// Returns how many records a group moved past without processing them, apart from those before its first start.
-fn skipped(scene: &Scene, world: &World, group: &str) -> u64 {
-    let laws = world.law_state();
+fn skipped_records(scene: &Scene, world: &World, group: &str) -> u64 {
+    let guarantees = world.guarantee_state();
     // After a failover, the group rightly skips what it processed in the first cluster.
     let has_source = scene.clients.values().any(|client| client.group.as_deref() == Some(scene.own_name(group)));
     if scene.side_of_name(group) == 1 && has_source {
         return world.failover(group).skipped;
     }
-    (world.unprocessed(group) + skipped_uncommitted(laws, group)).saturating_sub(skipped_at_start(laws, group))
+    (world.unprocessed(group) + skipped_uncommitted(guarantees, group)).saturating_sub(skipped_at_start(guarantees, group))
 }
 
 /// A figure that two runs are compared on. Times are in microseconds.
@@ -148,54 +148,54 @@ pub(super) enum Measure<'a> {
 
 impl<'a> Measure<'a> {
     /// Returns the measures that apply to both runs, most serious first.
-    pub(super) fn all(runs: [Run<'a>; 2]) -> Vec<Self> {
-        let gap = |measure: &Self| measure.of(runs[0]).abs_diff(measure.of(runs[1]));
-        let sets = |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
+    pub(super) fn applicable(runs: [Run<'a>; 2]) -> Vec<Self> {
+        let gap = |measure: &Self| measure.value(runs[0]).abs_diff(measure.value(runs[1]));
+        let change_mentions = |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
         let [left, right] = runs.map(|run| &run.scene().producers);
         // A side must not look better because a producer stopped, or stopped asking for acknowledgments.
         let has_same_load = left.keys().eq(right.keys()) && left.values().chain(right.values()).all(|it| it.acks != 0);
         // A producer that asks for no acknowledgments can neither wait for one nor lose an acknowledged record.
-        let is_acknowledged = |name: &str| [left, right].iter().all(|all| all.get(name).is_some_and(|it| it.acks != 0));
+        let is_acknowledged = |name: &str| [left, right].iter().all(|producers| producers.get(name).is_some_and(|it| it.acks != 0));
         let producers = left.keys().filter(|name| is_acknowledged(name)).map(|name| Self::Blocked(name));
-        let consumers = runs.into_iter().flat_map(|run| run.survey.reads.keys());
+        let consumers = runs.into_iter().flat_map(|run| run.survey.read_stalls.keys());
         let consumers = consumers
             .filter(|name| runs.iter().all(|run| run.survey.has_consumer(name)))
             .map(|name| Self::Stalled(name));
         let changed = left.iter().filter(|(name, view)| right.get(*name).is_some_and(|it| it.acks != view.acks));
         let changed: Vec<_> = changed.map(|(name, _)| name).collect();
-        let mut all: Vec<_>;
+        let mut measures: Vec<_>;
         if changed.iter().all(|name| is_acknowledged(name)) {
-            all = changed.into_iter().map(|name| Self::LostBy(name)).collect();
-            all.retain(|own| runs.iter().any(|run| own.of(*run) < Self::Lost.of(*run)));
-            all.push(Self::Lost);
+            measures = changed.into_iter().map(|name| Self::LostBy(name)).collect();
+            measures.retain(|measure| runs.iter().any(|run| measure.value(*run) < Self::Lost.value(*run)));
+            measures.push(Self::Lost);
         } else {
-            all = left.keys().filter(|name| is_acknowledged(name)).map(|name| Self::LostBy(name)).collect();
+            measures = left.keys().filter(|name| is_acknowledged(name)).map(|name| Self::LostBy(name)).collect();
         }
-        all.extend([Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
+        measures.extend([Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
         // With any other change, this only measures how long the group took to form.
-        all.extend(sets("auto.offset.reset").then_some(Self::SkippedAtStart));
+        measures.extend(change_mentions("auto.offset.reset").then_some(Self::SkippedAtStart));
         let blocked = producers.max_by_key(gap);
         // An outage ends with any producer's next write, so it would hide another producer that's still blocked.
         let hides_wait = blocked.is_some_and(|blocked| {
-            let run = runs[blocked.worse(runs)];
+            let run = runs[blocked.worse_side(runs)];
             blocked.differs(runs) && blocked.is_unfinished(run) && !Self::Outage.is_unfinished(run)
         });
-        all.extend((has_same_load && !hides_wait).then_some(Self::Outage));
-        all.extend(blocked);
-        all.extend(consumers.max_by_key(gap));
+        measures.extend((has_same_load && !hides_wait).then_some(Self::Outage));
+        measures.extend(blocked);
+        measures.extend(consumers.max_by_key(gap));
         // Incremental protocols rebalance in more steps on purpose, so they're compared on what they revoke.
-        let changes_protocol = sets("group.protocol") || sets("partition.assignment.strategy");
-        all.extend(changes_protocol.then_some(Self::Revoked));
-        all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Reordered, Self::Readable, Self::Lag]);
-        all.extend([
+        let changes_protocol = change_mentions("group.protocol") || change_mentions("partition.assignment.strategy");
+        measures.extend(changes_protocol.then_some(Self::Revoked));
+        measures.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Reordered, Self::Readable, Self::Lag]);
+        measures.extend([
             Self::UnderReplicated,
             Self::WriteLatency,
             Self::EndToEndLatency,
             Self::Rebalances,
             Self::Elections,
         ]);
-        all.retain(|it| !changes_protocol || *it != Self::Rebalances);
-        all
+        measures.retain(|it| !changes_protocol || *it != Self::Rebalances);
+        measures
     }
 
     /// Returns a count of lost, skipped, or reprocessed records. The scene only provides the names.
@@ -203,8 +203,8 @@ impl<'a> Measure<'a> {
         let groups = scene.groups.keys();
         match self {
             Self::LostBy(name) => lost_by(scene, world, name),
-            Self::Lost => lost(world),
-            Self::Skipped => groups.map(|id| skipped(scene, world, id)).sum(),
+            Self::Lost => lost_records(world),
+            Self::Skipped => groups.map(|id| skipped_records(scene, world, id)).sum(),
             Self::Reprocessed => {
                 let after_failover = |id| if scene.side_of_name(id) == 1 { world.failover(id).duplicates } else { 0 };
                 groups.map(|id| world.duplicates(id) + after_failover(id)).sum()
@@ -213,23 +213,23 @@ impl<'a> Measure<'a> {
         }
     }
 
-    pub(super) fn of(self, run: Run<'_>) -> u64 {
+    pub(super) fn value(self, run: Run<'_>) -> u64 {
         let (world, scene) = (run.world(), run.scene());
         match self {
             Self::LostBy(_) | Self::Lost | Self::Skipped | Self::Reprocessed => self.count(scene, world),
-            Self::SkippedAtStart => scene.groups.keys().map(|id| skipped_at_start(world.law_state(), id)).sum(),
-            Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
+            Self::SkippedAtStart => scene.groups.keys().map(|id| skipped_at_start(world.guarantee_state(), id)).sum(),
+            Self::BrokenGuarantees => scene.laws.iter().filter(|guarantee| !guarantee.holds).count() as u64,
             Self::Failed => run.survey.failed,
             Self::WrittenTwice => run.duplicate_writes(),
             Self::Reordered => run.survey.reordered,
             Self::Outage => run.longest_outage().map_or(0, |(_, total, _)| total),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
-            Self::Offline => partitions(scene).filter_map(|tp| causes::of_missing_leader(scene, tp)).count() as u64,
-            Self::Readable => readable(scene).saturating_sub(run.survey.readable_at_fork),
+            Self::Offline => user_partitions(scene).filter_map(|tp| causes::explain_missing_leader(scene, tp)).count() as u64,
+            Self::Readable => readable_records(scene).saturating_sub(run.survey.readable_at_fork),
             Self::Lag => run.survey.metrics.samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
-            Self::UnderReplicated => run.out_of_sync().count() as u64,
-            Self::WriteLatency => run.typical(Series::Produce, Series::Acknowledged),
-            Self::EndToEndLatency => run.typical(Series::EndToEnd, Series::Processed),
+            Self::UnderReplicated => run.under_replicated().count() as u64,
+            Self::WriteLatency => run.median_latency(Series::Produce, Series::Acknowledged),
+            Self::EndToEndLatency => run.median_latency(Series::EndToEnd, Series::Processed),
             Self::Revoked => scene.groups.keys().map(|group| world.revoked(group)).sum(),
             Self::Rebalances => run.marks(&[MarkKind::Assigned]).count() as u64,
             Self::Elections => run.marks(&[MarkKind::Election, MarkKind::UncleanElection]).count() as u64,
@@ -239,10 +239,10 @@ impl<'a> Measure<'a> {
     /// Returns the waits that are behind this measure.
     fn stalls<'r>(self, run: Run<'r>) -> Vec<&'r Stall> {
         match self {
-            Self::Blocked(name) => Vec::from_iter(run.survey.writes.get(name)),
-            Self::Stalled(name) => Vec::from_iter(run.survey.reads.get(name)),
-            Self::Failed | Self::WriteLatency => run.survey.writes.values().collect(),
-            Self::Lag | Self::EndToEndLatency => run.survey.reads.values().collect(),
+            Self::Blocked(name) => Vec::from_iter(run.survey.write_stalls.get(name)),
+            Self::Stalled(name) => Vec::from_iter(run.survey.read_stalls.get(name)),
+            Self::Failed | Self::WriteLatency => run.survey.write_stalls.values().collect(),
+            Self::Lag | Self::EndToEndLatency => run.survey.read_stalls.values().collect(),
             _ => Vec::new(),
         }
     }
@@ -250,16 +250,16 @@ impl<'a> Measure<'a> {
     /// Returns whether the runs differ by more than noise. Any change shifts the network's jitter and the clients'
     /// backoffs a little.
     pub(super) fn differs(self, runs: [Run<'_>; 2]) -> bool {
-        let [left, right] = runs.map(|run| self.of(run));
-        let (gap, most) = (left.abs_diff(right), left.max(right));
-        let is_longer = gap >= 3 * SECOND || gap >= SECOND && gap * 4 > most;
+        let [left, right] = runs.map(|run| self.value(run));
+        let (gap, larger) = (left.abs_diff(right), left.max(right));
+        let is_longer = gap >= 3 * MICROS_PER_SECOND || gap >= MICROS_PER_SECOND && gap * 4 > larger;
         match self {
             Self::Outage => is_longer,
-            Self::Blocked(_) | Self::Stalled(_) => is_longer && gap >= 2 * runs[0].survey.step.0.max(SECOND),
-            Self::Readable => gap * 10 > most,
-            Self::Lag => gap >= 20 && gap * 2 > most,
-            Self::WriteLatency | Self::EndToEndLatency => gap < most && gap >= 2_000 && gap * 3 > most,
-            _ => gap > 0 && !reruns::is_timing(self, runs),
+            Self::Blocked(_) | Self::Stalled(_) => is_longer && gap >= 2 * runs[0].survey.step.0.max(MICROS_PER_SECOND),
+            Self::Readable => gap * 10 > larger,
+            Self::Lag => gap >= 20 && gap * 2 > larger,
+            Self::WriteLatency | Self::EndToEndLatency => gap < larger && gap >= 2_000 && gap * 3 > larger,
+            _ => gap > 0 && !reruns::is_timing_noise(self, runs),
         }
     }
 
@@ -274,53 +274,53 @@ impl<'a> Measure<'a> {
     }
 
     /// Returns the index of the run that did worse, or had more events.
-    pub(super) fn worse(self, runs: [Run<'_>; 2]) -> usize {
-        usize::from((self.of(runs[1]) > self.of(runs[0])) != (self == Self::Readable))
+    pub(super) fn worse_side(self, runs: [Run<'_>; 2]) -> usize {
+        usize::from((self.value(runs[1]) > self.value(runs[0])) != (self == Self::Readable))
     }
 
     /// Formats a run's value three ways: as a sentence's first clause, as its second clause, and as a label.
-    pub(super) fn words(self, run: Run<'_>, noun: &str) -> [String; 3] {
-        let n = self.of(run);
-        let counted = |verb: &str, what: &str, label: &str| {
-            let all = count(n as i64, what);
-            let (some, bare) =
-                if n == 0 { (format!("no {what}s"), "none".into()) } else { (all.clone(), n.to_string()) };
-            [format!("{verb} {some}"), bare, format!("{all}{label}")]
+    pub(super) fn phrases(self, run: Run<'_>, noun: &str) -> [String; 3] {
+        let value = self.value(run);
+        let count_phrases = |verb: &str, unit: &str, label: &str| {
+            let quantity = count(value as i64, unit);
+            let (amount, bare) =
+                if value == 0 { (format!("no {unit}s"), "none".into()) } else { (quantity.clone(), value.to_string()) };
+            [format!("{verb} {amount}"), bare, format!("{quantity}{label}")]
         };
-        let time = |micros| long(SimDuration(micros)).replace(' ', "\u{a0}");
-        let lasted = |subject: &str, verb: &str, micros| {
-            let clause = match n {
+        let duration_text = |micros| format_duration(SimDuration(micros)).replace(' ', "\u{a0}");
+        let duration_phrases = |subject: &str, verb: &str, micros| {
+            let clause = match value {
                 0 => format!("never {verb}"),
-                _ if self.is_unfinished(run) => format!("{verb} for at least {}", time(micros)),
-                _ => format!("{verb} for {}", time(micros)),
+                _ if self.is_unfinished(run) => format!("{verb} for at least {}", duration_text(micros)),
+                _ => format!("{verb} for {}", duration_text(micros)),
             };
             [format!("{subject} {clause}"), clause.clone(), format!("{subject} {clause}")]
         };
-        let latency =
-            |what: &str| [format!("{what} took about {}", time(n)), time(n), format!("{what} took {}", time(n))];
+        let latency_phrases =
+            |subject: &str| [format!("{subject} took about {}", duration_text(value)), duration_text(value), format!("{subject} took {}", duration_text(value))];
         match self {
-            Self::LostBy(name) => counted(&format!("`{name}` lost"), noun, " lost"),
-            Self::Lost => counted("Kafka lost", noun, " lost"),
-            Self::Skipped | Self::SkippedAtStart => counted("consumers skipped", noun, " skipped"),
-            Self::Reprocessed => counted("consumers reprocessed", noun, " reprocessed"),
-            Self::BrokenGuarantees => counted("Kafka broke", "guarantee", " broken"),
-            Self::Failed => counted("producers failed to send", noun, " failed"),
-            Self::WrittenTwice => counted("retries duplicated", noun, " duplicated"),
-            Self::Reordered => counted("retries reordered", noun, " reordered"),
-            Self::Offline => counted("the cluster ended up with", "offline partition", ""),
-            Self::UnderReplicated => counted("the cluster ended up with", "under-replicated partition", ""),
-            Self::Readable => counted("consumers could read", &format!("new {noun}"), ""),
-            Self::Lag => counted("consumers lagged by", noun, " behind"),
-            Self::Revoked => counted("after the last join, consumers revoked", "partition", " revoked"),
-            Self::Rebalances => counted("consumers went through", "rebalance", ""),
-            Self::Elections => counted("the controller elected", "new leader", ""),
-            Self::WriteLatency => latency("writes"),
-            Self::EndToEndLatency => latency("delivery"),
-            Self::Outage => lasted("writes", &format!("stopped{}", run.outage_scope()), n),
+            Self::LostBy(name) => count_phrases(&format!("`{name}` lost"), noun, " lost"),
+            Self::Lost => count_phrases("Kafka lost", noun, " lost"),
+            Self::Skipped | Self::SkippedAtStart => count_phrases("consumers skipped", noun, " skipped"),
+            Self::Reprocessed => count_phrases("consumers reprocessed", noun, " reprocessed"),
+            Self::BrokenGuarantees => count_phrases("Kafka broke", "guarantee", " broken"),
+            Self::Failed => count_phrases("producers failed to send", noun, " failed"),
+            Self::WrittenTwice => count_phrases("retries duplicated", noun, " duplicated"),
+            Self::Reordered => count_phrases("retries reordered", noun, " reordered"),
+            Self::Offline => count_phrases("the cluster ended up with", "offline partition", ""),
+            Self::UnderReplicated => count_phrases("the cluster ended up with", "under-replicated partition", ""),
+            Self::Readable => count_phrases("consumers could read", &format!("new {noun}"), ""),
+            Self::Lag => count_phrases("consumers lagged by", noun, " behind"),
+            Self::Revoked => count_phrases("after the last join, consumers revoked", "partition", " revoked"),
+            Self::Rebalances => count_phrases("consumers went through", "rebalance", ""),
+            Self::Elections => count_phrases("the controller elected", "new leader", ""),
+            Self::WriteLatency => latency_phrases("writes"),
+            Self::EndToEndLatency => latency_phrases("delivery"),
+            Self::Outage => duration_phrases("writes", &format!("stopped{}", run.outage_scope()), value),
             Self::Blocked(name) | Self::Stalled(name) => {
                 // The samples aren't precise enough for tenths of a second.
-                let rounded = (n + SECOND / 2).max(SECOND) / SECOND * SECOND;
-                lasted(&format!("`{name}`"), "stalled", rounded)
+                let rounded = (value + MICROS_PER_SECOND / 2).max(MICROS_PER_SECOND) / MICROS_PER_SECOND * MICROS_PER_SECOND;
+                duration_phrases(&format!("`{name}`"), "stalled", rounded)
             }
         }
     }
@@ -333,12 +333,12 @@ impl<'a> Measure<'a> {
                 let causes_of = |run: Run<'_>| -> Vec<_> {
                     let stranded = (
                         Some("a new leader took over without every acknowledged write".into()),
-                        stranded_records(run.world().law_state(), None),
+                        stranded_records(run.world().guarantee_state(), None),
                     );
                     run.world()
                         .losses()
                         .iter()
-                        .map(|loss| (causes::of_loss(loss), loss.records))
+                        .map(|loss| (causes::explain_loss(loss), loss.records))
                         .chain([stranded])
                         .collect()
                 };
@@ -349,9 +349,9 @@ impl<'a> Measure<'a> {
                 match scene
                     .groups
                     .keys()
-                    .map(|group| run.world().skipped(group) + skipped_uncommitted(run.world().law_state(), group))
+                    .map(|group| run.world().skipped(group) + skipped_uncommitted(run.world().guarantee_state(), group))
                     .sum::<u64>()
-                    > Self::SkippedAtStart.of(run)
+                    > Self::SkippedAtStart.value(run)
                 {
                     true => "a consumer’s position was reset past them".into(),
                     false => "the group moved on before they were processed".into(),
@@ -369,26 +369,26 @@ impl<'a> Measure<'a> {
             }
             Self::BrokenGuarantees => {
                 let is_new =
-                    |name: &str| other.is_none_or(|it| it.scene().laws.iter().all(|law| law.holds || law.name != name));
-                let broken = scene.laws.iter().find(|law| !law.holds && is_new(&law.name))?;
+                    |name: &str| other.is_none_or(|it| it.scene().laws.iter().all(|guarantee| guarantee.holds || guarantee.name != name));
+                let broken = scene.laws.iter().find(|guarantee| !guarantee.holds && is_new(&guarantee.name))?;
                 Some(format!("“{}” no longer held", broken.title))
             }
             Self::WrittenTwice => Some("a producer without idempotence resent a batch that was already stored".into()),
             Self::Reordered => Some("a producer without idempotence retried a batch after sending a later one".into()),
-            Self::Offline => partitions(scene).find_map(|tp| causes::of_missing_leader(scene, tp)),
-            Self::UnderReplicated => run.out_of_sync().find_map(|(tp, id)| causes::of_lagging_replica(scene, tp, id)),
+            Self::Offline => user_partitions(scene).find_map(|tp| causes::explain_missing_leader(scene, tp)),
+            Self::UnderReplicated => run.under_replicated().find_map(|(tp, id)| causes::explain_lagging_replica(scene, tp, id)),
             Self::Readable => {
                 let stopped = other?.scene().producers.iter().find(|(name, _)| {
                     let host = scene.producers.get(*name).and_then(|producer| scene.hosts.get(&producer.host));
                     host.is_none_or(|host| host.process != Process::Running)
                 });
                 stopped.map(|(name, _)| format!("`{name}` wasn’t running")).or_else(|| {
-                    let cause = partitions(scene).find_map(|tp| causes::of_held_watermark(scene, tp))?;
+                    let cause = user_partitions(scene).find_map(|tp| causes::explain_stalled_watermark(scene, tp))?;
                     Some(format!("{cause}, so the high watermark couldn’t advance"))
                 })
             }
             Self::Revoked | Self::Rebalances | Self::Elections => None,
-            Self::Failed => self.cause_of_stalls(run, other).or_else(|| run.survey.failure.clone()),
+            Self::Failed => self.cause_of_stalls(run, other).or_else(|| run.survey.last_failure.clone()),
             Self::WriteLatency | Self::EndToEndLatency => {
                 cause_of_latency(run, other?).or_else(|| self.cause_of_stalls(run, other))
             }
@@ -406,8 +406,8 @@ impl<'a> Measure<'a> {
 
     fn cause_of_stalls(self, run: Run<'_>, other: Option<Run<'_>>) -> Option<String> {
         let causes_of = |run: Run<'_>| -> Vec<_> {
-            let all = self.stalls(run).into_iter().flat_map(|stall| stall.causes.iter());
-            all.map(|(cause, micros)| (cause.clone(), *micros)).collect()
+            let causes = self.stalls(run).into_iter().flat_map(|stall| stall.causes.iter());
+            causes.map(|(cause, micros)| (cause.clone(), *micros)).collect()
         };
         main_cause(causes_of(run), other.map(causes_of))
     }
@@ -427,10 +427,10 @@ fn cause_of_latency(run: Run<'_>, other: Run<'_>) -> Option<String> {
     })
 }
 
-/// Returns the cause that accounts for the most in `own`, beyond what it accounts for in `other`.
-fn main_cause(own: Vec<(Option<String>, u64)>, other: Option<Vec<(Option<String>, u64)>>) -> Option<String> {
+/// Returns the cause that accounts for the most in `causes`, beyond what it accounts for in `other`.
+fn main_cause(causes: Vec<(Option<String>, u64)>, other: Option<Vec<(Option<String>, u64)>>) -> Option<String> {
     let mut excess: SortedMap<Option<String>, i64> = SortedMap::new();
-    for (cause, amount) in own {
+    for (cause, amount) in causes {
         *excess.entry(cause).or_default() += amount as i64;
     }
     for (cause, amount) in other.into_iter().flatten() {

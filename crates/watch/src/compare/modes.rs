@@ -15,37 +15,37 @@ use std::collections::VecDeque;
 use terrarium_model::compare::{Comparison, Side};
 use terrarium_model::scene::is_system_topic;
 use terrarium_model::stage::Selection;
-use terrarium_model::text::long;
+use terrarium_model::text::format_duration;
 use terrarium_model::timeline::MarkDetail;
 use terrarium_model::timeline::{Mark, MarkKind};
 
-const NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
+const MODE_NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
 
-pub(super) const IN_SENTENCE: [&str; 2] = ["with ZooKeeper", "with KRaft"];
+pub(super) const MODE_PHRASES: [&str; 2] = ["with ZooKeeper", "with KRaft"];
 
 /// The minimum time to run after the last fault. A session can take up to 20 s to expire after a crash.
-const AFTERMATH: SimDuration = SimDuration::from_secs(26);
+const SETTLING_TIME: SimDuration = SimDuration::from_secs(26);
 
 /// How long a session with no fault keeps running before both sides get one.
-const CALM: SimDuration = SimDuration::from_secs(2);
+const FAULT_DELAY: SimDuration = SimDuration::from_secs(2);
 
 /// The commands that are still pending on each side.
 #[derive(Debug)]
-pub(super) struct Modes {
-    later: [VecDeque<(SimTime, String)>; 2],
+pub(super) struct ModeComparison {
+    pending_commands: [VecDeque<(SimTime, String)>; 2],
     /// The line at which each side's script stopped permanently, if it did.
-    stopped: [Option<u32>; 2],
+    stopped_lines: [Option<u32>; 2],
 }
 
-impl Modes {
+impl ModeComparison {
     /// Builds both sides of a branch, ZooKeeper mode first, and the parts of the comparison that are known before they
     /// run.
-    pub(super) fn of(branch: &Track) -> Result<(Self, [Track; 2], Comparison), String> {
-        let mut own = branch.clone();
-        own.go(own.end());
-        let session = own.watch.session();
+    pub(super) fn new(branch: &Track) -> Result<(Self, [Track; 2], Comparison), String> {
+        let mut original = branch.clone();
+        original.seek_to(original.end());
+        let session = original.watch.session();
         let spec = session.world().spec();
-        if spec.second.is_some() || own.watch.scene().hosts.values().any(|host| host.program.is_some()) {
+        if spec.second.is_some() || original.watch.scene().hosts.values().any(|host| host.program.is_some()) {
             return Err("A session with two clusters or a code lab application can’t switch modes.".into());
         }
         if uses_partition_command(session) {
@@ -53,41 +53,41 @@ impl Modes {
                         import uses them for the current leaders and ISRs. Remove them to compare a healthy cluster."
                 .into());
         }
-        let other = Session::start(&other_script(&own), session.seed())
+        let other = Session::start(&translate_script(&original), session.seed())
             .map_err(|error| format!("This session can’t run in the other mode: {}.", error.message))?;
         let typed = session.log().iter().filter(|it| it.refused.is_none() && check_line(&it.line).changes);
-        let mut later = [VecDeque::new(), typed.map(|it| (it.at, other_nodes(&it.line, spec))).collect()];
-        let mut faults: Vec<SimTime> = faults(&own).map(|mark| mark.at).collect();
+        let mut pending_commands = [VecDeque::new(), typed.map(|it| (it.at, translate_node_names(&it.line, spec))).collect()];
+        let mut faults: Vec<SimTime> = faults(&original).map(|mark| mark.at).collect();
         if faults.is_empty() {
-            let crash = (own.end() + CALM, first_crash(&own).ok_or("This session has no broker to crash.")?);
+            let crash = (original.end() + FAULT_DELAY, default_crash_command(&original).ok_or("This session has no broker to crash.")?);
             faults.push(crash.0);
-            later.iter_mut().for_each(|later| later.push_back(crash.clone()));
+            pending_commands.iter_mut().for_each(|commands| commands.push_back(crash.clone()));
         }
-        let (fork, end) = (faults[0], own.end().max(faults[faults.len() - 1] + AFTERMATH));
-        let mut stopped = [session.stopped().map(|error| error.line), None];
-        let has_zookeeper = own.watch.scene().ensemble.is_some();
+        let (fork, end) = (faults[0], original.end().max(faults[faults.len() - 1] + SETTLING_TIME));
+        let mut stopped_lines = [session.stopped().map(|error| error.line), None];
+        let has_zookeeper = original.watch.scene().ensemble.is_some();
         let mut history = HistoryCollector::default();
-        history.take_in(&other, Vec::new());
-        let mut tracks = [own, Track::new(Watch::after(other, history))];
+        history.record_turn(&other, Vec::new());
+        let mut tracks = [original, Track::new(Watch::after(other, history))];
         if !has_zookeeper {
             tracks.reverse();
-            later.reverse();
-            stopped.reverse();
+            pending_commands.reverse();
+            stopped_lines.reverse();
         }
-        let sides = NAMES.map(|name| Side { name: name.into(), end, ..Side::default() });
-        let from = SimTime(fork.0.saturating_sub(super::BEFORE));
-        Ok((Self { later, stopped }, tracks, Comparison { sides, from, fork, end, ..Comparison::default() }))
+        let sides = MODE_NAMES.map(|name| Side { name: name.into(), end, ..Side::default() });
+        let from = SimTime(fork.0.saturating_sub(super::LEAD_IN_MICROS));
+        Ok((Self { pending_commands, stopped_lines }, tracks, Comparison { sides, from, fork, end, ..Comparison::default() }))
     }
 
     /// Runs a little further. Returns `true` once both sides have reached `end`.
-    pub(super) fn go_on(&mut self, tracks: &mut [Track; 2], end: SimTime) -> bool {
-        for ((track, later), stopped) in tracks.iter_mut().zip(&mut self.later).zip(self.stopped) {
+    pub(super) fn advance(&mut self, tracks: &mut [Track; 2], end: SimTime) -> bool {
+        for ((track, commands), stopped_line) in tracks.iter_mut().zip(&mut self.pending_commands).zip(self.stopped_lines) {
             // A line that one mode rejects is listed as a difference, and the rest of the script still runs.
-            track.watch.skip_refused_lines(stopped);
-            if !track.leap(later.front().map_or(end, |(at, _)| *at)) {
+            track.watch.skip_rejected_lines(stopped_line);
+            if !track.fast_forward(commands.front().map_or(end, |(at, _)| *at)) {
                 return false;
             }
-            if let Some((_, line)) = later.pop_front() {
+            if let Some((_, line)) = commands.pop_front() {
                 // The session's log records any rejection.
                 let _ = track.command(&line, false);
                 return false;
@@ -118,7 +118,7 @@ fn faults(track: &Track) -> impl Iterator<Item = &Mark> {
 }
 
 /// Returns the crash command for a session with no fault. It targets a leader if there is one.
-fn first_crash(track: &Track) -> Option<String> {
+fn default_crash_command(track: &Track) -> Option<String> {
     let scene = track.watch.scene();
     match scene.partitions.keys().find(|tp| !is_system_topic(&tp.topic)) {
         Some(tp) => Some(format!("crash leader({tp})")),
@@ -127,29 +127,29 @@ fn first_crash(track: &Track) -> Option<String> {
 }
 
 /// Translates a branch's script to the other mode.
-fn other_script(track: &Track) -> String {
+fn translate_script(track: &Track) -> String {
     let session = track.watch.session();
     let (spec, lines) = (session.world().spec(), &session.script().lines);
     let source: Vec<&str> = session.source().lines().collect();
-    let mut done = track.chronicle.marks().iter().filter(|mark| mark.kind.is_command());
+    let mut command_marks = track.chronicle.marks().iter().filter(|mark| mark.kind.is_command());
     let flags = lines.iter().find_map(|line| line.text.strip_prefix("cluster"));
-    let (mut out, mut waits) = (other_cluster(flags.unwrap_or_default(), spec), String::new());
+    let (mut out, mut waits) = (translate_cluster_line(flags.unwrap_or_default(), spec), String::new());
     for (n, line) in lines.iter().enumerate().take(session.next_line()) {
         // Include the command's standard input, if any.
         let until = lines.get(n + 1).map_or(source.len(), |next| next.at.line as usize - 1);
-        let whole = source.get(line.at.line as usize - 1..until).unwrap_or_default().join("\n") + "\n";
+        let full_text = source.get(line.at.line as usize - 1..until).unwrap_or_default().join("\n") + "\n";
         match &line.kind {
-            Statement::SetUp { .. } if line.text.starts_with("broker") => out += &whole,
-            Statement::Run(_) | Statement::RunUntil { .. } => waits += &whole,
+            Statement::SetUp { .. } if line.text.starts_with("broker") => out += &full_text,
+            Statement::Run(_) | Statement::RunUntil { .. } => waits += &full_text,
             _ if crate::script::is_omitted(line) => {}
-            kind if acts(kind) => {
-                let mut rest = done.clone();
+            kind if changes_cluster(kind) => {
+                let mut rest = command_marks.clone();
                 if let Some(mark) = rest.find(|mark| mark.text == *line.text) {
                     waits = format!("run until time() >= {}us within 24h\n", mark.at.0);
-                    done = rest;
+                    command_marks = rest;
                 }
                 out += &std::mem::take(&mut waits);
-                out += &other_nodes(&whole, spec);
+                out += &translate_node_names(&full_text, spec);
             }
             _ => {}
         }
@@ -158,13 +158,13 @@ fn other_script(track: &Track) -> String {
 }
 
 /// Returns whether a line changes the cluster. Expectations don't count, because they apply to only one mode.
-fn acts(kind: &Statement) -> bool {
+fn changes_cluster(kind: &Statement) -> bool {
     use crate::script::Statement::{Allow, At, Change, Fault, Front, Input, Shell, Tool};
     matches!(kind, Change(_) | Tool(_) | Shell(_) | Input(_) | Front(_) | Fault(_) | At { .. } | Allow(_))
 }
 
 /// Returns the `cluster` line with these flags for the other mode.
-fn other_cluster(flags: &str, spec: &ClusterSpec) -> String {
+fn translate_cluster_line(flags: &str, spec: &ClusterSpec) -> String {
     let (mut out, mut words) = ("cluster".to_owned(), flags.split(' '));
     while let Some(word) = words.next() {
         let (name, value) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
@@ -181,7 +181,7 @@ fn other_cluster(flags: &str, spec: &ClusterSpec) -> String {
 }
 
 /// Rewrites a command to name the other mode's nodes.
-fn other_nodes(line: &str, spec: &ClusterSpec) -> String {
+fn translate_node_names(line: &str, spec: &ClusterSpec) -> String {
     let is_fault = |kind: &Statement| matches!(kind, Statement::Fault(_) | Statement::At { .. });
     if !Line::parse(line.lines().next().unwrap_or_default()).is_ok_and(|line| is_fault(&line.kind)) {
         return line.to_owned();
@@ -209,22 +209,22 @@ const REACTIONS: [(MarkKind, &str, &str); 3] = [
 ];
 
 /// Leads the summary with each side's reaction time, if both reacted to the same fault in the same way.
-pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
-    let both = |(kind, label, clause)| {
+pub(super) fn summarize_reactions(tracks: &[Track; 2], comparison: &mut Comparison) {
+    let shared_reaction = |(kind, label, clause)| {
         let ((fault, left), (other, right)) = (reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?);
-        let [nth, other_nth] = [(0, fault), (1, other)].map(|(n, it)| faults(&tracks[n]).position(|mark| mark == it));
+        let [nth, other_nth] = [(0, fault), (1, other)].map(|(n, fault)| faults(&tracks[n]).position(|mark| mark == fault));
         (nth == other_nth).then_some((label, clause, fault, [left, right]))
     };
-    if let Some((label, clause, fault, spans)) = REACTIONS.into_iter().find_map(both) {
+    if let Some((label, clause, fault, spans)) = REACTIONS.into_iter().find_map(shared_reaction) {
         // Start where one side has reacted and the other is still waiting.
-        it.start = (fault.at + spans[0].min(spans[1]) + SimDuration::from_secs(1)).min(it.end);
-        let [left, right] = spans.map(|span| long(span).replace(' ', "\u{a0}"));
+        comparison.start = (fault.at + spans[0].min(spans[1]) + SimDuration::from_secs(1)).min(comparison.end);
+        let [left, right] = spans.map(|span| format_duration(span).replace(' ', "\u{a0}"));
         let sentence = format!(
             "In this run, {clause} {left} after `{}` with ZooKeeper and {right} after it with KRaft.",
             fault.text
         );
-        it.detail = std::mem::replace(&mut it.sentence, sentence);
-        for (side, value) in it.sides.iter_mut().zip([left, right]) {
+        comparison.detail = std::mem::replace(&mut comparison.sentence, sentence);
+        for (side, value) in comparison.sides.iter_mut().zip([left, right]) {
             (side.change, side.value) = (label.into(), value);
         }
     }
@@ -236,11 +236,11 @@ pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
         _ => None,
     };
     if let Some(id) = tracks[0].chronicle.marks().iter().find_map(stays_down) {
-        it.detail = format!(
+        comparison.detail = format!(
             "With ZooKeeper, broker {id} restarts before its old session expires and stays down, so the two \
              runs end differently."
         );
-        it.sides.iter_mut().for_each(|side| side.result = None);
+        comparison.sides.iter_mut().for_each(|side| side.result = None);
     }
 }
 
@@ -251,12 +251,12 @@ fn reaction(track: &Track, kind: MarkKind) -> Option<(&Mark, SimDuration)> {
     let mut marks = track.chronicle.marks().iter();
     let mark = marks.find(|mark| mark.kind == kind && mark.id > first.id && !mark.is_internal())?;
     let before = || faults(track).filter(|fault| fault.id < mark.id);
-    let hit = match &mark.about {
+    let same_broker = match &mark.about {
         Some(Selection::Broker(id)) => before()
             .filter(|fault| matches!(fault.detail, MarkDetail::Fault { broker, .. } if broker == Some(*id)))
             .last(),
         _ => None,
     };
-    let fault = hit.or_else(|| before().last())?;
+    let fault = same_broker.or_else(|| before().last())?;
     Some((fault, mark.at.since(fault.at)))
 }

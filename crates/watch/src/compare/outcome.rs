@@ -4,51 +4,51 @@
 
 use super::causes;
 use super::measures::{Measure, Run};
-use super::reruns::{RERUNS, is_timing};
-use super::survey::partitions;
+use super::reruns::{RERUNS, is_timing_noise};
+use super::survey::user_partitions;
 use crate::branches::Track;
 use crate::client::Producer;
 use crate::session::External;
 use terrarium_model::compare::Comparison;
 use terrarium_model::scene::Tone;
-use terrarium_model::text::capital;
+use terrarium_model::text::capitalize;
 use terrarium_model::timeline::MarkKind;
 
-const FROM_START: &str = "To test the setting without a restart, choose “from its start” under When.";
+const FROM_START_HINT: &str = "To test the setting without a restart, choose “from its start” under When.";
 
 /// Returns whether real clients sent more to one side. A what-if doesn't replay their requests, which only make sense
 /// with the responses they got.
-pub(super) fn outside_differs(tracks: [&Track; 2]) -> bool {
-    let sent = |it: &Track| it.watch.whole().outside().filter(|it| matches!(it.what, External::Send { .. })).count();
+pub(super) fn external_input_differs(tracks: [&Track; 2]) -> bool {
+    let sent = |track: &Track| track.watch.full_session().outside().filter(|track| matches!(track.what, External::Send { .. })).count();
     sent(tracks[0]) != sent(tracks[1])
 }
 
 /// Fills in the sentence, the detail, and each side's result. `names` identify the sides, as in "with KRaft".
 pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mut Comparison) {
-    let is_shop = runs.iter().flat_map(|run| partitions(run.scene())).all(|tp| &*tp.topic == "orders");
+    let is_shop = runs.iter().flat_map(|run| user_partitions(run.scene())).all(|tp| &*tp.topic == "orders");
     let summary = Summary { runs, names, noun: if is_shop { "order" } else { "record" } };
-    let lost = runs.map(|run| Measure::Lost.of(run));
-    let mut differences = Measure::all(runs);
+    let lost = runs.map(|run| Measure::Lost.value(run));
+    let mut differences = Measure::applicable(runs);
     // A loss also breaks guarantees and shortens a log. Don't report it twice.
     differences.retain(|it| lost[0] == lost[1] || !matches!(it, Measure::BrokenGuarantees | Measure::Readable));
     differences.retain(|measure| measure.differs(runs));
     let risk = summary.acks_risk();
     let uncounted = risk.as_ref().filter(|risk| risk.acks == 0).map(|risk| risk.side);
-    let is_loss = |it: &Measure<'_>| matches!(it, Measure::Lost | Measure::LostBy(_));
+    let is_loss = |measure: &Measure<'_>| matches!(measure, Measure::Lost | Measure::LostBy(_));
     // A consumer doesn't wait for records that vanished, and that's no advantage.
-    differences.retain(|it| !matches!(it, Measure::Stalled(_)) || uncounted.is_none_or(|side| it.worse(runs) == side));
+    differences.retain(|it| !matches!(it, Measure::Stalled(_)) || uncounted.is_none_or(|side| it.worse_side(runs) == side));
     // If both sides lose about the same amount, that matters more than any other difference.
     let both_lose = uncounted.is_none() && !differences.iter().any(is_loss) && lost[0] > runs[0].survey.lost_at_fork;
     let first = differences.first().copied().filter(|_| !both_lose);
     // A wait that's still going on may yet become the longer one.
     let is_undecided =
-        first.is_some_and(|it| !it.is_unfinished(runs[it.worse(runs)]) && it.is_unfinished(runs[1 - it.worse(runs)]));
+        first.is_some_and(|it| !it.is_unfinished(runs[it.worse_side(runs)]) && it.is_unfinished(runs[1 - it.worse_side(runs)]));
     let pending = summary.pending_restart();
     let weaker = summary.weaker_setting();
     let warning = risk.as_ref().map(|risk| summary.warning(risk)).or(weaker.clone().map(|(_, warning)| warning));
     let risky_side = risk.as_ref().map(|risk| risk.side).or(weaker.map(|(side, _)| side));
     let blames_restart = first.is_some_and(|measure| summary.restart_may_explain(measure));
-    let (headline, cause, more) = match (first, &risk) {
+    let (headline, cause, follow_up) = match (first, &risk) {
         _ if let Some(producer) = pending => (
             format!("`{producer}` never got its new setting."),
             Some(format!("It has to restart first, and it was still waiting to send its last {}s.", summary.noun)),
@@ -57,26 +57,26 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
         (Some(first), _) if blames_restart => (
             "the restart that applied the setting may have caused the difference.".into(),
             Some(summary.contrast(first)),
-            Some(FROM_START.into()),
+            Some(FROM_START_HINT.into()),
         ),
         (Some(first), _) if is_undecided => {
             (summary.contrast(first), None, Some("The run ended too soon to tell which wait is longer.".into()))
         }
         (Some(first), _) => {
-            let worse = first.worse(runs);
+            let worse = first.worse_side(runs);
             // The headline ends with the second side's name.
             let side = if worse == 1 && names[1].ends_with(" it") { "in that case" } else { &names[worse] };
             let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{side}, {it}."));
             let second = second_difference(&differences, runs).map(|measure| summary.contrast(measure));
-            let more = warning.or(second);
-            (summary.scope(first) + &summary.contrast(first), cause, more)
+            let follow_up = warning.or(second);
+            (summary.scope(first) + &summary.contrast(first), cause, follow_up)
         }
         (None, _) if both_lose => {
-            let [loss, ..] = Measure::Lost.words(runs[0], summary.noun);
+            let [loss, ..] = Measure::Lost.phrases(runs[0], summary.noun);
             let [left, right] = runs.map(|run| Measure::Lost.cause(run, None));
             let cause = left.zip(right).map(|(left, right)| match left == right {
                 true => format!("On both sides, {left}."),
-                false => format!("{}, {left}. {}, {right}.", names[0], capital(&names[1])),
+                false => format!("{}, {left}. {}, {right}.", names[0], capitalize(&names[1])),
             });
             let second = differences.first().map(|measure| summary.contrast(*measure));
             match lost[0] == lost[1] {
@@ -88,7 +88,7 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
                 ),
             }
         }
-        (None, Some(risk)) => (summary.lucky_headline(risk), summary.luck(risk), warning),
+        (None, Some(risk)) => (summary.no_loss_headline(risk), summary.explain_no_loss(risk), warning),
         (None, None) if runs.iter().all(|run| run.scene().producers.is_empty() && run.scene().consumers.is_empty()) => {
             (
                 "no clients were running to notice a difference.".into(),
@@ -102,11 +102,11 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
         }
     };
     comparison.sentence = format!("In this run, {headline}");
-    comparison.detail = if outside_differs(runs.map(|run| run.track)) {
+    comparison.detail = if external_input_differs(runs.map(|run| run.track)) {
         "Only one run includes what real clients sent after the fork.".into()
     } else {
-        let more = more.or_else(|| summary.unconfirmed_difference()).unwrap_or_else(|| summary.caveat().into());
-        cause.iter().chain([&more]).map(|sentence| capital(sentence)).collect::<Vec<_>>().join(" ")
+        let follow_up = follow_up.or_else(|| summary.unconfirmed_difference()).unwrap_or_else(|| summary.caveat().into());
+        cause.iter().chain([&follow_up]).map(|sentence| capitalize(sentence)).collect::<Vec<_>>().join(" ")
     };
     for (n, side) in comparison.sides.iter_mut().enumerate() {
         let tone = match first {
@@ -119,7 +119,7 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
                 tone => tone,
             },
         };
-        let [.., label] = first.unwrap_or(Measure::Lost).words(runs[n], summary.noun);
+        let [.., label] = first.unwrap_or(Measure::Lost).phrases(runs[n], summary.noun);
         side.result =
             Some((if first.is_none() && uncounted == Some(n) { "Losses not counted".into() } else { label }, tone));
     }
@@ -129,8 +129,8 @@ fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
     match measure {
         Measure::Readable | Measure::Revoked | Measure::Rebalances | Measure::Elections => Tone::Quiet,
         Measure::WriteLatency | Measure::EndToEndLatency => Tone::Quiet,
-        _ if measure.worse(runs) == side => Tone::Bad,
-        _ if measure.of(runs[side]) == 0 => Tone::Plain,
+        _ if measure.worse_side(runs) == side => Tone::Bad,
+        _ if measure.value(runs[side]) == 0 => Tone::Plain,
         Measure::Outage | Measure::Blocked(_) | Measure::Stalled(_) | Measure::Lag => Tone::Quiet,
         _ => Tone::Bad,
     }
@@ -140,11 +140,11 @@ fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
 fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Option<Measure<'a>> {
     use Measure::{Blocked, Failed, Outage, Reordered, Reprocessed, Skipped, Stalled, WrittenTwice};
     let (first, rest) = differences.split_first()?;
-    let is_damage = |it: &&Measure<'_>| matches!(it, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
-    let is_cost = |it: &&Measure<'_>| {
-        it.worse(runs) != first.worse(runs) && (is_damage(it) || matches!(it, Outage | Blocked(_) | Stalled(_)))
+    let is_damage = |measure: &&Measure<'_>| matches!(measure, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
+    let is_cost = |measure: &&Measure<'_>| {
+        measure.worse_side(runs) != first.worse_side(runs) && (is_damage(measure) || matches!(measure, Outage | Blocked(_) | Stalled(_)))
     };
-    let rebalances = || rest.iter().find(|it| **it == Measure::Rebalances && it.worse(runs) != first.worse(runs));
+    let rebalances = || rest.iter().find(|it| **it == Measure::Rebalances && it.worse_side(runs) != first.worse_side(runs));
     rest.iter().find(is_cost).or_else(|| rest.iter().find(is_damage)).or_else(rebalances).copied()
 }
 
@@ -164,7 +164,7 @@ struct Summary<'a> {
 impl<'a> Summary<'a> {
     /// States a measure's value on each side.
     fn contrast(&self, measure: Measure<'_>) -> String {
-        let [[left, ..], [_, right, _]] = self.runs.map(|run| measure.words(run, self.noun));
+        let [[left, ..], [_, right, _]] = self.runs.map(|run| measure.phrases(run, self.noun));
         format!("{left} {} and {right} {}.", self.names[0], self.names[1])
     }
 
@@ -182,16 +182,16 @@ impl<'a> Summary<'a> {
     }
 
     /// Returns whether the what-if changed a setting with a command that starts in one of these ways.
-    fn was_set_by(&self, starts: &[&str]) -> bool {
+    fn was_set_by(&self, prefixes: &[&str]) -> bool {
         let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some());
-        fork.is_some_and(|fork| starts.iter().any(|start| fork.line.starts_with(start)))
+        fork.is_some_and(|fork| prefixes.iter().any(|prefix| fork.line.starts_with(prefix)))
     }
 
     /// Returns whether a client was restarted to change a setting, and the sides differ in a way that a restart causes.
     fn restart_may_explain(&self, measure: Measure<'_>) -> bool {
         match measure {
             Measure::Stalled(_) | Measure::Rebalances | Measure::Lag => {
-                measure.worse(self.runs) == 1 && self.was_set_by(&["restart consumer ", "restart group "])
+                measure.worse_side(self.runs) == 1 && self.was_set_by(&["restart consumer ", "restart group "])
             }
             // A new producer has no metadata, so a fault can stop it before it has sent anything.
             Measure::WrittenTwice | Measure::Reordered | Measure::Readable => self.was_set_by(&["restart producer "]),
@@ -201,11 +201,11 @@ impl<'a> Summary<'a> {
 
     /// Reports the most serious difference that the reruns didn't confirm.
     fn unconfirmed_difference(&self) -> Option<String> {
-        let measure = Measure::all(self.runs).into_iter().find(|measure| is_timing(*measure, self.runs))?;
-        let [.., right] = measure.words(self.runs[1], self.noun);
+        let measure = Measure::applicable(self.runs).into_iter().find(|measure| is_timing_noise(*measure, self.runs))?;
+        let [.., right] = measure.phrases(self.runs[1], self.noun);
         Some(format!(
             "Timing alone can explain {} versus {right}: the counts overlapped in {RERUNS} more runs of each side.",
-            measure.of(self.runs[0])
+            measure.value(self.runs[0])
         ))
     }
 
@@ -216,14 +216,14 @@ impl<'a> Summary<'a> {
             "min.insync.replicas" => ("1", "only one broker has to store them"),
             "unclean.leader.election.enable" => ("true", "a replica that doesn’t have them can become the leader"),
             "auto.offset.reset" => {
-                let side = setting.values.iter().position(|own| own == "latest")?;
+                let side = setting.values.iter().position(|value| value == "latest")?;
                 return Some((
                     side,
                     format!("`latest` skips any waiting {}s whenever there’s no valid committed offset.", self.noun),
                 ));
             }
             "isolation.level" => {
-                let side = setting.values.iter().position(|own| own == "read_uncommitted")?;
+                let side = setting.values.iter().position(|value| value == "read_uncommitted")?;
                 return Some((
                     side,
                     format!("`read_uncommitted` also returns the {}s of aborted transactions.", self.noun),
@@ -231,9 +231,9 @@ impl<'a> Summary<'a> {
             }
             _ => return None,
         };
-        let side = setting.values.iter().position(|own| own == value)?;
+        let side = setting.values.iter().position(|candidate| candidate == value)?;
         let warning = format!("`{}={value}` can lose acknowledged {}s, because {risk}.", setting.name, self.noun);
-        (Measure::Lost.of(self.runs[side]) <= Measure::Lost.of(self.runs[1 - side])).then_some((side, warning))
+        (Measure::Lost.value(self.runs[side]) <= Measure::Lost.value(self.runs[1 - side])).then_some((side, warning))
     }
 
     /// Describes what went wrong on both sides, so that "the same" doesn't read as "fine".
@@ -241,10 +241,10 @@ impl<'a> Summary<'a> {
         use Measure::{Blocked, Failed, Offline, Outage, Reordered, Reprocessed, Skipped, Stalled};
         let is_shared = |measure: &Measure<'_>| {
             matches!(measure, Skipped | Failed | Outage | Blocked(_) | Stalled(_) | Offline | Reprocessed | Reordered)
-                && self.runs.iter().all(|run| measure.of(*run) > 0)
+                && self.runs.iter().all(|run| measure.value(*run) > 0)
         };
-        Measure::all(self.runs).into_iter().find(is_shared).map(|measure| {
-            let [[left, ..], [right, ..]] = self.runs.map(|run| measure.words(run, self.noun));
+        Measure::applicable(self.runs).into_iter().find(is_shared).map(|measure| {
+            let [[left, ..], [right, ..]] = self.runs.map(|run| measure.phrases(run, self.noun));
             if left == right { format!("On both sides, {left}.") } else { self.contrast(measure) }
         })
     }
@@ -254,7 +254,7 @@ impl<'a> Summary<'a> {
         self.runs.iter().find_map(|run| {
             let world = run.world();
             let (_, closing) = world.producers().find(|(_, producer)| {
-                world.producer_to_be(producer.name()).is_some_and(|next| next.config() != producer.config())
+                world.upcoming_producer(producer.name()).is_some_and(|next| next.config() != producer.config())
             })?;
             Some(closing.name())
         })
@@ -263,23 +263,23 @@ impl<'a> Summary<'a> {
     /// Returns whether a producer's retries could reorder its records on only one side.
     fn may_differ_in_ordering(&self) -> bool {
         let [left, right] = self.runs.map(Run::world);
-        let keeps_ordering = |it: &Producer| it.config().is_idempotent() || it.config().max_in_flight == 1;
+        let keeps_ordering = |producer: &Producer| producer.config().is_idempotent() || producer.config().max_in_flight == 1;
         let differs =
-            |own: &Producer| right.producer(own.name()).is_some_and(|it| keeps_ordering(it) != keeps_ordering(own));
-        left.producers().any(|(_, own)| differs(own))
+            |producer: &Producer| right.producer(producer.name()).is_some_and(|it| keeps_ordering(it) != keeps_ordering(producer));
+        left.producers().any(|(_, producer)| differs(producer))
     }
 
     /// Says what the comparison can't show.
     fn caveat(&self) -> &'static str {
         let [left, right] = self.runs.map(Run::world);
-        let idempotence_differs = left.producers().any(|(_, own)| {
-            right.producer(own.name()).is_some_and(|it| it.config().is_idempotent() != own.config().is_idempotent())
+        let idempotence_differs = left.producers().any(|(_, producer)| {
+            right.producer(producer.name()).is_some_and(|it| it.config().is_idempotent() != producer.config().is_idempotent())
         });
-        let is_on_both_sides = |measure: Measure<'_>| self.runs.iter().all(|run| measure.of(*run) > 0);
+        let is_on_both_sides = |measure: Measure<'_>| self.runs.iter().all(|run| measure.value(*run) > 0);
         if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {
             "This comparison can’t see how long real clients waited, or what they processed."
         } else if self.was_set_by(&["restart "]) {
-            FROM_START
+            FROM_START_HINT
         } else if idempotence_differs && is_on_both_sides(Measure::WrittenTwice) {
             "Both counts include another producer’s duplicates."
         } else if idempotence_differs && is_on_both_sides(Measure::Reordered) {
@@ -302,12 +302,12 @@ impl<'a> Summary<'a> {
                     _ => false,
                 };
                 let risk = AcksRisk { side, acks: view.acks, topic: &view.topic };
-                (is_weaker && (view.acks == 0 || Measure::LostBy(name).of(run) == 0)).then_some(risk)
+                (is_weaker && (view.acks == 0 || Measure::LostBy(name).value(run) == 0)).then_some(risk)
             })
         })
     }
 
-    fn lucky_headline(&self, risk: &AcksRisk<'_>) -> String {
+    fn no_loss_headline(&self, risk: &AcksRisk<'_>) -> String {
         match risk.acks {
             0 => format!("`acks=0` sent {}s without waiting for any broker.", self.noun),
             _ => format!("`acks=1` didn’t wait for the followers, but happened to lose no {}s.", self.noun),
@@ -315,12 +315,12 @@ impl<'a> Summary<'a> {
     }
 
     /// Explains why the weaker setting made no difference.
-    fn luck(&self, risk: &AcksRisk<'_>) -> Option<String> {
-        match (risk.acks, Measure::Elections.of(self.runs[risk.side])) {
-            (0, _) if Measure::Lost.of(self.runs[1 - risk.side]) > 0 => {
-                let [loss, ..] = Measure::Lost.words(self.runs[1 - risk.side], self.noun);
-                let by = if self.runs[0].scene().producers.len() > 1 { ", counting all producers" } else { "" };
-                Some(format!("{}, {loss}{by}.", self.names[1 - risk.side]))
+    fn explain_no_loss(&self, risk: &AcksRisk<'_>) -> Option<String> {
+        match (risk.acks, Measure::Elections.value(self.runs[risk.side])) {
+            (0, _) if Measure::Lost.value(self.runs[1 - risk.side]) > 0 => {
+                let [loss, ..] = Measure::Lost.phrases(self.runs[1 - risk.side], self.noun);
+                let qualifier = if self.runs[0].scene().producers.len() > 1 { ", counting all producers" } else { "" };
+                Some(format!("{}, {loss}{qualifier}.", self.names[1 - risk.side]))
             }
             (0, _) => self.shared_problem(),
             (_, 0) => self.shared_problem().or_else(|| Some("No leader was replaced.".into())),
@@ -331,15 +331,15 @@ impl<'a> Summary<'a> {
     fn warning(&self, risk: &AcksRisk<'_>) -> String {
         let (scene, noun) = (self.runs[risk.side].scene(), self.noun);
         let is_unreadable = |tp| {
-            causes::of_held_watermark(scene, tp).is_some()
-                && causes::of_missing_leader(scene, tp).is_none()
+            causes::explain_stalled_watermark(scene, tp).is_some()
+                && causes::explain_missing_leader(scene, tp).is_none()
                 && scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw)
         };
         match risk.acks {
             0 => {
                 format!("With `acks=0`, nothing is acknowledged, so {noun}s can vanish without being counted as lost.")
             }
-            _ if partitions(scene).filter(|tp| &*tp.topic == risk.topic).any(is_unreadable) => {
+            _ if user_partitions(scene).filter(|tp| &*tp.topic == risk.topic).any(is_unreadable) => {
                 format!(
                     "With `acks=1`, consumers can’t read the latest {noun}s yet, and another failure could lose them."
                 )

@@ -21,27 +21,27 @@ pub(super) struct Rerun {
     now: SimTime,
     end: SimTime,
     /// The script line at which the original stopped, if it did.
-    stopped: Option<u32>,
+    stopped_line: Option<u32>,
 }
 
 impl Rerun {
     /// Prepares one side's reruns. There are none if real clients or programs took part, because they can't run again.
-    pub(super) fn all(track: &Track, fork: SimTime) -> Vec<Self> {
-        let whole = track.watch.whole();
-        if whole.outside().next().is_some() {
+    pub(super) fn for_side(track: &Track, fork: SimTime) -> Vec<Self> {
+        let full_session = track.watch.full_session();
+        if full_session.outside().next().is_some() {
             return Vec::new();
         }
         let mut start = track.clone();
-        start.go(fork);
+        start.seek_to(fork);
         let session = start.watch.session();
-        let later = || whole.log().iter().skip(session.log().len()).filter(|typed| typed.refused.is_none());
+        let later_commands = || full_session.log().iter().skip(session.log().len()).filter(|typed| typed.refused.is_none());
         let rerun = |salt| Self {
             session: session.clone(),
             salt,
-            commands: later().cloned().collect(),
+            commands: later_commands().cloned().collect(),
             now: fork,
             end: track.end(),
-            stopped: whole.stopped().map(|error| error.line),
+            stopped_line: full_session.stopped().map(|error| error.line),
         };
         (1..=RERUNS).map(rerun).collect()
     }
@@ -54,7 +54,7 @@ impl Rerun {
         let session = &mut self.session;
         // Doing this for every slice also covers the clients that start later.
         reseed(session, self.salt);
-        while session.stopped().is_some_and(|error| Some(error.line) != self.stopped) && session.script_goes_on() {}
+        while session.stopped().is_some_and(|error| Some(error.line) != self.stopped_line) && session.resume_script() {}
         self.now = (self.now + SLICE).min(self.commands.front().map_or(self.end, |typed| typed.at));
         limits::skip_to(session, self.now);
         session.take_trace();
@@ -67,8 +67,8 @@ impl Rerun {
 }
 
 /// Returns whether the sides differ in a count that timing could explain. Losing nothing at all isn't a matter of degree.
-pub(super) fn is_in_doubt(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool {
-    let [left, right] = runs.map(|run| measure.of(run));
+pub(super) fn may_be_timing_noise(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool {
+    let [left, right] = runs.map(|run| measure.value(run));
     left != right
         && match measure {
             Measure::Lost => left.min(right) > runs[0].survey.lost_at_fork,
@@ -79,15 +79,15 @@ pub(super) fn is_in_doubt(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool {
 }
 
 /// Returns whether the reruns show that a difference is just timing, because the ranges of the two sides overlap.
-pub(super) fn is_timing(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool {
-    if !is_in_doubt(measure, runs) {
+pub(super) fn is_timing_noise(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool {
+    if !may_be_timing_noise(measure, runs) {
         return false;
     }
     let counts = |run: Run<'_>| -> Vec<u64> {
-        let again = run.survey.reruns.iter().flatten().map(|rerun| measure.count(run.scene(), rerun.session.world()));
-        again.chain([measure.of(run)]).collect()
+        let rerun_counts = run.survey.reruns.iter().flatten().map(|rerun| measure.count(run.scene(), rerun.session.world()));
+        rerun_counts.chain([measure.value(run)]).collect()
     };
-    let worse = measure.worse(runs);
+    let worse = measure.worse_side(runs);
     let highest_of_better = counts(runs[1 - worse]).into_iter().max();
     highest_of_better > Some(0) && highest_of_better >= counts(runs[worse]).into_iter().min()
 }

@@ -1,12 +1,12 @@
 //! Replays one side of a comparison from the fork, to find what its end doesn't show: who had to wait, and why.
 
 use super::causes;
-use super::measures::lost;
+use super::measures::lost_records;
 use super::reruns::Rerun;
-use crate::base::reports::{Judgement, Measure, RunMetrics};
+use crate::base::reports::{HistoryAnalysis, Measure, RunMetrics};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::branches::Track;
-use crate::history::Judging;
+use crate::history::HistoryAnalyzer;
 use std::sync::Arc;
 use terrarium_model::scene::{Scene, is_system_topic};
 
@@ -67,8 +67,8 @@ struct ProducerCounts {
 pub(super) struct Survey {
     /// A copy of the side, positioned at the last sample.
     track: Track,
-    next: Option<SimTime>,
-    judging: Option<Judging>,
+    next_sample: Option<SimTime>,
+    analyzer: Option<HistoryAnalyzer>,
     may_duplicate: bool,
     positions: SortedMap<(Arc<str>, TopicPartition), ReadPosition>,
     counts: SortedMap<Arc<str>, ProducerCounts>,
@@ -81,15 +81,15 @@ pub(super) struct Survey {
     /// The number of records that producers failed to send.
     pub(super) failed: u64,
     /// The latest such failure, as a clause.
-    pub(super) failure: Option<String>,
+    pub(super) last_failure: Option<String>,
     /// How long each producer waited for overdue acknowledgments.
-    pub(super) writes: SortedMap<Arc<str>, Stall>,
+    pub(super) write_stalls: SortedMap<Arc<str>, Stall>,
     /// How long each group or standalone consumer didn't read a partition that had records for it.
-    pub(super) reads: SortedMap<Arc<str>, Stall>,
+    pub(super) read_stalls: SortedMap<Arc<str>, Stall>,
     /// How long each partition couldn't acknowledge writes, or kept a producer waiting.
     pub(super) outages: SortedMap<TopicPartition, Stall>,
     /// The history check. It runs only if a retry may have duplicated or reordered records.
-    pub(super) history: Option<Judgement>,
+    pub(super) analysis: Option<HistoryAnalysis>,
     /// The number of records that retries reordered. The history check counts them.
     pub(super) reordered: u64,
     /// `None` unless timing could explain a difference.
@@ -101,24 +101,24 @@ impl Survey {
         // The first sample must include the clients that the change stops.
         let fork = SimTime(fork.0.saturating_sub(1));
         let mut track = track.clone();
-        track.go(fork);
+        track.seek_to(fork);
         Self {
-            next: Some(fork),
-            judging: None,
+            next_sample: Some(fork),
+            analyzer: None,
             may_duplicate: false,
             positions: SortedMap::new(),
             counts: SortedMap::new(),
             fork,
             step: SimDuration(track.end().since(fork).0 / MAX_SAMPLES).max(MIN_STEP),
-            metrics: track.watch.whole().world().metrics(),
-            lost_at_fork: lost(track.watch.session().world()),
-            readable_at_fork: readable(track.watch.scene()),
+            metrics: track.watch.full_session().world().metrics(),
+            lost_at_fork: lost_records(track.watch.session().world()),
+            readable_at_fork: readable_records(track.watch.scene()),
             failed: 0,
-            failure: None,
-            writes: SortedMap::new(),
-            reads: SortedMap::new(),
+            last_failure: None,
+            write_stalls: SortedMap::new(),
+            read_stalls: SortedMap::new(),
             outages: SortedMap::new(),
-            history: None,
+            analysis: None,
             reordered: 0,
             reruns: None,
             track,
@@ -127,38 +127,38 @@ impl Survey {
 
     /// Does one slice of the work. Returns whether the survey is complete.
     pub(super) fn advance(&mut self) -> bool {
-        if let Some(now) = self.next {
-            self.track.go(now);
+        if let Some(now) = self.next_sample {
+            self.track.seek_to(now);
             self.sample_producers(now);
             self.sample_consumers(now);
             let (watch, end) = (&self.track.watch, self.track.end());
-            self.next = (now < end).then(|| (now + self.step).min(end));
-            if now >= end && self.may_duplicate && watch.whole().world().measure(Measure::Retries) > 0 {
-                self.judging = Some(watch.judging());
+            self.next_sample = (now < end).then(|| (now + self.step).min(end));
+            if now >= end && self.may_duplicate && watch.full_session().world().measure(Measure::Retries) > 0 {
+                self.analyzer = Some(watch.history_analyzer());
             }
-        } else if let Some(judging) = &mut self.judging
-            && let Some(history) = judging.go_on(CHECK_TURNS)
+        } else if let Some(analyzer) = &mut self.analyzer
+            && let Some(analysis) = analyzer.advance(CHECK_TURNS)
         {
-            self.history = Some(history);
-            self.reordered = judging.reordered;
-            self.judging = None;
+            self.analysis = Some(analysis);
+            self.reordered = analyzer.reordered;
+            self.analyzer = None;
         }
-        self.next.is_none() && self.judging.is_none() && self.reruns.iter_mut().flatten().all(Rerun::advance)
+        self.next_sample.is_none() && self.analyzer.is_none() && self.reruns.iter_mut().flatten().all(Rerun::advance)
     }
 
     /// Returns whether a group or a standalone consumer ever had a position.
     pub(super) fn has_consumer(&self, name: &str) -> bool {
-        self.positions.keys().any(|(own, _)| **own == *name)
+        self.positions.keys().any(|(consumer, _)| **consumer == *name)
     }
 
     fn sample_producers(&mut self, now: SimTime) {
         let (scene, world) = (self.track.watch.scene(), self.track.watch.session().world());
         let previous = SimTime(now.0.saturating_sub(self.step.0));
-        for tp in partitions(scene) {
+        for tp in user_partitions(scene) {
             let needs_replicas = scene.producers.values().any(|it| it.acks == -1 && it.topic == tp.topic);
-            let replication = || causes::of_blocked_replication(scene, tp).filter(|_| needs_replicas);
-            let survivors = causes::of_too_few_survivors(scene, tp).filter(|_| needs_replicas);
-            if let Some(cause) = survivors.or_else(|| causes::of_missing_leader(scene, tp)).or_else(replication) {
+            let replication = || causes::explain_blocked_replication(scene, tp).filter(|_| needs_replicas);
+            let survivors = causes::explain_too_few_survivors(scene, tp).filter(|_| needs_replicas);
+            if let Some(cause) = survivors.or_else(|| causes::explain_missing_leader(scene, tp)).or_else(replication) {
                 self.outages.entry(tp.clone()).or_default().extend(previous, now, || Some(cause));
             }
         }
@@ -171,7 +171,7 @@ impl Survey {
             let failures = view.failed.checked_sub(counts.failed).unwrap_or(view.failed);
             if failures > 0 {
                 self.failed += failures;
-                self.failure = producer.last_error().map(|error| causes::of_failure(name, error));
+                self.last_failure = producer.last_error().map(|error| causes::explain_failure(name, error));
             }
             let is_waiting = view.pending > 0 && view.acked == counts.acked;
             let since = if is_waiting { counts.since } else { now };
@@ -179,11 +179,11 @@ impl Survey {
             // A record that's waiting for metadata isn't in a batch yet.
             let since = view.oldest.as_ref().map_or(since, |(_, batch)| batch.since + producer.config().linger);
             if now > since + NORMAL_WAIT {
-                let stall = self.writes.entry(name.clone()).or_default();
-                stall.extend(since.max(self.fork), now, || causes::of_blocked_write(scene, view));
+                let stall = self.write_stalls.entry(name.clone()).or_default();
+                stall.extend(since.max(self.fork), now, || causes::explain_blocked_write(scene, view));
                 if let Some((tp, _)) = &view.oldest {
                     let outage = self.outages.entry(tp.clone()).or_default();
-                    outage.extend(previous, now, || causes::of_blocked_write(scene, view));
+                    outage.extend(previous, now, || causes::explain_blocked_write(scene, view));
                 }
             }
         }
@@ -213,24 +213,23 @@ impl Survey {
         for ((name, tp), position) in self.positions.iter_mut() {
             let log = scene.foremost_replica(tp);
             // If the leader is down, whether a record is left over is a matter of milliseconds.
-            if log.is_none_or(|log| log.hw <= position.offset) || causes::of_missing_leader(scene, tp).is_some() {
+            if log.is_none_or(|log| log.hw <= position.offset) || causes::explain_missing_leader(scene, tp).is_some() {
                 position.since = now;
             } else if now > position.since + NORMAL_WAIT.max(self.step) {
-                let stall = self.reads.entry(name.clone()).or_default();
+                let stall = self.read_stalls.entry(name.clone()).or_default();
                 let is_held = position.read_committed && log.is_some_and(|log| log.lso <= position.offset);
                 let transaction = || is_held.then(|| format!("an open transaction held back `{tp}`"));
-                stall.extend(position.since, now, || causes::of_stalled_read(scene, name, tp).or_else(transaction));
+                stall.extend(position.since, now, || causes::explain_stalled_read(scene, name, tp).or_else(transaction));
             }
         }
     }
 }
 
-/// Returns the partitions of the user's topics.
-pub(super) fn partitions(scene: &Scene) -> impl Iterator<Item = &TopicPartition> {
+pub(super) fn user_partitions(scene: &Scene) -> impl Iterator<Item = &TopicPartition> {
     scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic))
 }
 
 /// Returns the sum of those partitions' high watermarks.
-pub(super) fn readable(scene: &Scene) -> u64 {
-    partitions(scene).filter_map(|tp| scene.foremost_replica(tp)).map(|replica| replica.hw.max(0) as u64).sum()
+pub(super) fn readable_records(scene: &Scene) -> u64 {
+    user_partitions(scene).filter_map(|tp| scene.foremost_replica(tp)).map(|replica| replica.hw.max(0) as u64).sum()
 }

@@ -23,27 +23,27 @@ use terrarium_model::link::{File, Format};
 pub fn export(session: &Session, format: Format) -> Vec<File> {
     let files = match format {
         Format::Docker => {
-            [("session.sh", shell::script(session)), ("docker-compose.yml", compose::file(session.world()))]
+            [("session.sh", shell::script(session)), ("docker-compose.yml", compose::compose_file(session.world()))]
         }
         language => test::files(session, language),
     };
     files.into_iter().map(|(name, text)| File { name: name.to_owned(), text }).collect()
 }
 
-/// Formats text as comment lines that start with `mark`.
-fn comment(mark: &str, text: &str) -> String {
+/// Formats text as comment lines that start with `prefix`.
+fn comment(prefix: &str, text: &str) -> String {
     // Languages disagree on which characters end a line, so split on all of them.
     let lines = text.trim_end().split(|c: char| (c.is_control() && c != '\t') || matches!(c, '\u{2028}' | '\u{2029}'));
-    lines.map(|line| format!("{mark} {}\n", escape_unseen(line))).collect()
+    lines.map(|line| format!("{prefix} {}\n", escape_invisible(line))).collect()
 }
 
 /// Formats text as a string literal that is valid in YAML and in every test language.
 fn literal(text: &str) -> String {
-    escape_unseen(&Json::from(text).to_string())
+    escape_invisible(&Json::from(text).to_string())
 }
 
 /// Escapes the invisible characters that a source file can't contain. For example, Go rejects a byte order mark.
-fn escape_unseen(text: &str) -> String {
+fn escape_invisible(text: &str) -> String {
     let escape = |c: char| match c {
         '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}' => {
             format!("\\u{:04X}", c as u32)
@@ -54,6 +54,6 @@ fn escape_unseen(text: &str) -> String {
 }
 
 /// Returns the comment for a command that can't be exported.
-fn left_out(mark: &str, command: &str, why: &str) -> String {
-    comment(mark, &format!("Not exported ({why}): {command}"))
+fn not_exported_comment(prefix: &str, command: &str, reason: &str) -> String {
+    comment(prefix, &format!("Not exported ({reason}): {command}"))
 }

@@ -5,7 +5,7 @@
 //! nodes.
 
 use super::history::ExecutedCommand;
-use super::{comment, compose, history, left_out};
+use super::{comment, compose, history, not_exported_comment};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::{CommonClientConfigs, ConsumerConfig, Keys, ProducerConfig, Reads, Workload};
 use crate::queries::{consumer_configs, producer_configs};
@@ -15,10 +15,10 @@ use crate::sim::{Cluster, ClusterCommand, Command, NodesFault, World, is_loopbac
 use crate::tools::Invocation;
 use std::borrow::Cow;
 
-const HEAD: &str = include_str!("templates/head.sh");
+const SCRIPT_HEADER: &str = include_str!("templates/head.sh");
 
 /// The idle timeout for a console consumer that ran until Ctrl+C in the session. A real group takes seconds to form.
-const PATIENCE_MS: u64 = 15_000;
+const CONSUMER_TIMEOUT_MS: u64 = 15_000;
 
 const NO_SHARE_GROUPS: &str = "share groups need Kafka 4.2 or later, but the image is older";
 
@@ -28,7 +28,7 @@ const UNFLUSHED: &str = "the loss of unflushed data";
 type Lines = Result<String, &'static str>;
 
 /// What `send` needs to know about its producer.
-struct Sender {
+struct ExportedProducer {
     name: String,
     topic: String,
     /// Its configs, as console producer flags.
@@ -37,11 +37,11 @@ struct Sender {
     servers: &'static str,
 }
 
-struct Writer<'a> {
+struct ScriptWriter<'a> {
     session: &'a Session,
     /// The nodes that expressions resolved to, until a command uses them.
     chosen: Vec<NodeChoice>,
-    producers: Vec<Sender>,
+    producers: Vec<ExportedProducer>,
     /// The clients that have a container.
     containers: Vec<String>,
 }
@@ -49,71 +49,71 @@ struct Writer<'a> {
 pub(super) fn script(session: &Session) -> String {
     let world = session.world();
     let assignment =
-        |cluster| format!("{}={}\n", variable(cluster).trim_matches(['"', '$']), compose::bootstrap(world, cluster));
-    let mut text = HEAD.replace("@SERVERS@", &world.clusters().map(assignment).collect::<String>());
+        |cluster| format!("{}={}\n", servers_variable(cluster).trim_matches(['"', '$']), compose::bootstrap_servers(world, cluster));
+    let mut text = SCRIPT_HEADER.replace("@SERVERS@", &world.clusters().map(assignment).collect::<String>());
     for cluster in world.clusters() {
-        text += &format!("wait_for {} {}\n", variable(cluster), world.spec_of(cluster).brokers.len());
+        text += &format!("wait_for {} {}\n", servers_variable(cluster), world.spec_of(cluster).brokers.len());
     }
     text.push('\n');
     if session.outside().next().is_some() {
         text += &comment("#", "Not exported: what real clients sent through the gateway.");
     }
     let chosen = session.chosen().iter().cloned().collect();
-    let mut writer = Writer { session, chosen, producers: Vec::new(), containers: Vec::new() };
-    let all = history::of(session);
-    let mut now = all.first().map_or(world.now(), |first| first.at);
-    for (index, done) in all.iter().enumerate() {
-        text += &sleep(&mut now, done.at);
-        let lines = match &done.tool {
+    let mut writer = ScriptWriter { session, chosen, producers: Vec::new(), containers: Vec::new() };
+    let commands = history::executed_commands(session);
+    let mut now = commands.first().map_or(world.now(), |first| first.at);
+    for (index, executed) in commands.iter().enumerate() {
+        text += &sleep_line(&mut now, executed.at);
+        let lines = match &executed.tool {
             Some((host, invocation)) => {
-                let end = done.ended.unwrap_or(world.now());
-                let is_beside = all.get(index + 1).is_some_and(|next| next.at < end);
-                now = if is_beside { now } else { now.max(end) };
-                tool(invocation, variable(world.cluster_of(*host)), end.since(done.at), is_beside)
+                let end = executed.exited_at.unwrap_or(world.now());
+                let is_background = commands.get(index + 1).is_some_and(|next| next.at < end);
+                now = if is_background { now } else { now.max(end) };
+                tool_command(invocation, servers_variable(world.cluster_of(*host)), end.since(executed.at), is_background)
             }
-            None => writer.command(done),
+            None => writer.command(executed),
         };
-        text += &lines.unwrap_or_else(|why| left_out("#", &done.text, why));
+        text += &lines.unwrap_or_else(|reason| not_exported_comment("#", &executed.text, reason));
     }
-    text += &sleep(&mut now, world.now());
+    text += &sleep_line(&mut now, world.now());
     text + "\nwait\necho 'The cluster is still running. To remove it: docker compose --profile later down \
      --remove-orphans'\n"
 }
 
 /// Returns the shell word for a cluster's addresses.
-fn variable(cluster: Cluster) -> &'static str {
+fn servers_variable(cluster: Cluster) -> &'static str {
     if cluster == Cluster::First { "\"$SERVERS\"" } else { "\"$SECOND_SERVERS\"" }
 }
 
 /// Returns the shell word for the addresses of the cluster that a client bootstraps from.
 fn servers_of(world: &World, config: &CommonClientConfigs) -> &'static str {
     let reaches = |to: &Endpoint| {
-        let is_it = |broker: &Endpoint| broker.port == to.port && (broker.host == to.host || is_loopback(&to.host));
-        world.addresses(Cluster::Second).iter().any(is_it)
+        let is_same_broker = |broker: &Endpoint| broker.port == to.port && (broker.host == to.host || is_loopback(&to.host));
+        world.addresses(Cluster::Second).iter().any(is_same_broker)
     };
-    variable(if config.bootstrap.first().is_some_and(reaches) { Cluster::Second } else { Cluster::First })
+    servers_variable(if config.bootstrap.first().is_some_and(reaches) { Cluster::Second } else { Cluster::First })
 }
 
-/// Returns `usual` if it `fits`, or else the first of `<0>`, `<1>`, and so on that does.
-fn marker(usual: &str, fits: &dyn Fn(&str) -> bool) -> String {
-    let mut all = std::iter::once(usual.to_owned()).chain((0..u32::MAX).map(|n| format!("<{n}>")));
-    all.find(|it| fits(it)).unwrap_or_default()
+/// Returns `preferred` if it `fits`, or else the first of `<0>`, `<1>`, and so on that does.
+fn pick_marker(preferred: &str, fits: &dyn Fn(&str) -> bool) -> String {
+    let mut candidates = std::iter::once(preferred.to_owned()).chain((0..u32::MAX).map(|n| format!("<{n}>")));
+    candidates.find(|it| fits(it)).unwrap_or_default()
 }
 
 /// Returns the `sleep` line that waits for `until`, rounded down to a tenth of a second.
-fn sleep(now: &mut SimTime, until: SimTime) -> String {
+fn sleep_line(now: &mut SimTime, until: SimTime) -> String {
     let tenths = until.max(*now).since(*now).0 / 100_000;
     *now += SimDuration::from_millis(tenths * 100);
     if tenths == 0 { String::new() } else { format!("sleep {}.{}\n", tenths / 10, tenths % 10) }
 }
 
 /// Returns the start of a pipeline that feeds `text` to a command's standard input.
-fn input(text: &str) -> String {
+fn stdin_pipe(text: &str) -> String {
     let lines: Vec<String> = text.lines().map(quoted).collect();
     if lines.is_empty() { "true | ".into() } else { format!("printf '%s\\n' {} | ", lines.join(" ")) }
 }
 
-fn tool(invocation: &Invocation, servers: &str, ran: SimDuration, is_beside: bool) -> Lines {
+fn tool_command(invocation: &Invocation, servers: &str, duration: SimDuration, is_background: bool) -> Lines {
     let Invocation { tool, args, stdin, files, .. } = invocation;
     if !tool.starts_with("kafka-") || tool == "kafka-dump-log" {
         return Err("it needs more than a connection to the brokers");
@@ -126,9 +126,9 @@ fn tool(invocation: &Invocation, servers: &str, ran: SimDuration, is_beside: boo
         return Err(NO_SHARE_GROUPS);
     }
     let args = invocation.args_before_4_2().ok_or("one of its flags needs Kafka 4.2, and the image is older")?;
-    let given = invocation.bootstrap_server().map_or(0..0, |(words, _)| words);
+    let bootstrap_args = invocation.bootstrap_server().map_or(0..0, |(words, _)| words);
     let mut words: Vec<String> = Vec::new();
-    for (_, word) in args.iter().enumerate().filter(|(at, _)| !given.contains(at)) {
+    for (_, word) in args.iter().enumerate().filter(|(at, _)| !bootstrap_args.contains(at)) {
         let property = word.split_once('=').filter(|_| word.starts_with('-')).map_or(&**word, |(_, value)| value);
         if property.starts_with("bootstrap.servers=") {
             // If the preceding flag takes only this property, drop the flag too.
@@ -145,39 +145,39 @@ fn tool(invocation: &Invocation, servers: &str, ran: SimDuration, is_beside: boo
         _ => words.insert(0, format!("--bootstrap-server {servers}")),
     }
     if tool == "kafka-console-consumer" && !args.iter().any(|word| word.starts_with("--timeout-ms")) {
-        words.push(format!("--timeout-ms {}", PATIENCE_MS.max(if is_beside { ran.0 / 1_000 } else { 0 })));
+        words.push(format!("--timeout-ms {}", CONSUMER_TIMEOUT_MS.max(if is_background { duration.0 / 1_000 } else { 0 })));
     }
-    let logs_in = args.iter().chain(files.iter().map(|(_, text)| text)).any(|text| text.contains("SASL_"));
-    let mut text = lacking(&[logs_in.then_some("the SASL listener, so this tool can't log in")]);
-    text.extend(files.iter().map(|(path, text)| format!("{}write_file {}\n", input(text), quoted(path))));
-    text.extend(stdin.as_deref().or(invocation.reads_input().then_some("")).map(input));
-    Ok(format!("{text}kafka {tool}.sh {}{}\n", words.join(" "), if is_beside { " &" } else { "" }))
+    let uses_sasl = args.iter().chain(files.iter().map(|(_, text)| text)).any(|text| text.contains("SASL_"));
+    let mut text = omissions_comment(&[uses_sasl.then_some("the SASL listener, so this tool can't log in")]);
+    text.extend(files.iter().map(|(path, text)| format!("{}write_file {}\n", stdin_pipe(text), quoted(path))));
+    text.extend(stdin.as_deref().or(invocation.reads_input().then_some("")).map(stdin_pipe));
+    Ok(format!("{text}kafka {tool}.sh {}{}\n", words.join(" "), if is_background { " &" } else { "" }))
 }
 
-/// Formats the configs that differ from `usual`, each after `flag`.
-fn properties(flag: &str, all: Vec<(&str, String)>, usual: &[(&str, String)]) -> String {
-    let is_own = |name: &str| {
+/// Formats the configs that differ from `defaults`, each after `flag`.
+fn property_flags(flag: &str, configs: Vec<(&str, String)>, defaults: &[(&str, String)]) -> String {
+    let is_omitted = |name: &str| {
         matches!(name, "bootstrap.servers" | "partitioner")
             || name.starts_with("transaction")
             || name.starts_with("sasl.")
             || name == "security.protocol"
     };
-    let set = all.into_iter().filter(|config| !usual.contains(config) && !is_own(config.0));
-    set.map(|(name, value)| format!("{flag} {}", quoted(&format!("{name}={value}")))).collect()
+    let overrides = configs.into_iter().filter(|config| !defaults.contains(config) && !is_omitted(config.0));
+    overrides.map(|(name, value)| format!("{flag} {}", quoted(&format!("{name}={value}")))).collect()
 }
 
-impl Writer<'_> {
-    fn command(&mut self, done: &ExecutedCommand) -> Lines {
-        let said = comment("#", &done.text);
-        let lines = match Line::parse(&done.text).map(|line| line.kind) {
-            Ok(Statement::Fault(fault)) => self.fault(&fault, done.at),
+impl ScriptWriter<'_> {
+    fn command(&mut self, executed: &ExecutedCommand) -> Lines {
+        let header = comment("#", &executed.text);
+        let lines = match Line::parse(&executed.text).map(|line| line.kind) {
+            Ok(Statement::Fault(fault)) => self.fault(&fault, executed.at),
             Ok(Statement::Change(command)) => {
                 let addressed = self.session.world().addressed(&command).map(Cow::into_owned);
                 self.change(addressed.unwrap_or(command))
             }
             _ => Err("it only exists in the simulation"),
         };
-        Ok(said + &lines?)
+        Ok(header + &lines?)
     }
 
     fn change(&mut self, command: Command) -> Lines {
@@ -187,37 +187,37 @@ impl Writer<'_> {
             Command::Consumer { name, reads, config } => self.consumer(name, reads, &config),
             Command::Send { producer, key, value, partition, topic, timestamp_ms, headers } => {
                 let found = self.producers.iter().rfind(|it| it.name == producer);
-                let Sender { topic: own, flags, servers, .. } = found.ok_or("its producer wasn't exported")?;
+                let ExportedProducer { topic: default_topic, flags, servers, .. } = found.ok_or("its producer wasn't exported")?;
                 let is_plain = partition.is_none() && timestamp_ms.is_none() && headers.is_empty();
                 let note =
                     (!is_plain).then(|| comment("#", "Not exported: this record's partition, timestamp, and headers."));
-                let (_, topic) = self.session.world().split_name(topic.as_ref().unwrap_or(own));
+                let (_, topic) = self.session.world().split_name(topic.as_ref().unwrap_or(default_topic));
                 let mut flags = format!("--topic {}{flags}", quoted(topic));
                 let mut record = String::new();
                 if let Some(key) = &key {
                     // The console producer splits a line at its first separator.
-                    let separator = marker("\t", &|it| !key.contains(it));
+                    let separator = pick_marker("\t", &|it| !key.contains(it));
                     flags += " --property parse.key=true";
                     if separator != "\t" {
                         flags += &format!(" --property 'key.separator={separator}'");
                     }
                     record = format!("{key}{separator}");
                 }
-                let null = marker("NULL", &|it| key.as_deref() != Some(it));
+                let null = pick_marker("NULL", &|it| key.as_deref() != Some(it));
                 if value.is_none() {
                     flags += &format!(" --property {}", quoted(&format!("null.marker={null}")));
                 }
                 record += value.as_deref().unwrap_or(&null);
                 let tool = format!("kafka kafka-console-producer.sh --bootstrap-server {servers} {flags}\n");
-                Ok(note.unwrap_or_default() + &input(&(record + "\n")) + &tool)
+                Ok(note.unwrap_or_default() + &stdin_pipe(&(record + "\n")) + &tool)
             }
             Command::Close { client } => Ok(format!("docker stop {}\n", self.container(&client)?)),
             Command::Broker(broker) => Ok(format!("docker compose up -d broker-{}\n", broker.id)),
             Command::Clusters(ClusterCommand::Nodes(name, fault)) => {
                 let world = self.session.world();
                 let nodes = world.servers_of(world.cluster_named(&name).unwrap_or(Cluster::First));
-                let services: String = nodes.map(|(_, server)| format!(" {}", compose::service(server))).collect();
-                let note = lacking(&[(fault == NodesFault::PowerLoss).then_some(UNFLUSHED)]);
+                let services: String = nodes.map(|(_, server)| format!(" {}", compose::service_name(server))).collect();
+                let note = omissions_comment(&[(fault == NodesFault::PowerLoss).then_some(UNFLUSHED)]);
                 Ok(format!(
                     "{note}docker compose {}{services}\n",
                     if fault == NodesFault::Start { "start" } else { "kill" }
@@ -231,8 +231,8 @@ impl Writer<'_> {
     }
 
     fn producer(&mut self, name: String, topic: String, config: &ProducerConfig, workload: Option<Workload>) -> String {
-        let configs = |flag| properties(flag, producer_configs(config), &producer_configs(&ProducerConfig::default()));
-        let lacks = [
+        let configs = |flag| property_flags(flag, producer_configs(config), &producer_configs(&ProducerConfig::default()));
+        let omissions = [
             config.transactional_id.as_ref().map(|_| "its transactions"),
             config.librdkafka_partitioner.as_ref().map(|_| "librdkafka's partitioner"),
             config.common.uses_sasl.then_some("its SASL authentication"),
@@ -246,8 +246,8 @@ impl Writer<'_> {
             workload.as_ref().filter(|it| it.keys != Keys::None).map(|_| "its keys"),
             workload.as_ref().and_then(|it| it.burst).map(|_| "its bursts, which are sent at a steady rate instead"),
         ];
-        let (mut text, servers) = (lacking(&lacks), servers_of(self.session.world(), &config.common));
-        if let Some(Workload { interval, burst, value_size: (least, most), .. }) = workload {
+        let (mut text, servers) = (omissions_comment(&omissions), servers_of(self.session.world(), &config.common));
+        if let Some(Workload { interval, burst, value_size: (min_size, max_size), .. }) = workload {
             let per_second = |records: u32, every: SimDuration| f64::from(records) * 1e6 / every.0.max(1) as f64;
             let rate = interval.map_or(0.0, |it| per_second(1, it))
                 + burst.map_or(0.0, |it| per_second(it.records, it.interval));
@@ -256,44 +256,44 @@ impl Writer<'_> {
                  --num-records 100000000 --producer-props bootstrap.servers={servers}{}\n",
                 quoted(&topic),
                 ((rate * 1e6 + 0.5) as u64).max(1) as f64 / 1e6,
-                ((least + most) / 2).max(1),
+                ((min_size + max_size) / 2).max(1),
                 configs("")
             );
             self.containers.push(name.clone());
         }
-        self.producers.push(Sender { name, topic, flags: configs(" --producer-property"), servers });
+        self.producers.push(ExportedProducer { name, topic, flags: configs(" --producer-property"), servers });
         text
     }
 
     fn consumer(&mut self, name: String, reads: Reads, config: &ConsumerConfig) -> Lines {
-        let what = match reads {
+        let subscription = match reads {
             Reads::All(topics) | Reads::Topics(topics) if topics.len() == 1 => {
                 format!("--topic {}", quoted(&topics[0]))
             }
             Reads::All(topics) | Reads::Topics(topics) => format!("--include {}", quoted(&topics.join("|"))),
             Reads::Pattern(pattern) | Reads::BrokerPattern(pattern) => format!("--include {}", quoted(&pattern)),
-            Reads::Partitions(all) => match &all[..] {
-                [one] => format!("--topic {} --partition {}", quoted(&one.topic), one.partition),
+            Reads::Partitions(partitions) => match &partitions[..] {
+                [tp] => format!("--topic {} --partition {}", quoted(&tp.topic), tp.partition),
                 _ => return Err("the console consumer can be assigned only one partition"),
             },
         };
-        let usual = ConsumerConfig::default();
-        let lacks = [
-            (config.application != usual.application)
+        let defaults = ConsumerConfig::default();
+        let omissions = [
+            (config.application != defaults.application)
                 .then_some("how its application processes records and commits offsets"),
             config.common.uses_sasl.then_some("its SASL authentication"),
-            (config.common.avro != usual.common.avro).then_some("its Avro deserializer"),
+            (config.common.avro != defaults.common.avro).then_some("its Avro deserializer"),
         ];
         let servers = servers_of(self.session.world(), &config.common);
-        let configs = properties(" --consumer-property", consumer_configs(config), &consumer_configs(&usual));
-        let line = format!("client {name} kafka-console-consumer.sh --bootstrap-server {servers} {what}{configs}\n");
+        let configs = property_flags(" --consumer-property", consumer_configs(config), &consumer_configs(&defaults));
+        let line = format!("client {name} kafka-console-consumer.sh --bootstrap-server {servers} {subscription}{configs}\n");
         self.containers.push(name);
-        Ok(lacking(&lacks) + &line)
+        Ok(omissions_comment(&omissions) + &line)
     }
 
     fn container(&self, client: &str) -> Lines {
-        let has_one = self.containers.iter().any(|name| name == client);
-        has_one.then(|| format!("terrarium-{client}")).ok_or("that client has no container")
+        let has_container = self.containers.iter().any(|name| name == client);
+        has_container.then(|| format!("terrarium-{client}")).ok_or("that client has no container")
     }
 
     fn fault(&mut self, fault: &Fault, at: SimTime) -> Lines {
@@ -323,18 +323,18 @@ impl Writer<'_> {
             _ => None,
         };
         let service = world.host_name(host.ok_or("that node has no container")?).replace(' ', "-");
-        let lacks = [
+        let omissions = [
             matches!(node, Node::Found(_)).then_some(
                 "the node lookup (this is the node that the session found, and a real cluster may pick another)",
             ),
             matches!(fault, Fault::PowerLoss(_)).then_some(UNFLUSHED),
         ];
-        Ok(format!("{}docker compose {verb} {service}\n", lacking(&lacks)))
+        Ok(format!("{}docker compose {verb} {service}\n", omissions_comment(&omissions)))
     }
 }
 
 /// Returns a comment that lists what the exported command leaves out.
-fn lacking(all: &[Option<&str>]) -> String {
-    let all: Vec<&str> = all.iter().flatten().copied().collect();
-    if all.is_empty() { String::new() } else { comment("#", &format!("Not exported: {}.", all.join("; "))) }
+fn omissions_comment(omissions: &[Option<&str>]) -> String {
+    let omissions: Vec<&str> = omissions.iter().flatten().copied().collect();
+    if omissions.is_empty() { String::new() } else { comment("#", &format!("Not exported: {}.", omissions.join("; "))) }
 }

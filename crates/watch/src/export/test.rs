@@ -4,7 +4,7 @@
 //! so an application that it has started is running when they take effect. Commands go to the gateway's standard input,
 //! which needs no library in any language.
 
-use super::{comment, left_out, literal};
+use super::{comment, not_exported_comment, literal};
 use crate::lesson::Recorded;
 use crate::script::{CommandResult, Fault, Line, Statement};
 use crate::session::Session;
@@ -15,7 +15,7 @@ use terrarium_model::link::Format;
 struct Step {
     text: String,
     kind: Option<Statement>,
-    left_out: Option<&'static str>,
+    omit_reason: Option<&'static str>,
 }
 
 pub(super) fn files(session: &Session, language: Format) -> [(&'static str, String); 2] {
@@ -31,9 +31,9 @@ pub(super) fn files(session: &Session, language: Format) -> [(&'static str, Stri
     script.extend(
         before
             .iter()
-            .map(|step| step.left_out.map_or(format!("{}\n", step.text), |why| left_out("#", &step.text, why))),
+            .map(|step| step.omit_reason.map_or(format!("{}\n", step.text), |reason| not_exported_comment("#", &step.text, reason))),
     );
-    let (name, template, indent, mark, call) = match language {
+    let (name, template, indent, comment_prefix, call) = match language {
         Format::Python => {
             ("test_session.py", include_str!("templates/test_session.py.txt"), "            ", "#", "command(@)")
         }
@@ -43,23 +43,23 @@ pub(super) fn files(session: &Session, language: Format) -> [(&'static str, Stri
         Format::Go => ("session_test.go", include_str!("templates/session_test.go.txt"), "\t", "//", "command(@)"),
         _ => ("session.test.mjs", include_str!("templates/session.test.mjs.txt"), "  ", "//", "await command(@);"),
     };
-    let mark = format!("{indent}{mark}");
+    let comment_prefix = format!("{indent}{comment_prefix}");
     let line = |text: &str| format!("{indent}{}\n", call.replace('@', &literal(text)));
     let mut commands = String::new();
     let expects_error =
         |index: usize| after.get(index).is_some_and(|it| matches!(it.kind, Some(Statement::ExpectError(_))));
     for (index, step) in after.iter().enumerate() {
-        let fails =
+        let error_reason =
             (expects_error(index) || expects_error(index + 1)).then_some("the test fails on any rejected command");
-        commands += &match step.left_out.or(fails).or_else(|| why_not_typed(step.kind.as_ref()?)) {
+        commands += &match step.omit_reason.or(error_reason).or_else(|| unsendable_reason(step.kind.as_ref()?)) {
             // Java interprets `\u` even in comments.
-            Some(why) => left_out(&mark, &step.text.replace("\\u", "\\ u"), why),
+            Some(reason) => not_exported_comment(&comment_prefix, &step.text.replace("\\u", "\\ u"), reason),
             None => line(&step.text),
         };
     }
-    if !session.world().laws_hold() {
+    if !session.world().guarantees_hold() {
         commands +=
-            &comment(&mark, "The session broke one of Kafka's guarantees, so this test fails until you fix that.");
+            &comment(&comment_prefix, "The session broke one of Kafka's guarantees, so this test fails until you fix that.");
     }
     commands += &line("expect laws hold");
     let test = template.replace("@SEED@", &session.seed().to_string()).replace("@COMMANDS@\n", &commands);
@@ -67,16 +67,16 @@ pub(super) fn files(session: &Session, language: Format) -> [(&'static str, Stri
 }
 
 /// Returns the reason that a script command can't be sent to a running gateway, if there is one.
-fn why_not_typed(kind: &Statement) -> Option<&'static str> {
+fn unsendable_reason(kind: &Statement) -> Option<&'static str> {
     match kind {
         Statement::ExpectOutput(_) | Statement::ExpectOutputMatches(_) => {
             Some("a tool's output is in the response to its command")
         }
         Statement::Tool(tool) if tool.reads_input() && tool.stdin.is_none() => Some("it would wait for keyboard input"),
         Statement::Tool(tool) if tool.tool.ends_with("-consumer") => {
-            let ends =
+            let has_limit =
                 tool.args.iter().any(|word| word.starts_with("--max-messages") || word.starts_with("--timeout-ms"));
-            (!ends).then_some("it would run until Ctrl+C")
+            (!has_limit).then_some("it would run until Ctrl+C")
         }
         _ => None,
     }
@@ -95,12 +95,12 @@ fn steps(session: &Session) -> Vec<Step> {
         }
     }
     if !session.script().spec.has_listeners() {
-        lines.iter_mut().for_each(|line| *line = at_any_port(line));
+        lines.iter_mut().for_each(|line| *line = make_port_independent(line));
     }
     let mut is_running = false;
     for text in lines {
         let kind = Line::parse(&text).ok().map(|line| line.kind);
-        let left_out = match kind
+        let omit_reason = match kind
             .as_ref()
             .map(|kind| if let Statement::At { then, .. } = kind { &then.kind } else { kind })
         {
@@ -112,15 +112,15 @@ fn steps(session: &Session) -> Vec<Step> {
             _ => None,
         };
         is_running |= !matches!(kind, None | Some(Statement::Change(Command::Broker(_) | Command::Controller(_))));
-        steps.push(Step { text, kind, left_out });
+        steps.push(Step { text, kind, omit_reason });
     }
     // This terminates, because every run but the last leaves out at least one more line.
-    while leave_out_what_fails(&mut steps, session.seed()) {}
+    while omit_failing_steps(&mut steps, session.seed()) {}
     steps
 }
 
 /// Rewrites a line so that it works on whatever ports the gateway gets. Tools reach the cluster by a container name.
-fn at_any_port(line: &str) -> String {
+fn make_port_independent(line: &str) -> String {
     let pattern = |text: &str| regex_lite::Regex::new(text).expect("the regex is valid");
     if line.contains("kafka-") {
         let servers =
@@ -131,25 +131,25 @@ fn at_any_port(line: &str) -> String {
 }
 
 /// Runs the steps as a script and marks those that fail. Returns `true` if the script stopped early.
-fn leave_out_what_fails(steps: &mut [Step], seed: u64) -> bool {
+fn omit_failing_steps(steps: &mut [Step], seed: u64) -> bool {
     let (mut script, mut first_lines) = (String::new(), Vec::new());
-    for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.left_out.is_none()) {
+    for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.omit_reason.is_none()) {
         first_lines.push((script.lines().count() as u32 + 1, index));
         script += &format!("{}\n", step.text);
     }
-    let mut mark = |line: u32, why: &'static str| {
+    let mut omit = |line: u32, reason: &'static str| {
         let found = first_lines.iter().rfind(|(first, _)| *first <= line);
-        found.map(|(_, index)| steps[*index].left_out = Some(why)).is_some()
+        found.map(|(_, index)| steps[*index].omit_reason = Some(reason)).is_some()
     };
     let mut session = match Session::start(&script, seed) {
         Ok(session) => session,
-        Err(error) => return mark(error.line, "it isn't valid in a script"),
+        Err(error) => return omit(error.line, "it isn't valid in a script"),
     };
     while !session.run_lines(4_096) {
         session.take_trace();
     }
     for output in session.outputs().iter().filter(|output| matches!(output.said, CommandResult::Failed(_))) {
-        mark(output.at.line, "it fails when the session is replayed");
+        omit(output.at.line, "it fails when the session is replayed");
     }
-    session.stopped().is_some_and(|error| mark(error.line, "it's rejected when the session is replayed"))
+    session.stopped().is_some_and(|error| omit(error.line, "it's rejected when the session is replayed"))
 }

@@ -2,7 +2,7 @@
 //! program prints a line such as `packed alice-3` for each piece of work.
 
 use crate::base::{SortedMap, SortedSet};
-use crate::lesson::answer;
+use crate::lesson::run_to_completion;
 use crate::queries::instances;
 use crate::script::CommandResult;
 use crate::session::Session;
@@ -15,9 +15,9 @@ type Item = (String, Option<String>);
 
 /// Every line that a program has printed, by time, host, and line number. A console keeps only its last lines.
 #[derive(Default)]
-pub(super) struct Evidence(SortedMap<(u64, u32, u64), String>);
+pub(super) struct PrintedLines(SortedMap<(u64, u32, u64), String>);
 
-impl Evidence {
+impl PrintedLines {
     pub(super) fn collect(&mut self, world: &World) {
         for instance in instances(world) {
             for line in instance.console {
@@ -46,21 +46,21 @@ impl Evidence {
                 let values = self.0.values().filter_map(|line| line.strip_prefix(word)?.strip_prefix(' '));
                 Ok(values.map(|value| (value.trim().to_owned(), None)).collect())
             }
-            Some(("topic", topic)) => stored(topic, session),
+            Some(("topic", topic)) => read_topic(topic, session),
             _ => Err(format!("expected `printed WORD` or `topic NAME`, found `{source}`")),
         }
     }
 }
 
 /// Reads a topic's committed records, in a copy of the session.
-fn stored(topic: &str, session: &Session) -> Result<Vec<Item>, String> {
+fn read_topic(topic: &str, session: &Session) -> Result<Vec<Item>, String> {
     let mut copy = session.clone();
     copy.set_runtime(None);
     let line = format!(
         "kafka-console-consumer.sh --topic {topic} --from-beginning --isolation-level read_committed \
          --timeout-ms 15000 --property print.partition=true"
     );
-    let Ok(Some(CommandResult::Tool(tool))) = answer(&mut copy, &line) else {
+    let Ok(Some(CommandResult::Tool(tool))) = run_to_completion(&mut copy, &line) else {
         return Err(format!("cannot read `{topic}`"));
     };
     let records = tool.stdout.lines().filter_map(|line| line.split_once('\t'));
@@ -72,24 +72,24 @@ fn count(function: &str, lists: &[Vec<Item>]) -> Option<usize> {
     Some(match (function, lists) {
         ("distinct", [items]) => distinct(items).len(),
         ("repeated", [items]) => items.len() - distinct(items).len(),
-        ("missing", [all, found]) => distinct(all).iter().filter(|it| found.iter().all(|(own, _)| own != *it)).count(),
+        ("missing", [expected, found]) => distinct(expected).iter().filter(|it| found.iter().all(|(value, _)| value != *it)).count(),
         ("misordered", [items]) => {
             let is_late = |n: &usize| {
-                let ((key, number), earlier) = (parts(&items[*n]), || items[..*n].iter().map(parts));
+                let ((key, number), earlier) = (key_and_number(&items[*n]), || items[..*n].iter().map(key_and_number));
                 earlier().all(|it| it != (key, number)) && earlier().any(|it| it.0 == key && it.1 > number)
             };
             (0..items.len()).filter(is_late).count()
         }
         ("scattered", [items]) => {
-            let is_split = |item: &&Item| items.iter().any(|it| parts(it).0 == parts(item).0 && it.1 != item.1);
-            items.iter().filter(is_split).map(|item| parts(item).0).collect::<SortedSet<_>>().len()
+            let is_split = |item: &&Item| items.iter().any(|it| key_and_number(it).0 == key_and_number(item).0 && it.1 != item.1);
+            items.iter().filter(is_split).map(|item| key_and_number(item).0).collect::<SortedSet<_>>().len()
         }
         _ => return None,
     })
 }
 
 /// Splits `alice-3` into its key and its number.
-fn parts((value, _): &Item) -> (&str, Option<u64>) {
+fn key_and_number((value, _): &Item) -> (&str, Option<u64>) {
     value.rsplit_once('-').map_or((value, None), |(key, number)| (key, number.parse().ok()))
 }
 
@@ -98,14 +98,14 @@ mod tests {
     use super::*;
     use crate::base::Rng;
 
-    fn example() -> (Evidence, Session) {
+    fn example() -> (PrintedLines, Session) {
         let script = "cluster --brokers 1 --controllers 1 --set offsets.topic.num.partitions=1\n\
             kafka-topics.sh --create --topic t --partitions 2\nproducer p --topic t\nsend p value=a-2 partition=0\n\
             send p value=a-10 partition=1\nsend p value=b-1 partition=1\nrun 1s";
         let mut session = Session::start(script, 1).unwrap();
         session.run_lines(u64::MAX);
         let lines = ["done a-10", "done a-2", "done a-2", "doneness b-1"];
-        (Evidence((0..).zip(lines).map(|(n, line)| ((n, 0, n), line.into())).collect()), session)
+        (PrintedLines((0..).zip(lines).map(|(n, line)| ((n, 0, n), line.into())).collect()), session)
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::base::SimTime;
 use crate::script::Error;
 use crate::session::Session;
 use terrarium_model::playback::{Goal, Player};
-use terrarium_model::timeline::Chapter;
+use terrarium_model::timeline::TimelineDelta;
 
 /// The time between two display frames, in milliseconds.
 const FRAME_MS: f64 = 1_000.0 / 60.0;
@@ -29,10 +29,10 @@ impl Playback {
     }
 
     /// Starts playing from a watched session's current moment, such as the end of a lesson's run.
-    pub fn of((watch, history): (Watch, Chapter)) -> Self {
+    pub fn of((watch, history): (Watch, TimelineDelta)) -> Self {
         let hop = watch.session().world().spec().network.typical_hop();
         let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
-        player.recall(watch.recent(), history);
+        player.load_history(watch.recent(), history);
         player.set_tour(watch.tour().cloned());
         player.play();
         Self { watch, player }
@@ -53,12 +53,12 @@ impl Playback {
     /// Plays one display frame.
     pub fn frame(&mut self) {
         let Some(to) = self.player.tick(FRAME_MS) else { return };
-        self.watch.begin_stretch();
+        self.watch.start_batch();
         let (mut frames, mut arrived) = (Vec::new(), false);
         while !arrived {
-            let (frame, there) = self.watch.go_on(to);
+            let (frame, has_arrived) = self.watch.play_toward(to);
             frames.extend(frame);
-            arrived = there;
+            arrived = has_arrived;
         }
         self.player.receive(frames, self.watch.position(), self.watch.tip(), true);
     }
@@ -72,7 +72,7 @@ impl Playback {
         self.player.hold();
         self.watch.seek(goal);
         while self.watch.is_seeking() {
-            self.watch.seek_on(1_000).into_iter().for_each(|sought| self.player.jump(sought));
+            self.watch.continue_seek(1_000).into_iter().for_each(|seek_result| self.player.jump(seek_result));
         }
     }
 
@@ -87,12 +87,12 @@ impl Playback {
         Ok(())
     }
 
-    /// Plays until `seen` returns `true`, for at most `most` seconds. Returns the number of seconds played.
-    pub fn seconds_until(&mut self, most: f64, seen: impl Fn(&Player) -> bool) -> f64 {
-        let begun = self.player.played_ms();
-        while !seen(&self.player) && self.player.played_ms() < begun + most * 1e3 {
+    /// Plays until `is_done` returns `true`, for at most `max_seconds` seconds. Returns the number of seconds played.
+    pub fn seconds_until(&mut self, max_seconds: f64, is_done: impl Fn(&Player) -> bool) -> f64 {
+        let start_ms = self.player.played_ms();
+        while !is_done(&self.player) && self.player.played_ms() < start_ms + max_seconds * 1e3 {
             self.frame();
         }
-        (self.player.played_ms() - begun) / 1e3
+        (self.player.played_ms() - start_ms) / 1e3
     }
 }

@@ -1,6 +1,6 @@
 //! A watched session, which produces frames and can seek backward and forward in time.
 
-mod looking;
+mod questions;
 #[cfg(test)]
 mod tests;
 
@@ -16,36 +16,35 @@ use crate::tour::{Recorder, Recording};
 use std::cell::RefCell;
 use terrarium_model::playback::{Frame, Goal, Position, SeekResult, Undoable};
 use terrarium_model::scene::{Delta, Scene};
-use terrarium_model::timeline::{Chapter, Writes};
+use terrarium_model::timeline::{TimelineDelta, Writes};
 use terrarium_model::tour::Tour;
 use terrarium_sim::script::only_reads_text;
 use terrarium_sim::sim::logs;
 
 /// The number of recent events to resend after a seek. It's enough for the lists and for every message that's still in
 /// flight.
-const RECALLED: usize = 600;
+const MAX_RECENT_EVENTS: usize = 600;
 
 /// The initial number of steps between snapshots.
-const RUNG_STEPS: u64 = 1_000;
+const SNAPSHOT_INTERVAL_STEPS: u64 = 1_000;
 
-/// The maximum number of snapshots.
-const RUNGS: usize = 160;
+const MAX_SNAPSHOTS: usize = 160;
 
 /// A snapshot of a session, with the context needed from its earlier history.
 #[derive(Clone, Debug)]
-struct Moment {
+struct Snapshot {
     session: Session,
-    annals: TraceDigest,
+    digest: TraceDigest,
     events: Vector<TraceEvent>,
 }
 
 #[derive(Clone, Debug)]
-struct Seeking {
+struct PendingSeek {
     goal: Goal,
     /// The target step count and time. If both are `None`, the seek has arrived.
     steps: Option<u64>,
     at: Option<SimTime>,
-    moment: Moment,
+    snapshot: Snapshot,
 }
 
 /// A session with its observer, its snapshots, and its undo history.
@@ -54,53 +53,52 @@ pub struct Watch {
     session: Session,
     observer: Observer,
     events: Vector<TraceEvent>,
-    ladder: SnapshotLadder<Moment>,
+    ladder: SnapshotLadder<Snapshot>,
     /// The end of history, while the session is in the past.
-    tip: Option<Moment>,
-    undone: Vec<(String, Moment)>,
-    seeking: Option<Seeking>,
+    tip: Option<Snapshot>,
+    undone: Vec<(String, Snapshot)>,
+    pending_seek: Option<PendingSeek>,
     /// Snapshots from the start of the last few batches, which make it cheap to rewind to the time on screen.
-    near: Vec<Moment>,
-    /// The time of the last notable event.
-    told_at: SimTime,
+    recent_snapshots: Vec<Snapshot>,
+    last_notable_at: SimTime,
     /// The earlier moment that the last question was about.
-    looked: RefCell<Option<Moment>>,
+    question_snapshot: RefCell<Option<Snapshot>>,
     /// The step count and time up to which history has been shown, or at which a command was run.
-    known: (u64, SimTime),
+    shown_until: (u64, SimTime),
     tour: Option<Tour>,
     /// What's wrong with the script's `cast` and `step` lines.
     tour_problems: Vec<Error>,
 }
 
 /// The number of snapshots in `near`. Playback is always within one of those batches.
-const NEAR: usize = 10;
+const MAX_RECENT_SNAPSHOTS: usize = 10;
 
 /// A target further ahead than this means that playback is fast-forwarding, since it wouldn't otherwise request so much
 /// at a time.
-const FAR: SimDuration = SimDuration::from_millis(400);
+const FAST_FORWARD_THRESHOLD: SimDuration = SimDuration::from_millis(400);
 
-/// During fast-forward, a frame covers at most `STRIDE`, and at most 1/`STRIDE_PART` of the time since the last notable
+/// During fast-forward, a frame covers at most `MAX_STRIDE`, and at most 1/`STRIDE_DIVISOR` of the time since the last notable
 /// event.
-const STRIDE: SimDuration = SimDuration::from_millis(20);
+const MAX_STRIDE: SimDuration = SimDuration::from_millis(20);
 
-const STRIDE_PART: u64 = 50;
+const STRIDE_DIVISOR: u64 = 50;
 
-/// A target further ahead than `UNWATCHED` isn't being watched, so each frame covers up to `LEAP`.
-const UNWATCHED: SimDuration = SimDuration::from_secs(3);
+/// A target further ahead than `UNWATCHED_THRESHOLD` isn't being watched, so each frame covers up to `UNWATCHED_STRIDE`.
+const UNWATCHED_THRESHOLD: SimDuration = SimDuration::from_secs(3);
 
-const LEAP: SimDuration = SimDuration::from_millis(250);
+const UNWATCHED_STRIDE: SimDuration = SimDuration::from_millis(250);
 
 /// Collects a history without producing frames, while it's first run or loaded.
 #[derive(Clone, Debug)]
 pub struct HistoryCollector {
-    annals: TraceDigest,
+    digest: TraceDigest,
     events: Vector<TraceEvent>,
-    told: Vec<TraceEvent>,
+    marked_events: Vec<TraceEvent>,
     /// What must be recorded as it happens: violated guarantees, and when the script finished.
-    noted: Chapter,
+    recorded: TimelineDelta,
     writes: Writes,
-    breaches: usize,
-    ladder: SnapshotLadder<Moment>,
+    violation_count: usize,
+    ladder: SnapshotLadder<Snapshot>,
     /// Created from the script on the first turn, unless a lesson provides its own.
     recorder: Option<Recorder>,
 }
@@ -109,14 +107,14 @@ pub struct HistoryCollector {
 ///
 /// # Errors
 /// Fails if the script needs more than `max_events`.
-pub fn watch_within(mut session: Session, max_events: u64) -> Result<(Watch, Chapter), Error> {
+pub fn watch_within(mut session: Session, max_events: u64) -> Result<(Watch, TimelineDelta), Error> {
     let mut history = HistoryCollector::default();
-    history.take_in(&session, Vec::new());
+    history.record_turn(&session, Vec::new());
     while !session.is_done() {
         limits::check_work(&session, max_events)?;
         session.advance_within(SimTime(u64::MAX), 1);
         let events = session.take_trace();
-        history.take_in(&session, events);
+        history.record_turn(&session, events);
     }
     Ok(Watch::after(session, history))
 }
@@ -124,22 +122,22 @@ pub fn watch_within(mut session: Session, max_events: u64) -> Result<(Watch, Cha
 impl Watch {
     /// Runs a session's script to the end and starts watching from there, so that a scenario is already history when
     /// the user opens it. Also returns that history as a chapter.
-    pub fn start(session: Session) -> (Self, Chapter) {
+    pub fn start(session: Session) -> (Self, TimelineDelta) {
         watch_within(session, u64::MAX).expect("there is no limit")
     }
 
     /// Starts watching a session whose events so far were collected in `history`. Also returns that history as a
     /// chapter.
-    pub fn after(session: Session, history: HistoryCollector) -> (Self, Chapter) {
+    pub fn after(session: Session, history: HistoryCollector) -> (Self, TimelineDelta) {
         let mut observer = Observer::default();
-        observer.survey(session.world(), history.annals);
-        let mut chapter = observer.recall(&history.told).chapter;
-        chapter.marks.extend(history.noted.marks);
-        (chapter.ready, chapter.writes) = (history.noted.ready, history.writes.clone().cut(EventId(0)));
+        observer.rebuild(session.world(), history.digest);
+        let mut timeline_delta = observer.recall(&history.marked_events).chapter;
+        timeline_delta.marks.extend(history.recorded.marks);
+        (timeline_delta.ready, timeline_delta.writes) = (history.recorded.ready, history.writes.clone().cut(EventId(0)));
         let (events, ladder) = (history.events, history.ladder);
-        let none = (Vec::new(), Vec::new());
-        let known = place(&session);
-        let told_at = session.world().now();
+        let empty = (Vec::new(), Vec::new());
+        let shown_until = steps_and_time(&session);
+        let last_notable_at = session.world().now();
         let recording = history.recorder.map(|recorder| recorder.finish(session.world()));
         let Recording { tour, problems: tour_problems, .. } = recording.unwrap_or_default();
         let watch = Self {
@@ -148,16 +146,16 @@ impl Watch {
             events,
             ladder,
             tip: None,
-            undone: none.0,
-            seeking: None,
-            near: none.1,
-            told_at,
-            looked: RefCell::default(),
-            known,
+            undone: empty.0,
+            pending_seek: None,
+            recent_snapshots: empty.1,
+            last_notable_at,
+            question_snapshot: RefCell::default(),
+            shown_until,
             tour,
             tour_problems,
         };
-        (watch, chapter)
+        (watch, timeline_delta)
     }
 
     /// Returns the session at the current moment.
@@ -166,7 +164,7 @@ impl Watch {
     }
 
     /// Returns the session at the end of its history.
-    pub fn whole(&self) -> &Session {
+    pub fn full_session(&self) -> &Session {
         self.tip.as_ref().map_or(&self.session, |tip| &tip.session)
     }
 
@@ -208,7 +206,7 @@ impl Watch {
     /// Returns the most recent messages and log lines before the current moment.
     pub fn recent(&self) -> Frame {
         let earlier = self.events.front().into_iter().flat_map(|first| self.observer.real_events_before(first.id));
-        Frame { chapter: Chapter::default(), ..self.observer.recall(earlier.chain(&self.events)) }
+        Frame { chapter: TimelineDelta::default(), ..self.observer.recall(earlier.chain(&self.events)) }
     }
 
     /// Returns what undo and redo would apply to.
@@ -220,84 +218,83 @@ impl Watch {
         }
     }
 
-    /// Makes the undone commands impossible to redo.
-    pub(crate) fn forget_undone(&mut self) {
+    pub(crate) fn clear_redo(&mut self) {
         self.undone.clear();
     }
 
     /// Takes a snapshot before a batch of history is computed ahead of playback.
-    pub fn begin_stretch(&mut self) {
-        if self.near.len() == NEAR {
-            self.near.remove(0);
+    pub fn start_batch(&mut self) {
+        if self.recent_snapshots.len() == MAX_RECENT_SNAPSHOTS {
+            self.recent_snapshots.remove(0);
         }
-        self.near.push(self.moment());
+        self.recent_snapshots.push(self.snapshot());
     }
 
     /// Advances toward `to` by one turn, or by several if `to` is far enough away that playback must be
     /// fast-forwarding. Returns the frame and whether it arrived.
-    pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.go_on_until(to, &mut Breakpoints::default())
+    pub fn play_toward(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.play_until_breakpoint(to, &mut Breakpoints::default())
     }
 
     /// Like `go_on`, but a turn that hits a breakpoint ends the frame and counts as arriving.
-    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
-        let most = match to.since(self.position().at) {
-            far if far > UNWATCHED => LEAP,
-            far if far > FAR => self.stride_length(),
+    pub fn play_until_breakpoint(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
+        let max_span = match to.since(self.position().at) {
+            distance if distance > UNWATCHED_THRESHOLD => UNWATCHED_STRIDE,
+            distance if distance > FAST_FORWARD_THRESHOLD => self.stride_length(),
             _ => SimDuration::ZERO,
         };
-        self.turns(to, most, breakpoints)
+        self.advance_turns(to, max_span, breakpoints)
     }
 
     /// Advances many turns toward `to` as one frame, for a period that isn't being watched.
-    pub(crate) fn leap(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.within(to, LEAP)
+    pub(crate) fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.advance_within(to, UNWATCHED_STRIDE)
     }
 
     /// Lets the script continue after rejected lines, except for the line `except`.
-    pub(crate) fn skip_refused_lines(&mut self, except: Option<u32>) {
-        while self.session.stopped().is_some_and(|error| Some(error.line) != except) && self.session.script_goes_on() {}
+    pub(crate) fn skip_rejected_lines(&mut self, except: Option<u32>) {
+        while self.session.stopped().is_some_and(|error| Some(error.line) != except) && self.session.resume_script() {}
     }
 
     /// Advances one turn toward `to`. Returns the frame and whether it arrived.
     pub fn advance(&mut self, to: SimTime) -> (Option<Frame>, bool) {
         let arrived = self.session.advance_within(to, 1);
         let events = self.session.take_trace();
-        (self.frame(&events), arrived)
+        (self.build_frame(&events), arrived)
     }
 
     /// Advances several turns toward `to` as one frame, for a period that playback will fast-forward through. The
     /// longer it's been since a notable event, the more turns a frame covers.
     pub fn stride(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.within(to, self.stride_length())
+        self.advance_within(to, self.stride_length())
     }
 
     fn stride_length(&self) -> SimDuration {
-        let quiet = self.session.world().now().since(self.told_at);
-        SimDuration(quiet.0 / STRIDE_PART).min(STRIDE)
+        let quiet = self.session.world().now().since(self.last_notable_at);
+        SimDuration(quiet.0 / STRIDE_DIVISOR).min(MAX_STRIDE)
     }
 
-    /// Advances by at most `most`, stopping at the next notable event, and returns the turns as one frame.
-    pub(crate) fn within(&mut self, to: SimTime, most: SimDuration) -> (Option<Frame>, bool) {
-        self.turns(to, most, &mut Breakpoints::default())
+    /// Advances by at most `max_span`, stopping at the next notable event, and returns the turns as one frame.
+    pub(crate) fn advance_within(&mut self, to: SimTime, max_span: SimDuration) -> (Option<Frame>, bool) {
+        self.advance_turns(to, max_span, &mut Breakpoints::default())
     }
 
-    fn turns(&mut self, to: SimTime, most: SimDuration, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
-        let begun = self.session.world().now();
+    fn advance_turns(&mut self, to: SimTime, max_span: SimDuration, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
+        let started_at = self.session.world().now();
         let mut events = Vec::new();
         let was_stopped = self.session.stopped().is_some();
         loop {
             let arrived = self.session.advance_within(to, 1);
-            let fresh = self.session.take_trace();
-            let told = fresh.iter().any(is_marked) || self.session.stopped().is_some() != was_stopped;
-            let hit = breakpoints.look(&fresh, self.session.world()).map(|hit| Box::new(hit.into_text()));
-            events.extend(fresh);
+            let new_events = self.session.take_trace();
+            let is_notable = new_events.iter().any(is_marked) || self.session.stopped().is_some() != was_stopped;
+            let hit = breakpoints.check(&new_events, self.session.world()).map(|hit| Box::new(hit.into_text()));
+            events.extend(new_events);
             if hit.is_some() {
-                let frame = self.frame(&events).unwrap_or_default();
+                let frame = self.build_frame(&events).unwrap_or_default();
                 return (Some(Frame { hit, position: self.position(), ..frame }), true);
             }
-            if arrived || told || self.session.world().now().since(begun) >= most {
-                return (self.frame(&events), arrived);
+            if arrived || is_notable || self.session.world().now().since(started_at) >= max_span {
+                return (self.build_frame(&events), arrived);
             }
         }
     }
@@ -305,22 +302,22 @@ impl Watch {
     /// Advances the simulation by one step.
     pub fn step(&mut self) -> Option<Frame> {
         self.session.step();
-        self.known = self.known.max(place(&self.session));
+        self.shown_until = self.shown_until.max(steps_and_time(&self.session));
         let events = self.session.take_trace();
-        self.frame(&events)
+        self.build_frame(&events)
     }
 
     /// Runs a user command.
     ///
-    /// A command in the past rewrites history, so it requires `anew`. The result then includes the number of events
+    /// A command in the past rewrites history, so it requires `starts_branch`. The result then includes the number of events
     /// that remain from the old history.
     ///
     /// # Errors
     /// Fails if the command is rejected.
-    pub fn command(&mut self, line: &str, anew: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
+    pub fn command(&mut self, line: &str, starts_branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
         let parsed = Line::parse(line)?;
-        self.looked.take();
-        let mut forgot = None;
+        self.question_snapshot.take();
+        let mut truncated_at = None;
         let is_read_only =
             matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_text(&parsed.kind);
         match parsed.kind {
@@ -329,19 +326,19 @@ impl Watch {
             _ if is_read_only && self.tip.is_some() => {
                 let mut reply = self.session.clone().command(line)?;
                 if let Reply::Said(CommandResult::Tool(output)) = &mut reply
-                    && logs::lines(self.whole().world()).next_back().is_some_and(|last| last.at > self.position().at)
+                    && logs::lines(self.full_session().world()).next_back().is_some_and(|last| last.at > self.position().at)
                 {
                     output.stderr += "The logs end at this moment. The Logs tab also has the later lines.\n";
                 }
                 return Ok((reply, None, None));
             }
-            _ if self.tip.is_some() && !anew => {
+            _ if self.tip.is_some() && !starts_branch => {
                 return Err(Error::new(parsed.at, "cannot run a command in the past without starting a branch"));
             }
             _ => {
                 if self.tip.take().is_some() {
                     self.ladder.cut(self.session.world().steps());
-                    forgot = Some(self.session.world().event_count());
+                    truncated_at = Some(self.session.world().event_count());
                     let now = self.session.world().now();
                     self.tour.take_if(|tour| now < tour.end());
                 }
@@ -360,19 +357,19 @@ impl Watch {
             }
             (reply, _) => reply,
         };
-        self.known = if forgot.is_some() { place(&self.session) } else { self.known.max(place(&self.session)) };
+        self.shown_until = if truncated_at.is_some() { steps_and_time(&self.session) } else { self.shown_until.max(steps_and_time(&self.session)) };
         let events = self.session.take_trace();
-        let frame = self.frame(&events);
-        reply.map(|reply| (reply, frame, forgot))
+        let frame = self.build_frame(&events);
+        reply.map(|reply| (reply, frame, truncated_at))
     }
 
-    fn frame(&mut self, events: &[TraceEvent]) -> Option<Frame> {
+    fn build_frame(&mut self, events: &[TraceEvent]) -> Option<Frame> {
         let frame = self.observer.frame(self.session.world(), events);
         if frame.news.is_some() {
-            self.told_at = frame.position.at;
+            self.last_notable_at = frame.position.at;
         }
         for event in events {
-            remember(&mut self.events, event.clone());
+            push_recent(&mut self.events, event.clone());
         }
         if self.tip.as_ref().is_some_and(|tip| !self.session.is_before(&tip.session)) {
             self.tip = None;
@@ -380,25 +377,25 @@ impl Watch {
         let world = self.session.world();
         let steps = world.steps();
         let (session, observer, events_now) = (&self.session, &self.observer, &self.events);
-        self.ladder.note(steps, || Moment {
+        self.ladder.note(steps, || Snapshot {
             session: session.clone(),
-            annals: observer.annals().clone(),
+            digest: observer.digest().clone(),
             events: events_now.clone(),
         });
         limits::trim_snapshots(&mut self.ladder, world);
         (!events.is_empty() || !frame.delta.is_empty()).then_some(frame)
     }
 
-    fn moment(&self) -> Moment {
-        let (session, annals) = (self.session.clone(), self.observer.annals().clone());
-        Moment { session, annals, events: self.events.clone() }
+    fn snapshot(&self) -> Snapshot {
+        let (session, annals) = (self.session.clone(), self.observer.digest().clone());
+        Snapshot { session, digest: annals, events: self.events.clone() }
     }
 
-    /// Starts a seek, replacing any seek in progress. Call [`Watch::seek_on`] to complete it.
+    /// Starts a seek, replacing any seek in progress. Call [`Watch::continue_seek`] to complete it.
     pub fn seek(&mut self, goal: Goal) {
-        self.looked.take();
-        let here = self.moment();
-        let whole = self.tip.clone().unwrap_or_else(|| here.clone());
+        self.question_snapshot.take();
+        let current = self.snapshot();
+        let latest = self.tip.clone().unwrap_or_else(|| current.clone());
         let (steps, at) = match goal {
             Goal::Time(at) | Goal::Unseen(at) => (None, Some(at)),
             Goal::Steps(steps) => (Some(steps), None),
@@ -408,63 +405,63 @@ impl Watch {
                 None => return,
             },
             Goal::Redo => {
-                let Some((_, moment)) = self.undone.last().cloned() else { return };
-                self.seeking = Some(Seeking { goal, steps: None, at: None, moment });
+                let Some((_, snapshot)) = self.undone.last().cloned() else { return };
+                self.pending_seek = Some(PendingSeek { goal, steps: None, at: None, snapshot });
                 return;
             }
         };
-        let end = whole.session.world();
-        let behind = |steps: u64, at: SimTime| steps >= end.steps() && at >= end.now();
-        if goal != Goal::Undo && behind(steps.unwrap_or(u64::MAX), at.unwrap_or(SimTime(u64::MAX))) {
-            self.seeking = Some(Seeking { goal, steps: None, at: None, moment: whole });
+        let end = latest.session.world();
+        let is_at_or_past_end = |steps: u64, at: SimTime| steps >= end.steps() && at >= end.now();
+        if goal != Goal::Undo && is_at_or_past_end(steps.unwrap_or(u64::MAX), at.unwrap_or(SimTime(u64::MAX))) {
+            self.pending_seek = Some(PendingSeek { goal, steps: None, at: None, snapshot: latest });
             return;
         }
         let last = self.session.log().len().saturating_sub(1);
-        let fits = |session: &Session| {
+        let is_before_goal = |session: &Session| {
             let world = session.world();
             steps.is_none_or(|steps| world.steps() <= steps)
                 && at.is_none_or(|at| world.now() <= at)
                 && (goal != Goal::Undo || session.log().len() <= last)
         };
-        let rung = self.ladder.last(|moment| fits(&moment.session)).cloned();
-        let near = self.near.iter().cloned().chain([here]).filter(|moment| fits(&moment.session));
-        let best = rung.into_iter().chain(near).max_by_key(|moment| moment.session.world().steps());
-        let Some(mut moment) = best else { return };
+        let ladder_snapshot = self.ladder.last(|snapshot| is_before_goal(&snapshot.session)).cloned();
+        let recent = self.recent_snapshots.iter().cloned().chain([current]).filter(|snapshot| is_before_goal(&snapshot.session));
+        let best = ladder_snapshot.into_iter().chain(recent).max_by_key(|snapshot| snapshot.session.world().steps());
+        let Some(mut snapshot) = best else { return };
         // A seek only replays, so programs must not run.
-        moment.session.set_runtime(None);
+        snapshot.session.set_runtime(None);
         match goal {
-            Goal::Undo => moment.session.follow_until(&whole.session, last),
-            _ => moment.session.follow(&whole.session),
+            Goal::Undo => snapshot.session.follow_until(&latest.session, last),
+            _ => snapshot.session.follow(&latest.session),
         }
-        self.seeking = Some(Seeking { goal, steps, at, moment });
+        self.pending_seek = Some(PendingSeek { goal, steps, at, snapshot });
     }
 
     pub fn is_seeking(&self) -> bool {
-        self.seeking.is_some()
+        self.pending_seek.is_some()
     }
 
     /// Continues the seek for at most `turns` turns, and returns its result once it arrives.
-    pub fn seek_on(&mut self, turns: u64) -> Option<SeekResult> {
-        let mut seeking = self.seeking.take()?;
+    pub fn continue_seek(&mut self, turns: u64) -> Option<SeekResult> {
+        let mut seek = self.pending_seek.take()?;
         for _ in 0..turns {
-            if seeking.turn() {
-                return Some(self.arrive(seeking));
+            if seek.advance() {
+                return Some(self.finish_seek(seek));
             }
         }
-        self.seeking = Some(seeking);
+        self.pending_seek = Some(seek);
         None
     }
 
-    fn arrive(&mut self, seeking: Seeking) -> SeekResult {
-        let here = self.moment();
+    fn finish_seek(&mut self, seek: PendingSeek) -> SeekResult {
+        let current = self.snapshot();
         let old = std::mem::take(&mut self.observer);
-        let Moment { mut session, annals, events } = seeking.moment;
-        self.near.clear();
+        let Snapshot { mut session, digest, events } = seek.snapshot;
+        self.recent_snapshots.clear();
         let mut undone = None;
-        match seeking.goal {
+        match seek.goal {
             Goal::Undo => {
                 let line = self.session.log().last().map(|typed| typed.line.clone()).unwrap_or_default();
-                self.undone.push((line, self.tip.take().unwrap_or(here)));
+                self.undone.push((line, self.tip.take().unwrap_or(current)));
                 self.ladder.cut(session.world().steps().saturating_sub(1));
                 undone = Some(session.world().event_count());
             }
@@ -472,38 +469,52 @@ impl Watch {
                 self.undone.pop();
                 self.tip = None;
             }
-            Goal::Unseen(_) if self.tip.is_none() && place(&session) >= self.known => {
-                session.leave();
+            Goal::Unseen(_) if self.tip.is_none() && steps_and_time(&session) >= self.shown_until => {
+                session.stop_following();
                 self.ladder.cut(session.world().steps());
             }
             Goal::Time(_) | Goal::Steps(_) | Goal::Unseen(_) | Goal::Branch(_) | Goal::WhatIf => {
-                let whole = self.tip.take().unwrap_or(here);
-                self.tip = session.is_before(&whole.session).then_some(whole);
+                let latest = self.tip.take().unwrap_or(current);
+                self.tip = session.is_before(&latest.session).then_some(latest);
             }
         }
-        let end = place(self.tip.as_ref().map_or(&session, |tip| &tip.session));
-        self.known = if undone.is_some() { end } else { self.known.max(end) };
+        let end = steps_and_time(self.tip.as_ref().map_or(&session, |tip| &tip.session));
+        self.shown_until = if undone.is_some() { end } else { self.shown_until.max(end) };
         // A snapshot has the title from when it was taken.
         session.rename(self.session.title().map(str::to_owned));
         session.set_runtime(self.session.runtime());
         (self.session, self.events) = (session, events);
-        self.told_at = self.session.world().now();
-        self.observer.survey(self.session.world(), annals);
+        self.last_notable_at = self.session.world().now();
+        self.observer.rebuild(self.session.world(), digest);
         let delta = Delta::between(old.scene(), self.observer.scene());
         let frame = Frame { position: self.position(), delta, ..self.recent() };
         SeekResult { frame, tip: self.tip(), undone, branch: None, tour: None }
     }
+
+    #[deprecated(note = "renamed to `full_session`")]
+    pub fn whole(&self) -> &Session { self.full_session() }
+
+    #[deprecated(note = "renamed to `start_batch`")]
+    pub fn begin_stretch(&mut self) { self.start_batch() }
+
+    #[deprecated(note = "renamed to `play_toward`")]
+    pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) { self.play_toward(to) }
+
+    #[deprecated(note = "renamed to `play_until_breakpoint`")]
+    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) { self.play_until_breakpoint(to, breakpoints) }
+
+    #[deprecated(note = "renamed to `continue_seek`")]
+    pub fn seek_on(&mut self, turns: u64) -> Option<SeekResult> { self.continue_seek(turns) }
 }
 
-/// Returns a session's step count and time.
-fn place(session: &Session) -> (u64, SimTime) {
+fn steps_and_time(session: &Session) -> (u64, SimTime) {
     (session.world().steps(), session.world().now())
 }
 
-impl Seeking {
+impl PendingSeek {
     /// Advances one turn and returns whether the seek has arrived.
-    fn turn(&mut self) -> bool {
-        let session = &mut self.moment.session;
+    fn advance(&mut self) -> bool {
+        let session = &mut self.snapshot.session;
         let arrived = match (self.steps, self.at) {
             (None, None) => true,
             (Some(steps), at) if session.world().steps() >= steps => at.is_none_or(|at| session.advance_within(at, 1)),
@@ -511,8 +522,8 @@ impl Seeking {
             (None, Some(at)) => session.advance_within(at, 1),
         };
         for event in session.take_trace() {
-            self.moment.annals.hear(&event);
-            remember(&mut self.moment.events, event);
+            self.snapshot.digest.on_event(&event);
+            push_recent(&mut self.snapshot.events, event);
         }
         arrived
     }
@@ -521,13 +532,13 @@ impl Seeking {
 impl Default for HistoryCollector {
     fn default() -> Self {
         Self {
-            annals: TraceDigest::default(),
+            digest: TraceDigest::default(),
             events: Vector::new(),
-            told: Vec::new(),
-            noted: Chapter::default(),
+            marked_events: Vec::new(),
+            recorded: TimelineDelta::default(),
             writes: Writes::default(),
-            breaches: 0,
-            ladder: SnapshotLadder::new(RUNG_STEPS, RUNGS),
+            violation_count: 0,
+            ladder: SnapshotLadder::new(SNAPSHOT_INTERVAL_STEPS, MAX_SNAPSHOTS),
             recorder: None,
         }
     }
@@ -535,56 +546,59 @@ impl Default for HistoryCollector {
 
 impl HistoryCollector {
     /// Creates a history whose tour is recorded by `recorder`.
-    pub(crate) fn with(recorder: Recorder) -> Self {
+    pub(crate) fn with_recorder(recorder: Recorder) -> Self {
         Self { recorder: Some(recorder), ..Self::default() }
     }
 
     /// Records one turn of the session. The first call must come before anything has happened.
-    pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) {
-        let recorder = self.recorder.get_or_insert_with(|| Recorder::of_script(session.source()));
-        recorder.hear(session, &events);
-        self.annals.details.wanted.clone_from(&recorder.wanted);
+    pub fn record_turn(&mut self, session: &Session, events: Vec<TraceEvent>) {
+        let recorder = self.recorder.get_or_insert_with(|| Recorder::for_script(session.source()));
+        recorder.on_turn(session, &events);
+        self.digest.details.wanted.clone_from(&recorder.wanted);
         for event in events {
-            self.annals.hear(&event);
+            self.digest.on_event(&event);
             write_of(&event).into_iter().for_each(|(partition, write)| self.writes.add(partition, write));
             if is_marked(&event) {
-                self.told.push(event.clone());
+                self.marked_events.push(event.clone());
             }
-            remember(&mut self.events, event);
+            push_recent(&mut self.events, event);
         }
         let world = session.world();
-        if session.is_done() && self.noted.ready.is_none() {
-            self.noted.ready = Some(world.now());
+        if session.is_done() && self.recorded.ready.is_none() {
+            self.recorded.ready = Some(world.now());
         }
-        self.note_breaches(world);
-        let (annals, events) = (&self.annals, &self.events);
+        self.record_violations(world);
+        let (digest, events) = (&self.digest, &self.events);
         self.ladder.note(world.steps(), || {
             let mut session = session.clone();
-            session.leave();
-            Moment { session, annals: annals.clone(), events: events.clone() }
+            session.stop_following();
+            Snapshot { session, digest: digest.clone(), events: events.clone() }
         });
         limits::trim_snapshots(&mut self.ladder, world);
     }
 
-    fn note_breaches(&mut self, world: &World) {
-        if world.laws_hold() {
+    fn record_violations(&mut self, world: &World) {
+        if world.guarantees_hold() {
             return;
         }
-        let broken: Vec<_> = world.laws().into_iter().filter(|law| law.breach.is_some()).collect();
-        if broken.len() == self.breaches {
+        let broken: Vec<_> = world.guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).collect();
+        if broken.len() == self.violation_count {
             return;
         }
-        self.breaches = broken.len();
-        let known: Vec<_> = self.noted.marks.iter().map(|mark| mark.id).collect();
-        let fresh = broken.iter().filter(|law| law.breach.as_ref().is_some_and(|b| !known.contains(&b.event)));
-        for law in fresh {
-            mark_breach_in(&mut self.noted, law, world);
+        self.violation_count = broken.len();
+        let known: Vec<_> = self.recorded.marks.iter().map(|mark| mark.id).collect();
+        let newly_broken = broken.iter().filter(|guarantee| guarantee.breach.as_ref().is_some_and(|b| !known.contains(&b.event)));
+        for guarantee in newly_broken {
+            mark_breach_in(&mut self.recorded, guarantee, world);
         }
     }
+
+    #[deprecated(note = "renamed to `record_turn`")]
+    pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) { self.record_turn(session, events) }
 }
 
-fn remember(events: &mut Vector<TraceEvent>, event: TraceEvent) {
-    if events.len() == RECALLED {
+fn push_recent(events: &mut Vector<TraceEvent>, event: TraceEvent) {
+    if events.len() == MAX_RECENT_EVENTS {
         events.pop_front();
     }
     events.push_back(event);
@@ -603,7 +617,7 @@ pub enum ReplayProgress {
     /// In progress, in thousandths.
     Part(u16),
     /// Finished, with the full history as a chapter.
-    Whole(Box<(Watch, Chapter)>),
+    Whole(Box<(Watch, TimelineDelta)>),
 }
 
 impl Replay {
@@ -619,23 +633,26 @@ impl Replay {
     ///
     /// # Errors
     /// Fails if the replayed history differs from the saved one.
-    pub fn go_on(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> {
-        let mut part = 0;
+    pub fn advance(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> {
+        let mut permille = 0;
         for _ in 0..turns {
             match self.loader.poll(1)? {
                 Loading::Fraction(fraction) => {
                     let events = self.loader.take_trace();
-                    self.history.take_in(self.loader.session(), events);
-                    part = (fraction * 1e3) as u16;
+                    self.history.record_turn(self.loader.session(), events);
+                    permille = (fraction * 1e3) as u16;
                 }
                 Loading::Ready(mut session) => {
                     let events = session.take_trace();
-                    self.history.take_in(&session, events);
+                    self.history.record_turn(&session, events);
                     let history = std::mem::take(&mut self.history);
                     return Ok(ReplayProgress::Whole(Box::new(Watch::after(*session, history))));
                 }
             }
         }
-        Ok(ReplayProgress::Part(part))
+        Ok(ReplayProgress::Part(permille))
     }
+
+    #[deprecated(note = "renamed to `advance`")]
+    pub fn go_on(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> { self.advance(turns) }
 }

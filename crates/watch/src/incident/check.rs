@@ -3,7 +3,7 @@
 use super::OnCall;
 use super::damage::{Cost, damage};
 use super::file::{Remedy, error_at};
-use super::postmortem::{FIX_TIME, failing_writes, fixed, replay, serious};
+use super::postmortem::{FIX_TIME_SECS, failing_writes, run_best_fix, replay_script, serious_damage};
 use super::run::Run;
 use crate::history::Watch;
 use crate::lesson::{Stop, check_stops};
@@ -12,13 +12,13 @@ use crate::session::Session;
 use terrarium_model::incident::Attempt;
 
 /// The seconds after the page at which a slower player finds the clues and the fix.
-const SLOW_PLAYER: u32 = 180;
+const SLOW_PLAYER_DELAY_SECS: u32 = 180;
 
 /// The seconds that the metric has to stay healthy after the alert has cleared.
-const AFTERMATH: u32 = 90;
+const STAY_HEALTHY_SECS: u32 = 90;
 
 /// The seconds that a wrong fix gets to show its cost.
-const MISTAKE_TIME: u32 = 300;
+const MISTAKE_TIME_SECS: u32 = 300;
 
 /// Checks an incident on one seed.
 ///
@@ -31,11 +31,11 @@ pub fn check(file: &str, seed: u64) -> Result<(), Error> {
         return Err(error_at(incident.alert.line, "the alert's metric is never healthy before the page"));
     }
     check_clues(&player)?;
-    player.advance(SLOW_PLAYER.into());
+    player.advance(SLOW_PLAYER_DELAY_SECS.into());
     let mut waiting = player.run.clone();
-    waiting.advance_to(page.now + MISTAKE_TIME);
-    let nothing = waiting.clone();
-    waiting.advance_until_cleared(page.now + FIX_TIME);
+    waiting.advance_to(page.now + MISTAKE_TIME_SECS);
+    let unfixed = waiting.clone();
+    waiting.advance_until_cleared(page.now + FIX_TIME_SECS);
     if let Some(at) = waiting.cleared_at {
         return Err(error_at(
             incident.alert.line,
@@ -45,7 +45,7 @@ pub fn check(file: &str, seed: u64) -> Result<(), Error> {
     let best = check_fix(&page)?;
     check_clues(&player)?;
     check_fix(&player.run)?;
-    incident.mistakes.iter().try_for_each(|mistake| check_mistake(mistake, &page, &nothing, &best))
+    incident.mistakes.iter().try_for_each(|mistake| check_mistake(mistake, &page, &unfixed, &best))
 }
 
 fn check_clues(player: &OnCall) -> Result<(), Error> {
@@ -73,16 +73,16 @@ fn check_fix(from: &Run) -> Result<Run, Error> {
     let (fix, delay) = (&from.incident.fix, from.now - from.paged_at);
     let fail =
         |problem: String| Err(error_at(fix.line, format!("applied {delay} s after the page, the fix {problem}")));
-    let mut run = fixed(from)?;
+    let mut run = run_best_fix(from)?;
     let Some(cleared_at) = run.cleared_at else {
         return fail(format!("doesn't clear the alert in 10 minutes: the metric is {}", run.alert_reading()));
     };
     let failing = failing_writes(&run);
-    run.advance_to(cleared_at + AFTERMATH);
+    run.advance_to(cleared_at + STAY_HEALTHY_SECS);
     if run.breached_at > cleared_at {
         return fail("clears the alert, but it fires again".into());
     }
-    match serious(from, &run).into_iter().chain(failing).find(|(cost, _)| !fix.costs.contains(cost)) {
+    match serious_damage(from, &run).into_iter().chain(failing).find(|(cost, _)| !fix.costs.contains(cost)) {
         Some((cost, phrase)) => {
             fail(format!("{phrase}. If that's unavoidable, add `--cost {}`", Cost::NAMES[cost as usize]))
         }
@@ -90,10 +90,10 @@ fn check_fix(from: &Run) -> Result<Run, Error> {
     }
 }
 
-fn check_mistake(mistake: &Remedy, page: &Run, nothing: &Run, best: &Run) -> Result<(), Error> {
+fn check_mistake(mistake: &Remedy, page: &Run, unfixed: &Run, best: &Run) -> Result<(), Error> {
     let mut run = page.clone();
     run.apply(mistake)?;
-    run.advance_to(nothing.now);
+    run.advance_to(unfixed.now);
     if run.cleared_at.is_none() && !mistake.costs.contains(&Cost::Time) {
         return Err(error_at(
             mistake.line,
@@ -102,14 +102,14 @@ fn check_mistake(mistake: &Remedy, page: &Run, nothing: &Run, best: &Run) -> Res
     }
     // Duplicates can pile up without any fix, and those aren't the wrong fix's cost.
     let exceeds = |other: &Run, cost: Cost| damage(other.world(), run.world()).iter().any(|it| it.0 == cost);
-    let has = |cost: Cost| {
+    let has_cost = |cost: Cost| {
         if cost == Cost::Time {
             run.cleared_at.is_none()
         } else {
-            exceeds(best, cost) && (cost != Cost::Duplicates || exceeds(nothing, cost))
+            exceeds(best, cost) && (cost != Cost::Duplicates || exceeds(unfixed, cost))
         }
     };
-    match mistake.costs.iter().find(|cost| !has(**cost)) {
+    match mistake.costs.iter().find(|cost| !has_cost(**cost)) {
         Some(cost) => Err(error_at(
             mistake.line,
             format!("the wrong fix doesn't have the cost `{}`", Cost::NAMES[*cost as usize]),
@@ -126,10 +126,10 @@ pub fn check_replay(file: &str, seed: u64) -> Result<Vec<Error>, Error> {
     let page = OnCall::open(file, &Attempt { seed, ..Attempt::default() })?.run;
     // The replay has extra lines, so its line numbers aren't the file's.
     let line = file.lines().position(|line| line.trim_start().starts_with("step ")).unwrap_or(0) as u32 + 1;
-    let moved = |error: &Error| error_at(line, format!("in the replay, {}", error.message));
-    let watch = Watch::start(Session::start(&replay(&fixed(&page)?), seed).map_err(|error| moved(&error))?).0;
+    let relocate = |error: &Error| error_at(line, format!("in the replay, {}", error.message));
+    let watch = Watch::start(Session::start(&replay_script(&run_best_fix(&page)?), seed).map_err(|error| relocate(&error))?).0;
     match watch.session().stopped().or(watch.tour_problems().first()) {
-        Some(error) => Err(moved(error)),
-        None => Ok(check_stops(&Stop::of_steps(&watch)).iter().map(moved).collect()),
+        Some(error) => Err(relocate(error)),
+        None => Ok(check_stops(&Stop::of_steps(&watch)).iter().map(relocate).collect()),
     }
 }

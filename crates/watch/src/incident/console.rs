@@ -3,15 +3,15 @@
 use super::causes::CAUSES;
 use super::chart::chart;
 use super::file::Incident;
-use super::run::{Run, TIME_LIMIT, time};
+use super::run::{Run, TIME_LIMIT_SECS, sim_time};
 use super::{damage, menus, tools};
 use crate::base::Sort;
 use crate::base::logs::LogLine;
-use crate::queries::log_page_of;
+use crate::queries::log_page_from_worlds;
 use crate::script::{Access, CommandResult, Error, Line, Origin, ReadOffsets, Reply, Statement, access};
 use crate::session::limits;
 use crate::sim::deployments;
-use terrarium_model::incident::{AlertState, Attempt, Briefing, Console, Marker, MarkerKind, reading};
+use terrarium_model::incident::{AlertState, Attempt, Briefing, Console, Marker, MarkerKind, format_reading};
 use terrarium_model::logs::{LogFilter, LogPage, LogRow};
 
 /// The most lines of one command's output.
@@ -51,7 +51,7 @@ impl OnCall {
     /// Fails if the file is invalid, or if its alert doesn't fire.
     pub fn open(file: &str, attempt: &Attempt) -> Result<Self, Error> {
         let run = Run::start(Incident::parse(file, attempt.seed)?)?;
-        let mut own = Self {
+        let mut on_call = Self {
             briefing: briefing(&run),
             at_page: run.clone(),
             run,
@@ -62,22 +62,22 @@ impl OnCall {
             running: Vec::new(),
         };
         for (elapsed, command) in &attempt.commands {
-            own.advance(elapsed.saturating_sub(own.attempt.elapsed).into());
-            own.command(command);
+            on_call.advance(elapsed.saturating_sub(on_call.attempt.elapsed).into());
+            on_call.command(command);
         }
-        own.advance(attempt.elapsed.saturating_sub(own.attempt.elapsed).into());
-        own.attempt.gave_up = attempt.gave_up;
-        Ok(own)
+        on_call.advance(attempt.elapsed.saturating_sub(on_call.attempt.elapsed).into());
+        on_call.attempt.gave_up = attempt.gave_up;
+        Ok(on_call)
     }
 
     pub fn state(&self) -> AlertState {
         let Run { now, breached_at, cleared_at, incident, session, .. } = &self.run;
         match now - breached_at {
             _ if cleared_at.is_some() => AlertState::Cleared,
-            _ if self.attempt.gave_up || self.attempt.elapsed >= TIME_LIMIT => AlertState::Abandoned,
-            _ if limits::exhausted(session).is_some() => AlertState::Abandoned,
+            _ if self.attempt.gave_up || self.attempt.elapsed >= TIME_LIMIT_SECS => AlertState::Abandoned,
+            _ if limits::memory_limit_error(session).is_some() => AlertState::Abandoned,
             0 => AlertState::Firing,
-            healthy => AlertState::Recovering(incident.alert.hold + 1 - healthy),
+            healthy => AlertState::Recovering(incident.alert.hold_secs + 1 - healthy),
         }
     }
 
@@ -90,7 +90,7 @@ impl OnCall {
         if self.state().is_over() {
             return;
         }
-        self.run.advance_until_cleared(self.run.after(seconds));
+        self.run.advance_until_cleared(self.run.time_after(seconds));
         self.attempt.elapsed = self.run.now - self.run.paged_at;
         for (origin, entry) in std::mem::take(&mut self.running) {
             if self.run.session.is_waiting(origin) {
@@ -141,8 +141,8 @@ impl OnCall {
         }
         if access(&statement) == Access::Changes {
             let groups = damage::groups(self.run.world());
-            let left = damage::groups(before.world()).into_iter().find(|group| !groups.contains(group));
-            let note = left.map(|group| format!(" The charts and the alert still follow the group {group}."));
+            let abandoned = damage::groups(before.world()).into_iter().find(|group| !groups.contains(group));
+            let note = abandoned.map(|group| format!(" The charts and the alert still follow the group {group}."));
             self.print(
                 entry,
                 &format!(
@@ -168,7 +168,7 @@ impl OnCall {
         let (text, has_failed) = match result {
             // kafka-consumer-groups.sh exits with 0 when it rejects a reset.
             CommandResult::Tool(tool) => {
-                (tool.said(), tool.exit != 0 || tool.said().trim_start().starts_with("Error:"))
+                (tool.combined_output(), tool.exit != 0 || tool.combined_output().trim_start().starts_with("Error:"))
             }
             CommandResult::Status(text) => (text.clone(), false),
             CommandResult::Failed(text) | CommandResult::Refused(text) => (text.clone(), true),
@@ -198,27 +198,27 @@ impl OnCall {
     /// Returns the log lines around a time, without explanations.
     pub fn logs(&self, at: Option<u32>, filter: &LogFilter) -> LogPage {
         let plain = |line: LogLine| LogRow { line, id: None, explanation: String::new() };
-        log_page_of(self.run.world(), self.run.world(), time(at.unwrap_or(self.run.now)), filter, plain)
+        log_page_from_worlds(self.run.world(), self.run.world(), sim_time(at.unwrap_or(self.run.now)), filter, plain)
     }
 
     pub(super) fn markers(&self) -> Vec<Marker> {
         let run = &self.run;
-        let marker = |at, kind, title: &str| Marker { at, kind, title: title.into(), note: String::new() };
-        let known = run.incident.markers.iter().map(|(line, it)| Marker { at: run.time_of_line(*line), ..it.clone() });
-        let mut all: Vec<Marker> = known.collect();
-        all.push(marker(run.paged_at, MarkerKind::Page, "You were paged"));
-        all.extend(
-            self.actions.iter().zip(1..).map(|(it, n)| marker(it.before.now, MarkerKind::Action(n), &it.command)),
+        let new_marker = |at, kind, title: &str| Marker { at, kind, title: title.into(), note: String::new() };
+        let scripted = run.incident.markers.iter().map(|(line, it)| Marker { at: run.time_of_line(*line), ..it.clone() });
+        let mut markers: Vec<Marker> = scripted.collect();
+        markers.push(new_marker(run.paged_at, MarkerKind::Page, "You were paged"));
+        markers.extend(
+            self.actions.iter().zip(1..).map(|(it, n)| new_marker(it.before.now, MarkerKind::Action(n), &it.command)),
         );
-        all.extend(run.cleared_at.map(|at| marker(at, MarkerKind::Cleared, "The alert cleared")));
-        all
+        markers.extend(run.cleared_at.map(|at| new_marker(at, MarkerKind::Cleared, "The alert cleared")));
+        markers
     }
 
     /// Returns what the console shows now. The terminal is included only if it has changed since the last call.
     pub fn console(&mut self) -> Console {
         let Run { incident, metrics, now, paged_at, session, .. } = &self.run;
-        let impact = incident.impact.iter().map(|index| &metrics[*index]).map(|it| {
-            (it.label.clone(), reading(it.unit, it.value(*now)), it.value(*now) > it.value(now.saturating_sub(10)))
+        let impact = incident.impact.iter().map(|index| &metrics[*index]).map(|metric| {
+            (metric.label.clone(), format_reading(metric.unit, metric.value(*now)), metric.value(*now) > metric.value(now.saturating_sub(10)))
         });
         let charts = incident.charts.iter().enumerate().map(|(n, (title, indexes))| {
             let lines: Vec<_> =
@@ -230,7 +230,7 @@ impl OnCall {
             AlertState::Recovering(seconds) => format!("Recovering. The alert clears in {seconds} s if this lasts"),
             AlertState::Cleared => format!("Alert cleared at {}", self.briefing.clock(*now)),
             AlertState::Abandoned if self.attempt.gave_up => format!("You gave up at {}", self.briefing.clock(*now)),
-            AlertState::Abandoned if limits::exhausted(session).is_some() => "The simulation ran out of memory".into(),
+            AlertState::Abandoned if limits::memory_limit_error(session).is_some() => "The simulation ran out of memory".into(),
             AlertState::Abandoned => "An incident ends after an hour".into(),
         };
         Console {

@@ -2,7 +2,7 @@
 
 use crate::base::TopicPartition;
 use crate::base::reports::Unit;
-use crate::queries::setting_in_force;
+use crate::queries::effective_setting;
 use crate::sim::{World, deployments, monitoring};
 use terrarium_model::forms::Owner;
 
@@ -45,40 +45,40 @@ pub(super) fn duplicates(world: &World) -> u64 {
 /// Returns what's worse in `world` than in `baseline`, with the most serious first.
 pub(super) fn damage(baseline: &World, world: &World) -> Vec<Damage> {
     let groups = groups(baseline);
-    let more = |count: &dyn Fn(&World) -> u64| match count(world).saturating_sub(count(baseline)) {
+    let extra_records = |count: &dyn Fn(&World) -> u64| match count(world).saturating_sub(count(baseline)) {
         0 => None,
         1 => Some("1 record".to_owned()),
         count => Some(format!("{} records", Unit::Count.format(count))),
     };
-    let mut all =
-        Vec::from_iter(more(&World::lost).map(|it| (Cost::Lost, format!("lost {it} that Kafka had acknowledged"))));
-    let skipped = more(&|world| groups.iter().map(|group| monitoring::missing(world, group)).sum());
-    all.extend(skipped.map(|it| (Cost::Skipped, format!("skipped {it}"))));
+    let mut damages =
+        Vec::from_iter(extra_records(&World::lost).map(|it| (Cost::Lost, format!("lost {it} that Kafka had acknowledged"))));
+    let skipped = extra_records(&|world| groups.iter().map(|group| monitoring::missing(world, group)).sum());
+    damages.extend(skipped.map(|it| (Cost::Skipped, format!("skipped {it}"))));
     let abandoned = groups.iter().filter(|group| deployments::group_instances(world, group).is_err());
-    all.extend(abandoned.map(|group| (Cost::Skipped, format!("abandoned the committed offsets of `{group}`"))));
-    of_topics(baseline, world, &mut all);
-    of_clients(baseline, world, &mut all);
-    let repeated = more(&duplicates);
-    all.extend(repeated.map(|it| (Cost::Duplicates, format!("reprocessed {it}"))));
-    all
+    damages.extend(abandoned.map(|group| (Cost::Skipped, format!("abandoned the committed offsets of `{group}`"))));
+    add_topic_damage(baseline, world, &mut damages);
+    add_client_damage(baseline, world, &mut damages);
+    let repeated = extra_records(&duplicates);
+    damages.extend(repeated.map(|it| (Cost::Duplicates, format!("reprocessed {it}"))));
+    damages
 }
 
-fn gave_up(how: &str) -> Damage {
-    (Cost::Durability, format!("gave up durability by {how}"))
+fn durability_cost(action: &str) -> Damage {
+    (Cost::Durability, format!("gave up durability by {action}"))
 }
 
 /// Whether a setting has a value in `world` that it didn't have in `baseline`.
-fn became(baseline: &World, world: &World, owner: &Owner, name: &str, value: &str) -> bool {
-    let has = |world| setting_in_force(world, owner, name).as_deref() == Some(value);
+fn changed_to(baseline: &World, world: &World, owner: &Owner, name: &str, value: &str) -> bool {
+    let has = |world| effective_setting(world, owner, name).as_deref() == Some(value);
     has(world) && !has(baseline)
 }
 
-fn of_topics(baseline: &World, world: &World, all: &mut Vec<Damage>) {
+fn add_topic_damage(baseline: &World, world: &World, damages: &mut Vec<Damage>) {
     let topics = world.topics();
     for topic in baseline.topics() {
         let name = &topic.name;
         if !topics.is_empty() && topics.iter().all(|it| it.id != topic.id) {
-            all.push((Cost::Lost, format!("deleted `{name}` with its records")));
+            damages.push((Cost::Lost, format!("deleted `{name}` with its records")));
             continue;
         }
         let partitions = (0..topic.partitions).map(|index| TopicPartition::new(name.clone(), index));
@@ -87,42 +87,42 @@ fn of_topics(baseline: &World, world: &World, all: &mut Vec<Damage>) {
             .iter()
             .any(|(old, new)| new.replicas.len() < old.replicas.len() - old.adding.len().max(old.removing.len()))
         {
-            all.push(gave_up(&format!("removing replicas of `{name}`")));
+            damages.push(durability_cost(&format!("removing replicas of `{name}`")));
         }
         if let Some((_, new)) = pairs.iter().find(|(old, new)| new.min_insync_replicas < old.min_insync_replicas) {
-            all.push(gave_up(&format!("lowering `min.insync.replicas` to {} for `{name}`", new.min_insync_replicas)));
+            damages.push(durability_cost(&format!("lowering `min.insync.replicas` to {} for `{name}`", new.min_insync_replicas)));
         }
         let owner = Owner::Topic(name.clone());
         // -1 means forever.
-        let retention = |world| Some(setting_in_force(world, &owner, "retention.ms")?.parse().unwrap_or(u64::MAX));
+        let retention = |world| Some(effective_setting(world, &owner, "retention.ms")?.parse().unwrap_or(u64::MAX));
         if !pairs.is_empty() && retention(world) < retention(baseline) {
-            all.push(gave_up(&format!("lowering `retention.ms` for `{name}`")));
+            damages.push(durability_cost(&format!("lowering `retention.ms` for `{name}`")));
         }
-        if became(baseline, world, &owner, "unclean.leader.election.enable", "true") {
-            all.push(gave_up(&format!("allowing unclean elections for `{name}`")));
+        if changed_to(baseline, world, &owner, "unclean.leader.election.enable", "true") {
+            damages.push(durability_cost(&format!("allowing unclean elections for `{name}`")));
         }
     }
 }
 
-fn of_clients(baseline: &World, world: &World, all: &mut Vec<Damage>) {
+fn add_client_damage(baseline: &World, world: &World, damages: &mut Vec<Damage>) {
     for client in deployments::instances(baseline).filter(|it| !it.is_stopped) {
         let name = &client.name;
-        let is_off = |it: deployments::Instance| it.is_stopped || it.is_producer && !world.is_running(it.host);
+        let is_off = |instance: deployments::Instance| instance.is_stopped || instance.is_producer && !world.is_running(instance.host);
         let is_peer =
-            |it: &deployments::Instance| it.host == client.host || it.group.is_some() && it.group == client.group;
+            |instance: &deployments::Instance| instance.host == client.host || instance.group.is_some() && instance.group == client.group;
         let application = client.group.as_ref().unwrap_or(name);
         let (producer, consumer) = (Owner::Producer(name.as_str().into()), Owner::Consumer(name.as_str().into()));
-        let found = if !is_off_already(baseline, &client) && deployments::instances(world).filter(is_peer).all(is_off) {
+        let damage = if !is_off_already(baseline, &client) && deployments::instances(world).filter(is_peer).all(is_off) {
             (Cost::Stopped, format!("turned off `{application}`"))
-        } else if let Some(acks) = ["0", "1"].iter().find(|acks| became(baseline, world, &producer, "acks", acks)) {
-            gave_up(&format!("setting `acks={acks}` for `{name}`"))
-        } else if became(baseline, world, &consumer, "isolation.level", "read_uncommitted") {
+        } else if let Some(acks) = ["0", "1"].iter().find(|acks| changed_to(baseline, world, &producer, "acks", acks)) {
+            durability_cost(&format!("setting `acks={acks}` for `{name}`"))
+        } else if changed_to(baseline, world, &consumer, "isolation.level", "read_uncommitted") {
             (Cost::Durability, format!("let `{application}` read aborted transactions"))
         } else {
             continue;
         };
-        if !all.contains(&found) {
-            all.push(found);
+        if !damages.contains(&damage) {
+            damages.push(damage);
         }
     }
 }
@@ -132,7 +132,7 @@ fn is_off_already(baseline: &World, client: &deployments::Instance) -> bool {
 }
 
 /// Describes what is still unhealthy, whoever caused it.
-pub(super) fn leftovers(world: &World) -> Option<String> {
+pub(super) fn remaining_problems(world: &World) -> Option<String> {
     let down = world.servers().filter(|(host, _)| !world.is_running(*host));
     let mut parts: Vec<String> = down.map(|(host, _)| format!("{} is down", world.host_name(host))).collect();
     for (count, state) in
@@ -144,11 +144,11 @@ pub(super) fn leftovers(world: &World) -> Option<String> {
             _ => parts.push(format!("{count} partitions are {state}")),
         }
     }
-    (!parts.is_empty()).then(|| format!("To follow up: {}.", joined(&parts)))
+    (!parts.is_empty()).then(|| format!("To follow up: {}.", join_phrases(&parts)))
 }
 
 /// Joins phrases with commas and "and".
-pub(super) fn joined(parts: &[String]) -> String {
+pub(super) fn join_phrases(parts: &[String]) -> String {
     match parts {
         [first @ .., last] if first.len() > 1 => format!("{}, and {last}", first.join(", ")),
         _ => parts.join(" and "),

@@ -11,7 +11,7 @@ use crate::script::{Continuation, Error, Expression, Line, Position, Script};
 use crate::tour::{Plan, SCRIPT_PREFIX};
 use regex_lite::Regex;
 use terrarium_model::incident::{AREAS, DIFFICULTIES, MAX_FILE_BYTES, Marker, MarkerKind};
-use terrarium_model::lesson::{TOUR_WORDS, commands_in, variables, varied};
+use terrarium_model::lesson::{TOUR_KEYWORDS, split_commands, variables, substitute_for_seed};
 
 const KEYWORDS: [&str; 14] = [
     "incident",
@@ -31,7 +31,7 @@ const KEYWORDS: [&str; 14] = [
 ];
 
 /// The fewest and the most lines of each kind.
-const COUNTS: [(&str, usize, usize); 11] = [
+const LINE_COUNT_LIMITS: [(&str, usize, usize); 11] = [
     ("incident", 1, 1),
     ("alert", 1, 1),
     ("chart", 1, 5),
@@ -45,10 +45,9 @@ const COUNTS: [(&str, usize, usize); 11] = [
     ("every", 0, 10),
 ];
 
-/// The longest value of a variable.
-const MAX_VALUE: usize = 200;
+const MAX_VALUE_LEN: usize = 200;
 
-pub(super) const START: Position = Position { line: 1, column: 1 };
+pub(super) const FILE_START: Position = Position { line: 1, column: 1 };
 
 #[derive(Clone, Debug, Default)]
 pub struct Incident {
@@ -66,7 +65,7 @@ pub struct Incident {
     pub(super) impact: Vec<usize>,
     /// Each marker, with the line where it appears.
     pub(super) markers: Vec<(u32, Marker)>,
-    pub(super) recurring: Vec<Recurring>,
+    pub(super) recurring: Vec<RecurringFault>,
     /// The nodes that can't be started, each with the reason.
     pub(super) destroyed: Vec<(String, String)>,
     pub(super) hints: Vec<String>,
@@ -88,12 +87,12 @@ pub(super) struct Alert {
     pub(super) fires_above: bool,
     pub(super) threshold: u64,
     /// The seconds that the metric has to stay healthy.
-    pub(super) hold: u32,
+    pub(super) hold_secs: u32,
 }
 
 /// A fault that keeps coming back.
 #[derive(Clone, Debug)]
-pub(super) struct Recurring {
+pub(super) struct RecurringFault {
     pub(super) line: u32,
     pub(super) seconds: u32,
     pub(super) command: String,
@@ -125,8 +124,8 @@ impl Incident {
     /// Returns the first error, with its line.
     pub fn parse(file: &str, seed: u64) -> Result<Self, Error> {
         check_size(file)?;
-        let text = varied(file, seed);
-        let mut reader = Reader { incident: Self { seed, ..Self::default() }, ..Reader::default() };
+        let text = substitute_for_seed(file, seed);
+        let mut parser = IncidentParser { incident: Self { seed, ..Self::default() }, ..IncidentParser::default() };
         let mut lines = text.lines().zip(1..);
         while let Some((line, number)) = lines.next() {
             let is_name = |word: &&str| {
@@ -137,9 +136,9 @@ impl Incident {
             if let Some(name) = line.split('%').find(is_name) {
                 return Err(error_at(number, format!("unknown variable `%{name}%`: declare it with `vary`")));
             }
-            reader.line(line, number, &mut lines)?;
+            parser.parse_line(line, number, &mut lines)?;
         }
-        reader.finish()
+        parser.finish()
     }
 
     /// Whether the cause is in the list that every incident offers.
@@ -152,14 +151,14 @@ impl Incident {
 fn check_size(file: &str) -> Result<(), Error> {
     if file.len() > MAX_FILE_BYTES {
         return Err(Error::new(
-            START,
+            FILE_START,
             format!("cannot read {} bytes: the limit for an incident is {MAX_FILE_BYTES}", file.len()),
         ));
     }
     for (line, number) in file.lines().zip(1..) {
         let mut values = variables(line).into_iter().flat_map(|variable| variable.values);
-        if values.any(|(_, value)| value.len() > MAX_VALUE || value.contains('%')) {
-            let message = format!("invalid value: expected at most {MAX_VALUE} characters, without `%`");
+        if values.any(|(_, value)| value.len() > MAX_VALUE_LEN || value.contains('%')) {
+            let message = format!("invalid value: expected at most {MAX_VALUE_LEN} characters, without `%`");
             return Err(error_at(number, message));
         }
     }
@@ -171,7 +170,7 @@ pub(super) fn error_at(line: u32, message: impl Into<String>) -> Error {
 }
 
 #[derive(Default)]
-struct Reader<'a> {
+struct IncidentParser<'a> {
     incident: Incident,
     /// Each keyword so far, with its line.
     seen: Vec<(&'a str, u32)>,
@@ -182,24 +181,24 @@ struct Reader<'a> {
 
 type Lines<'a, 'b> = &'b mut dyn Iterator<Item = (&'a str, u32)>;
 
-impl<'a> Reader<'a> {
-    fn line(&mut self, line: &'a str, number: u32, rest: Lines<'a, '_>) -> Result<(), Error> {
-        let (keyword, own) = (line.split_whitespace().next().unwrap_or_default(), line.trim());
-        let (is_text, previous) = (own.starts_with('>'), self.seen.last().map_or("", |it| it.0));
-        if self.is_in_command || !is_text && !KEYWORDS.contains(&keyword) && !TOUR_WORDS.contains(&keyword) {
-            self.is_in_command = self.command.goes_on(line);
+impl<'a> IncidentParser<'a> {
+    fn parse_line(&mut self, line: &'a str, number: u32, rest: Lines<'a, '_>) -> Result<(), Error> {
+        let (keyword, trimmed) = (line.split_whitespace().next().unwrap_or_default(), line.trim());
+        let (is_text, previous) = (trimmed.starts_with('>'), self.seen.last().map_or("", |it| it.0));
+        if self.is_in_command || !is_text && !KEYWORDS.contains(&keyword) && !TOUR_KEYWORDS.contains(&keyword) {
+            self.is_in_command = self.command.continues_after(line);
             self.incident.script += line;
-        } else if TOUR_WORDS.contains(&keyword) || is_text && previous == "step" {
+        } else if TOUR_KEYWORDS.contains(&keyword) || is_text && previous == "step" {
             self.seen.extend((!is_text).then_some((keyword, number)));
-            self.incident.script += &format!("{SCRIPT_PREFIX} {own}");
+            self.incident.script += &format!("{SCRIPT_PREFIX} {trimmed}");
         } else if is_text {
             let message = "unexpected `>`: text can follow `incident`, `deploy`, `change`, `clue`, `cause`, `fix`, `mistake`, or `step`";
             let text = self.text_after(previous).ok_or_else(|| error_at(number, message))?;
-            *text = format!("{text} {}", own[1..].trim()).trim().into();
+            *text = format!("{text} {}", trimmed[1..].trim()).trim().into();
         } else {
             self.seen.push((keyword, number));
-            let mut words = LessonLine::read(own, number)?;
-            self.keyword(keyword, &mut words, rest)?;
+            let mut words = LessonLine::parse(trimmed, number)?;
+            self.parse_keyword_line(keyword, &mut words, rest)?;
             words.finish()?;
         }
         self.incident.script.push('\n');
@@ -219,21 +218,21 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn keyword(&mut self, keyword: &str, words: &mut LessonLine, rest: Lines<'a, '_>) -> Result<(), Error> {
+    fn parse_keyword_line(&mut self, keyword: &str, words: &mut LessonLine, rest: Lines<'a, '_>) -> Result<(), Error> {
         let (incident, line) = (&mut self.incident, words.at.line);
         match keyword {
             "incident" => {
                 incident.title = words.text("a title")?.0;
-                one_of(&DIFFICULTIES, &words.flag("--difficulty")?)?;
-                incident.resolved = words.maybe("--resolved").map_or("The incident is over".into(), |it| it.0);
+                one_of(&DIFFICULTIES, &words.required_flag("--difficulty")?)?;
+                incident.resolved = words.optional_flag("--resolved").map_or("The incident is over".into(), |it| it.0);
             }
             "alert" => {
-                let (goal, below) = (words.text("the player's goal")?.0, words.maybe("--below"));
-                let hold = words.maybe("--for").map_or(Ok(30), |(text, _)| seconds(&text, line))?;
-                incident.alert = Alert { line, goal, fires_above: below.is_none(), threshold: 0, hold };
-                self.threshold = below.map_or_else(|| words.flag("--above"), Ok)?.0;
+                let (goal, below) = (words.text("the player's goal")?.0, words.optional_flag("--below"));
+                let hold = words.optional_flag("--for").map_or(Ok(30), |(text, _)| parse_seconds(&text, line))?;
+                incident.alert = Alert { line, goal, fires_above: below.is_none(), threshold: 0, hold_secs: hold };
+                self.threshold = below.map_or_else(|| words.required_flag("--above"), Ok)?.0;
             }
-            "chart" => chart(incident, words)?,
+            "chart" => parse_chart(incident, words)?,
             "impact" => {
                 let (label, (text, at)) = (words.text("a label")?.0, words.text("a metric")?);
                 incident.impact.push(incident.metrics.len());
@@ -245,7 +244,7 @@ impl<'a> Reader<'a> {
                     .markers
                     .push((line, Marker { at: 0, kind, title: words.text("a title")?.0, note: String::new() }));
             }
-            "every" => incident.recurring.push(recurring(words)?),
+            "every" => incident.recurring.push(parse_recurring(words)?),
             "destroyed" => incident.destroyed.push((words.text("a node")?.0, words.text("a reason")?.0)),
             "hint" => incident.hints.push(words.text("a hint")?.0),
             "clue" => {
@@ -257,23 +256,23 @@ impl<'a> Reader<'a> {
             "cause" => {
                 incident.cause = words.text("the cause")?.0;
                 if CAUSES.concat().contains(&incident.cause.as_str()) {
-                    words.maybe("--area");
+                    words.optional_flag("--area");
                 } else {
-                    incident.custom_area = Some(one_of(&AREAS, &words.flag("--area")?)?);
+                    incident.custom_area = Some(one_of(&AREAS, &words.required_flag("--area")?)?);
                 }
             }
-            "fix" => incident.fix = remedy(words, rest, &mut incident.script)?,
+            "fix" => incident.fix = parse_remedy(words, rest, &mut incident.script)?,
             "mistake" => {
-                let mistake = remedy(words, rest, &mut incident.script)?;
+                let mistake = parse_remedy(words, rest, &mut incident.script)?;
                 if mistake.costs.is_empty() {
                     return Err(error_at(line, "missing `--cost`, such as `--cost time`"));
                 }
                 incident.mistakes.push(mistake);
             }
             _ => {
-                incident.lessons = list(words.maybe("--lessons"));
-                incident.errors = list(words.maybe("--errors"));
-                incident.source = words.maybe("--source").map(|it| it.0);
+                incident.lessons = split_list(words.optional_flag("--lessons"));
+                incident.errors = split_list(words.optional_flag("--errors"));
+                incident.source = words.optional_flag("--source").map(|it| it.0);
                 if incident.source.as_ref().is_some_and(|url| !url.starts_with("https://")) {
                     return Err(error_at(line, "invalid `--source`: expected a URL that starts with https://"));
                 }
@@ -292,11 +291,11 @@ impl<'a> Reader<'a> {
             error
         })?;
         Plan::of_script(&incident.script).1.into_iter().next().map_or(Ok(()), Err)?;
-        for (keyword, fewest, most) in COUNTS {
+        for (keyword, min, max) in LINE_COUNT_LIMITS {
             let lines: Vec<u32> = self.seen.iter().filter(|it| it.0 == keyword).map(|it| it.1).collect();
-            if let Some(line) = lines.get(most) {
-                return Err(error_at(*line, format!("too many `{keyword}` lines: the limit is {most}")));
-            } else if lines.len() < fewest {
+            if let Some(line) = lines.get(max) {
+                return Err(error_at(*line, format!("too many `{keyword}` lines: the limit is {max}")));
+            } else if lines.len() < min {
                 let last = incident.script.lines().count().max(1) as u32;
                 return Err(error_at(last, format!("missing `{keyword}` line")));
             }
@@ -309,7 +308,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn chart(incident: &mut Incident, words: &mut LessonLine) -> Result<(), Error> {
+fn parse_chart(incident: &mut Incident, words: &mut LessonLine) -> Result<(), Error> {
     let (title, first) = (words.text("a title")?.0, incident.metrics.len());
     let mut next = Some(words.text("a metric")?);
     while let Some((text, at)) = next {
@@ -325,21 +324,21 @@ fn chart(incident: &mut Incident, words: &mut LessonLine) -> Result<(), Error> {
     Ok(())
 }
 
-fn recurring(words: &mut LessonLine) -> Result<Recurring, Error> {
+fn parse_recurring(words: &mut LessonLine) -> Result<RecurringFault, Error> {
     use crate::script::Statement::{Run, RunUntil};
     let line = words.at.line;
-    let (seconds, command) = (seconds(&words.word("a duration")?, line)?, words.text("a command")?.0);
+    let (seconds, command) = (parse_seconds(&words.word("a duration")?, line)?, words.text("a command")?.0);
     if let Run(_) | RunUntil { .. } = Line::parse(&command).map_err(|error| error_at(line, error.message))?.kind {
         return Err(error_at(line, "cannot repeat `run`: time passes automatically"));
     }
-    let condition = words.maybe("--if").map(|(text, at)| predicate_at(&text, at)).transpose()?;
-    Ok(Recurring { line, seconds, command, condition })
+    let condition = words.optional_flag("--if").map(|(text, at)| predicate_at(&text, at)).transpose()?;
+    Ok(RecurringFault { line, seconds, command, condition })
 }
 
 /// Reads a `fix` or `mistake` line, and the block of commands below it.
-fn remedy(words: &mut LessonLine, rest: Lines<'_, '_>, script: &mut String) -> Result<Remedy, Error> {
+fn parse_remedy(words: &mut LessonLine, rest: Lines<'_, '_>, script: &mut String) -> Result<Remedy, Error> {
     let (line, title) = (words.at.line, words.text("a title")?.0);
-    let names = list(words.maybe("--cost"));
+    let names = split_list(words.optional_flag("--cost"));
     let cost = |name| one_of(&Cost::NAMES, &(name, words.at)).map(|index| Cost::ALL[index]);
     let costs = names.into_iter().map(cost).collect::<Result<_, _>>()?;
     let opening = words.word("`<<END`")?;
@@ -350,7 +349,7 @@ fn remedy(words: &mut LessonLine, rest: Lines<'_, '_>, script: &mut String) -> R
         script.push('\n');
         if text.trim() == tag {
             Script::parse(&block).map_err(|error| error_at(line + error.line, error.message))?;
-            let mut commands = commands_in(&block);
+            let mut commands = split_commands(&block);
             commands.retain(|command| !command.trim().is_empty() && !command.starts_with('#'));
             return Ok(Remedy { line, title, text: String::new(), commands, costs });
         }
@@ -362,7 +361,7 @@ fn remedy(words: &mut LessonLine, rest: Lines<'_, '_>, script: &mut String) -> R
     Err(error_at(line, format!("missing `{tag}` after the commands")))
 }
 
-fn list(flag: Option<(String, Position)>) -> Vec<String> {
+fn split_list(flag: Option<(String, Position)>) -> Vec<String> {
     flag.iter().flat_map(|(text, _)| text.split(',')).map(String::from).collect()
 }
 
@@ -371,7 +370,7 @@ fn one_of(names: &[&str], (word, at): &(String, Position)) -> Result<usize, Erro
     names.iter().position(|name| name == word).ok_or_else(|| Error::new(*at, message()))
 }
 
-fn seconds(text: &str, line: u32) -> Result<u32, Error> {
+fn parse_seconds(text: &str, line: u32) -> Result<u32, Error> {
     let seconds = text.parse::<SimDuration>().ok().map(|span| span.0 / 1_000_000).filter(|it| (1..=600).contains(it));
     seconds.map(|it| it as u32).ok_or_else(|| error_at(line, format!("invalid duration `{text}`: expected 1s to 10m")))
 }

@@ -90,7 +90,7 @@ pub(super) fn complete(world: &World, line: &str) -> (String, Vec<String>) {
     let words = |list: &str| list.split(' ').map(String::from).collect::<Vec<_>>();
     // An empty scene keeps the cluster's state out of the completions.
     let general = || queries::complete(line, &Scene::default()).items.into_iter().map(|it| it.text);
-    let mut all = match before.split_whitespace().next_back() {
+    let mut candidates = match before.split_whitespace().next_back() {
         None => words(COMMANDS).into_iter().chain(general().filter(|it| it.starts_with("kafka-"))).collect(),
         Some("--topic") => topics(world),
         Some("--group" | "group") => groups(world),
@@ -102,13 +102,13 @@ pub(super) fn complete(world: &World, line: &str) -> (String, Vec<String>) {
         Some(_) if before.starts_with("restart") && word.starts_with('-') => words("--command-property"),
         Some(_) => general().collect(),
     };
-    all.retain(|it| it.starts_with(word));
-    let mut common = all.first().map_or(word, String::as_str).to_owned();
-    while !all.iter().all(|it| it.starts_with(&common)) {
+    candidates.retain(|it| it.starts_with(word));
+    let mut common = candidates.first().map_or(word, String::as_str).to_owned();
+    while !candidates.iter().all(|it| it.starts_with(&common)) {
         common.pop();
     }
-    match all.len() {
+    match candidates.len() {
         1 if !common.ends_with('=') => (format!("{before}{common} "), Vec::new()),
-        _ => (format!("{before}{common}"), all),
+        _ => (format!("{before}{common}"), candidates),
     }
 }

@@ -5,17 +5,17 @@ use crate::base::{SimDuration, TopicPartition};
 use crate::lesson::expression_at;
 use crate::machine::Fact;
 use crate::machine::reasons::Removal;
-use crate::queries::setting_in_force;
+use crate::queries::effective_setting;
 use crate::script::{Error, Expression, Kind, Position, Value};
 use crate::sim::{TraceEvent, TraceKind, World, deployments, monitoring};
 use std::collections::VecDeque;
 use terrarium_model::forms::Owner;
 
 /// A record is late if it hasn't been processed after this many seconds.
-const LATE_AFTER: usize = 60;
+const LATE_AFTER_SECS: usize = 60;
 
 /// The seconds that a rate is averaged over, and that a latency is the peak of.
-const WINDOW: usize = 10;
+const WINDOW_SECS: usize = 10;
 
 const MILLION: u64 = 1_000_000;
 
@@ -58,19 +58,19 @@ pub(super) struct Metric {
 }
 
 /// Splits `name(argument)`.
-fn call(text: &str) -> Option<(&str, &str)> {
+fn split_call(text: &str) -> Option<(&str, &str)> {
     text.trim().strip_suffix(')')?.split_once('(')
 }
 
 impl Metric {
     pub(super) fn parse(label: &str, text: &str, at: Position) -> Result<Self, Error> {
-        let (window, text) = match call(text) {
+        let (window, text) = match split_call(text) {
             Some(("per-second", inner)) => (Window::PerSecond, inner),
             Some(("per-minute", inner)) => (Window::PerMinute, inner),
             Some(("latency", _)) => (Window::Peak, text),
             _ => (Window::Latest, text),
         };
-        let source = match call(text).filter(|(_, name)| !name.contains([',', '('])) {
+        let source = match split_call(text).filter(|(_, name)| !name.contains([',', '('])) {
             Some(("lag", group)) => Source::Lag(group.into()),
             Some(("processed", group)) => Source::Processed(group.into()),
             Some(("late", group)) => Source::Late(group.into()),
@@ -85,8 +85,8 @@ impl Metric {
         };
         let unit = match &source {
             Source::Latency(_) => Unit::Time,
-            Source::Expression(it) if it.kind() == Kind::Duration => Unit::Time,
-            Source::Expression(it) if !matches!(it.kind(), Kind::Number | Kind::Set) => {
+            Source::Expression(expression) if expression.kind() == Kind::Duration => Unit::Time,
+            Source::Expression(expression) if !matches!(expression.kind(), Kind::Number | Kind::Set) => {
                 return Err(Error::new(
                     at,
                     format!("invalid metric `{text}`: expected a number, a duration, or a set"),
@@ -119,7 +119,7 @@ impl Metric {
     /// Takes a reading. `events` are those since the last one.
     pub(super) fn sample(&mut self, world: &World, events: &[TraceEvent]) {
         self.tally += match &self.source {
-            Source::Failed(name) | Source::Delayed(name) => turned_away(world, name).unwrap_or(0),
+            Source::Failed(name) | Source::Delayed(name) => rejected_traffic(world, name).unwrap_or(0),
             Source::Evicted(group) => events.iter().filter(|event| is_eviction(event, group)).count() as u64,
             _ => 0,
         };
@@ -130,17 +130,17 @@ impl Metric {
                 || world.consumers().any(|(_, it)| it.group() == Some(group))
         };
         let partitions =
-            |group: &str| Some(monitoring::end_offsets(world, group)).filter(|all| !all.is_empty() && is_used(group));
+            |group: &str| Some(monitoring::end_offsets(world, group)).filter(|offsets| !offsets.is_empty() && is_used(group));
         let reading = match &self.source {
             Source::Lag(group) => monitoring::lag(world, group),
             Source::Missing(group) => partitions(group).map(|_| monitoring::missing(world, group)),
             Source::Duplicates(group) => is_used(group).then(|| world.duplicates(group)),
-            Source::Processed(group) => partitions(group).map(|all| {
-                let distinct = all.iter().map(|(tp, _)| monitoring::processed(world, group, tp, 0..i64::MAX));
+            Source::Processed(group) => partitions(group).map(|offsets| {
+                let distinct = offsets.iter().map(|(tp, _)| monitoring::processed(world, group, tp, 0..i64::MAX));
                 distinct.sum::<u64>() + world.duplicates(group)
             }),
-            Source::Late(group) => partitions(group).map(|all| {
-                self.end_offsets.push_back(all);
+            Source::Late(group) => partitions(group).map(|offsets| {
+                self.end_offsets.push_back(offsets);
                 let before = self.readings.iter().rev().flatten().next().unwrap_or(&0);
                 before + newly_late(&mut self.end_offsets, world, group)
             }),
@@ -168,20 +168,20 @@ impl Metric {
         let recent = |seconds: usize| self.readings[second.saturating_sub(seconds)..=second].iter().flatten();
         Some(match self.window {
             Window::Latest => latest,
-            Window::Peak => *recent(WINDOW).max()?,
-            Window::PerSecond => latest.saturating_sub(*recent(WINDOW).next()?).saturating_mul(1_000) / WINDOW as u64,
+            Window::Peak => *recent(WINDOW_SECS).max()?,
+            Window::PerSecond => latest.saturating_sub(*recent(WINDOW_SECS).next()?).saturating_mul(1_000) / WINDOW_SECS as u64,
             Window::PerMinute => latest.saturating_sub(*recent(60).next()?),
         })
     }
 }
 
 fn has_no_acks(world: &World, producer: &str) -> bool {
-    setting_in_force(world, &Owner::Producer(producer.into()), "acks").as_deref() == Some("0")
+    effective_setting(world, &Owner::Producer(producer.into()), "acks").as_deref() == Some("0")
 }
 
 /// Returns how many of the records that have just reached their deadline are unprocessed.
 fn newly_late(end_offsets: &mut VecDeque<Vec<(TopicPartition, i64)>>, world: &World, group: &str) -> u64 {
-    if end_offsets.len() <= LATE_AFTER + 1 {
+    if end_offsets.len() <= LATE_AFTER_SECS + 1 {
         return 0;
     }
     let earlier = end_offsets.pop_front().expect("the queue is full");
@@ -193,10 +193,10 @@ fn newly_late(end_offsets: &mut VecDeque<Vec<(TopicPartition, i64)>>, world: &Wo
 }
 
 /// Returns a second of a producer's traffic, in millionths of a record, if it's closing or down. Customers don't wait for it.
-fn turned_away(world: &World, name: &str) -> Option<u64> {
+fn rejected_traffic(world: &World, name: &str) -> Option<u64> {
     deployments::instances(world)
         .find(|it| it.name == name && (it.closing_since.is_some() || !world.is_running(it.host)))?;
-    (MILLION * MILLION).checked_div(world.producer_to_be(name)?.workload()?.interval?.0)
+    (MILLION * MILLION).checked_div(world.upcoming_producer(name)?.workload()?.interval?.0)
 }
 
 fn is_eviction(event: &TraceEvent, wanted: &str) -> bool {

@@ -18,7 +18,7 @@ fn has_exited(world: &World, client: &Instance) -> bool {
 }
 
 /// Returns the command that kills a client without canceling its deploy.
-fn kill(world: &World, client: &Instance) -> String {
+fn kill_command(world: &World, client: &Instance) -> String {
     match client.closing_since.filter(|_| !client.is_stopped) {
         Some(_) => format!("restart --force {}", client.name),
         None => format!("crash {}", world.host_name(client.host)),
@@ -31,7 +31,7 @@ pub(super) fn due_commands(world: &World) -> Vec<String> {
         if has_exited(world, &client) && world.now().since(world.host_since(client.host)) >= RESTART_DELAY {
             return Some(format!("restart consumer {}", client.name));
         }
-        (world.now().since(client.closing_since?) >= GRACE_PERIOD).then(|| kill(world, &client))
+        (world.now().since(client.closing_since?) >= GRACE_PERIOD).then(|| kill_command(world, &client))
     };
     instances(world).filter_map(command).collect()
 }
@@ -48,26 +48,26 @@ pub(super) fn apply(before: &Session, text: &str, statement: &Statement) -> Resu
     let frozen = instances(world).find(|it| message == format!("{} is paused", world.host_name(it.host)));
     let frozen = frozen.ok_or_else(|| message.replace("`status`", "`ps`"))?;
     session.clone_from(before);
-    session.command(&kill(world, &frozen)).map_err(|error| error.message)?;
+    session.command(&kill_command(world, &frozen)).map_err(|error| error.message)?;
     apply(&session, text, statement)
 }
 
 /// Returns the script commands that do what an operator means by a command.
 fn script_commands(world: &World, text: &str, statement: &Statement) -> Result<Vec<String>, String> {
-    let named = |name: &str| instances(world).find(|it| it.name == name);
+    let find_instance = |name: &str| instances(world).find(|it| it.name == name);
     Ok(match statement {
         // The script command skips consumers that have exited, but a deploy replaces those too.
         Statement::RestartGroup { group, flags } => {
             group_instances(world, group)?.iter().map(|it| format!("restart consumer {} {flags}", it.name)).collect()
         }
         // Only a running client can be closed, and closing is what ends a crash loop.
-        Statement::Change(Command::Close { client }) if named(client).is_some_and(|it| has_exited(world, &it)) => {
+        Statement::Change(Command::Close { client }) if find_instance(client).is_some_and(|it| has_exited(world, &it)) => {
             vec![format!("restart consumer {client}"), text.into()]
         }
-        Statement::Fault(Fault::Crash(it)) if let Node::Consumer(name) | Node::Producer(name) = &it.node => {
-            vec![named(name).map_or(text.into(), |it| kill(world, &it))]
+        Statement::Fault(Fault::Crash(target)) if let Node::Consumer(name) | Node::Producer(name) = &target.node => {
+            vec![find_instance(name).map_or(text.into(), |target| kill_command(world, &target))]
         }
-        Statement::Fault(Fault::Disk(it, _, DiskFault::Replace)) if let Node::Broker(id) = it.node => {
+        Statement::Fault(Fault::Disk(target, _, DiskFault::Replace)) if let Node::Broker(id) = target.node => {
             vec![text.into(), format!("slow disk broker {id} x1")]
         }
         _ => vec![text.into()],

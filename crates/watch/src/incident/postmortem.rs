@@ -2,31 +2,31 @@
 
 use super::OnCall;
 use super::chart::chart;
-use super::damage::{Cost, Damage, damage, duplicates, joined, leftovers};
+use super::damage::{Cost, Damage, damage, duplicates, join_phrases, remaining_problems};
 use super::run::Run;
 use crate::script::{Error, Statement};
-use terrarium_model::incident::{Marker, MarkerKind, Postmortem, reading, stopwatch};
-use terrarium_model::text::{capital, count};
+use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading, format_stopwatch};
+use terrarium_model::text::{capitalize, count};
 
 /// The seconds within which the best fix has to clear the alert.
-pub(super) const FIX_TIME: u32 = 600;
+pub(super) const FIX_TIME_SECS: u32 = 600;
 
 /// How many duplicates a few extra restarts can cause.
 const ROUTINE_DUPLICATES: u64 = 100;
 
 /// Actions that are fewer seconds apart are judged together.
-const SHORTEST_COMPARISON: u32 = 15;
+const MIN_COMPARISON_SECS: u32 = 15;
 
 /// Continues a history with the best fix, until the alert clears.
-pub(super) fn fixed(run: &Run) -> Result<Run, Error> {
+pub(super) fn run_best_fix(run: &Run) -> Result<Run, Error> {
     let mut fixed = run.clone();
     fixed.apply(&run.incident.fix)?;
-    fixed.advance_until_cleared(run.now + FIX_TIME);
+    fixed.advance_until_cleared(run.now + FIX_TIME_SECS);
     Ok(fixed)
 }
 
 /// Returns a script that repeats a history, with every command that isn't in the incident's script scheduled by `at`.
-pub(super) fn replay(run: &Run) -> String {
+pub(super) fn replay_script(run: &Run) -> String {
     let is_setup = |kind: &Statement| matches!(kind, Statement::SetUp { .. });
     let first = run.session.script().lines.iter().find(|line| !is_setup(&line.kind)).map_or(1, |line| line.at.line);
     let mut script = format!("> # {}\n", run.incident.title);
@@ -40,7 +40,7 @@ pub(super) fn replay(run: &Run) -> String {
 }
 
 /// Returns the damage that matters even if the alert clears. Any restart can cause a few duplicates.
-pub(super) fn serious(baseline: &Run, run: &Run) -> Vec<Damage> {
+pub(super) fn serious_damage(baseline: &Run, run: &Run) -> Vec<Damage> {
     damage(baseline.world(), run.world()).into_iter().filter(|(cost, _)| *cost != Cost::Duplicates).collect()
 }
 
@@ -50,8 +50,8 @@ pub(super) fn failing_writes(run: &Run) -> Vec<Damage> {
     producers.map(|name| (Cost::Stopped, format!("left `{name}`'s writes failing"))).collect()
 }
 
-fn phrases(all: &[Damage]) -> String {
-    joined(&all.iter().map(|(_, phrase)| phrase.clone()).collect::<Vec<_>>())
+fn describe_damage(damages: &[Damage]) -> String {
+    join_phrases(&damages.iter().map(|(_, phrase)| phrase.clone()).collect::<Vec<_>>())
 }
 
 impl OnCall {
@@ -61,30 +61,30 @@ impl OnCall {
     /// Fails if a command of the best fix fails.
     pub fn postmortem(&self) -> Result<Postmortem, Error> {
         let (run, incident) = (&self.run, &self.run.incident);
-        let mut best = fixed(&self.at_page)?;
-        let replay = replay(&best);
+        let mut best = run_best_fix(&self.at_page)?;
+        let replay = replay_script(&best);
         // All three runs end together, so the player's continues if it's shorter than the best fix.
         let end = run.now.max(best.now);
-        let (mut own, mut nothing) = (run.clone(), self.at_page.clone());
+        let (mut player, mut unfixed) = (run.clone(), self.at_page.clone());
         // Waiting does damage too, so the player's fix is judged against the best one at the same time.
-        nothing.advance_to(self.actions.last().map_or(run.now, |last| last.before.now));
-        let equally_late = fixed(&nothing).unwrap_or_else(|_| best.clone());
-        for run in [&mut own, &mut best, &mut nothing] {
+        unfixed.advance_to(self.actions.last().map_or(run.now, |last| last.before.now));
+        let equally_late = run_best_fix(&unfixed).unwrap_or_else(|_| best.clone());
+        for run in [&mut player, &mut best, &mut unfixed] {
             run.advance_to(end);
         }
-        let (mut caused, unavoidable) = (damage(self.at_page.world(), run.world()), serious(&self.at_page, &best));
-        let repeated = |run: &Run| duplicates(run.world()).saturating_sub(duplicates(self.at_page.world()));
-        let is_routine = repeated(run) <= 2 * repeated(&equally_late) + ROUTINE_DUPLICATES;
+        let (mut caused, unavoidable) = (damage(self.at_page.world(), run.world()), serious_damage(&self.at_page, &best));
+        let new_duplicates = |run: &Run| duplicates(run.world()).saturating_sub(duplicates(self.at_page.world()));
+        let is_routine = new_duplicates(run) <= 2 * new_duplicates(&equally_late) + ROUTINE_DUPLICATES;
         caused.retain(|(cost, _)| *cost != Cost::Duplicates || !is_routine);
         let mut avoidable = damage(equally_late.world(), run.world());
         caused.extend(failing_writes(run));
         avoidable.extend(failing_writes(run));
         let mut notes = Vec::new();
         if !unavoidable.is_empty() {
-            notes.push(format!("Even the best fix {}.", phrases(&unavoidable)));
+            notes.push(format!("Even the best fix {}.", describe_damage(&unavoidable)));
         }
-        notes.extend(leftovers(run.world()));
-        let runs = [("You", &own), ("Best fix", &best), ("Doing nothing", &nothing)];
+        notes.extend(remaining_problems(run.world()));
+        let runs = [("You", &player), ("Best fix", &best), ("Doing nothing", &unfixed)];
         let lines = runs.map(|(label, run)| (label, run.alert_metric()));
         Ok(Postmortem {
             cause: incident.cause.clone(),
@@ -106,10 +106,10 @@ impl OnCall {
     fn table(&self, runs: &[(&str, &Run)], end: u32) -> Vec<Vec<String>> {
         let impact = &self.run.incident.impact;
         let mut headings = vec![format!("Totals at {}", self.briefing.clock(end)), "Time to clear".into()];
-        headings.extend(impact.iter().map(|index| capital(&self.run.metrics[*index].label)));
+        headings.extend(impact.iter().map(|index| capitalize(&self.run.metrics[*index].label)));
         let row = |(label, run): &(&str, &Run)| {
-            let time = run.cleared_at.map_or("Still firing".into(), |at| stopwatch(at - run.paged_at));
-            let values = impact.iter().map(|index| &run.metrics[*index]).map(|it| reading(it.unit, it.value(end)));
+            let time = run.cleared_at.map_or("Still firing".into(), |at| format_stopwatch(at - run.paged_at));
+            let values = impact.iter().map(|index| &run.metrics[*index]).map(|it| format_reading(it.unit, it.value(end)));
             [(*label).into(), time].into_iter().chain(values).collect()
         };
         std::iter::once(headings).chain(runs.iter().map(row)).collect()
@@ -120,29 +120,29 @@ impl OnCall {
         let (mut timeline, mut first, mut reported) = (self.markers(), 0, Vec::new());
         for marker in &mut timeline {
             let MarkerKind::Action(number) = marker.kind else { continue };
-            let (own, next) = (number as usize - 1, self.actions.get(number as usize));
-            let with = next.map_or(&self.run, |next| &next.before);
-            let is_last = next.is_none() || with.now - marker.at >= SHORTEST_COMPARISON;
-            let before = &self.actions[if is_last { first } else { own }].before;
-            let mut without = before.clone();
-            without.advance_to(with.now);
-            let mut harm = serious(&without, with);
-            harm.extend(failing_writes(with));
+            let (index, next) = (number as usize - 1, self.actions.get(number as usize));
+            let with_action = next.map_or(&self.run, |next| &next.before);
+            let is_last = next.is_none() || with_action.now - marker.at >= MIN_COMPARISON_SECS;
+            let before = &self.actions[if is_last { first } else { index }].before;
+            let mut without_action = before.clone();
+            without_action.advance_to(with_action.now);
+            let mut harm = serious_damage(&without_action, with_action);
+            harm.extend(failing_writes(with_action));
             // Stopping an application for a while is part of many fixes, and shows in the customer impact.
             harm.retain(|it| (it.0 != Cost::Stopped || lasting.contains(it)) && !reported.contains(it));
             let mut sentences = Vec::new();
-            if is_last && own > first {
+            if is_last && index > first {
                 sentences.push(format!(
                     "Actions {} {} {number} are measured together.",
                     first + 1,
-                    if own == first + 1 { "and" } else { "to" }
+                    if index == first + 1 { "and" } else { "to" }
                 ));
             }
-            sentences.extend((!harm.is_empty()).then(|| format!("*Cost:* you {}.", phrases(&harm))));
+            sentences.extend((!harm.is_empty()).then(|| format!("*Cost:* you {}.", describe_damage(&harm))));
             reported.extend(harm);
             if is_last {
-                sentences.extend(effect(before.now, with, &without));
-                first = own + 1;
+                sentences.extend(describe_effect(before.now, with_action, &without_action));
+                first = index + 1;
                 reported.clear();
             }
             marker.note = sentences.join(" ");
@@ -152,57 +152,57 @@ impl OnCall {
 }
 
 fn headline(run: &Run, best: &Run, caused: &[Damage]) -> String {
-    let time = |run: &Run| run.cleared_at.map(|at| stopwatch(at - run.paged_at));
-    let own = match (time(run), caused) {
+    let time = |run: &Run| run.cleared_at.map(|at| format_stopwatch(at - run.paged_at));
+    let player_result = match (time(run), caused) {
         (Some(time), []) => format!("You cleared the alert in *{time}*."),
-        (Some(time), _) => format!("You cleared the alert in *{time}*, but you {}.", phrases(caused)),
+        (Some(time), _) => format!("You cleared the alert in *{time}*, but you {}.", describe_damage(caused)),
         (None, []) => "The alert *hadn't cleared* when you stopped.".into(),
-        (None, _) => format!("The alert *hadn't cleared* when you stopped, and you {}.", phrases(caused)),
+        (None, _) => format!("The alert *hadn't cleared* when you stopped, and you {}.", describe_damage(caused)),
     };
     match time(best) {
-        Some(time) => format!("{own} The best fix takes *{time}*."),
-        None => format!("{own} The best fix doesn't clear it, which is a mistake in this incident's file."),
+        Some(time) => format!("{player_result} The best fix takes *{time}*."),
+        None => format!("{player_result} The best fix doesn't clear it, which is a mistake in this incident's file."),
     }
 }
 
 /// Compares the metrics of two histories that differ by a change at `start`.
-fn effect(start: u32, with: &Run, without: &Run) -> Vec<String> {
-    let (seconds, title) = (with.now - start, &with.incident.charts[0].0);
-    let mut sentences = vec![match (with.is_healthy(with.now), without.is_healthy(with.now)) {
-        _ if seconds < SHORTEST_COMPARISON => {
+fn describe_effect(start: u32, with_change: &Run, without_change: &Run) -> Vec<String> {
+    let (seconds, title) = (with_change.now - start, &with_change.incident.charts[0].0);
+    let mut sentences = vec![match (with_change.is_healthy(with_change.now), without_change.is_healthy(with_change.now)) {
+        _ if seconds < MIN_COMPARISON_SECS => {
             return vec!["There was too little time to measure the effect on the alert.".into()];
         }
         (true, false) => format!(
             "*The metric recovered* after {}.",
-            count((with.breached_at + 1).saturating_sub(start).into(), "second")
+            count((with_change.breached_at + 1).saturating_sub(start).into(), "second")
         ),
         (true, true) => "The metric was already recovering.".into(),
         (false, _) => format!("*The alert was still firing* {seconds} seconds later."),
     }];
-    let values = with.alert_metric().value(with.now).zip(without.alert_metric().value(with.now));
-    let (own, other) = (with.alert_reading(), without.alert_reading());
-    sentences.push(match values.map_or(own != other, |(own, other)| is_clear(own, other, 0)) {
-        true => format!("{title}: {own}, compared with {other} without the change."),
-        false => format!("{title}: {own}, about the same as without the change."),
+    let values = with_change.alert_metric().value(with_change.now).zip(without_change.alert_metric().value(with_change.now));
+    let (actual, baseline) = (with_change.alert_reading(), without_change.alert_reading());
+    sentences.push(match values.map_or(actual != baseline, |(actual, baseline)| is_significant(actual, baseline, 0)) {
+        true => format!("{title}: {actual}, compared with {baseline} without the change."),
+        false => format!("{title}: {actual}, about the same as without the change."),
     });
     let mut impact = Vec::new();
-    for index in &with.incident.impact {
-        let metric = &with.metrics[*index];
-        let values = metric.value(with.now).zip(without.metrics[*index].value(with.now));
-        if let Some((own, other)) =
-            values.filter(|(own, other)| is_clear(*own, *other, metric.value(start).unwrap_or(0)))
+    for index in &with_change.incident.impact {
+        let metric = &with_change.metrics[*index];
+        let values = metric.value(with_change.now).zip(without_change.metrics[*index].value(with_change.now));
+        if let Some((actual, baseline)) =
+            values.filter(|(actual, baseline)| is_significant(*actual, *baseline, metric.value(start).unwrap_or(0)))
         {
-            let (amount, word) = (metric.unit.format(own.abs_diff(other)), if own > other { "more" } else { "fewer" });
-            impact.push(format!("{}: *{amount} {word}*.", capital(&metric.label)));
+            let (amount, word) = (metric.unit.format(actual.abs_diff(baseline)), if actual > baseline { "more" } else { "fewer" });
+            impact.push(format!("{}: *{amount} {word}*.", capitalize(&metric.label)));
         }
     }
     // If the alert would have cleared anyway, what the change did for customers matters most.
-    if without.is_healthy(with.now) { [impact, sentences] } else { [sentences, impact] }.concat()
+    if without_change.is_healthy(with_change.now) { [impact, sentences] } else { [sentences, impact] }.concat()
 }
 
 /// Whether two values have grown apart by over a fifth. Any action changes the random traffic, so less means nothing.
-fn is_clear(own: u64, other: u64, start: u64) -> bool {
-    own.abs_diff(other) > own.max(other).abs_diff(start) / 5
+fn is_significant(actual: u64, baseline: u64, start: u64) -> bool {
+    actual.abs_diff(baseline) > actual.max(baseline).abs_diff(start) / 5
 }
 
 fn advice(run: &Run) -> Vec<(String, String, String)> {

@@ -1,6 +1,6 @@
 //! One history of an incident: the cluster, its metrics, and the alert. Cloning it forks the history.
 
-use super::file::{Incident, Remedy, START, error_at};
+use super::file::{Incident, Remedy, FILE_START, error_at};
 use super::metric::Metric;
 use super::orchestrator;
 use crate::base::{HostId, SimTime};
@@ -11,19 +11,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The most seconds that a script can take before the page.
-const MAX_LEAD: u32 = 1_800;
+const MAX_LEAD_SECS: u32 = 1_800;
 
 /// The most work before the page, in events.
 const MAX_LEAD_EVENTS: u64 = 10_000_000;
 
 /// The seconds that a fix waits for one of its tools.
-const TOOL_TIMEOUT: u32 = 90;
+const TOOL_TIMEOUT_SECS: u32 = 90;
 
 /// A producer is still failing if a record has failed within this many seconds.
-const RECENT_FAILURE: u32 = 10;
+const RECENT_FAILURE_SECS: u32 = 10;
 
 /// The seconds after the page when an incident ends in any case.
-pub(super) const TIME_LIMIT: u32 = 3_600;
+pub(super) const TIME_LIMIT_SECS: u32 = 3_600;
 
 #[derive(Clone, Debug)]
 pub(super) struct Run {
@@ -32,7 +32,7 @@ pub(super) struct Run {
     pub(super) now: u32,
     pub(super) metrics: Vec<Metric>,
     /// The script's latest line at each second before the page.
-    progress: Vec<u32>,
+    line_by_second: Vec<u32>,
     pub(super) paged_at: u32,
     /// The last second at which the alert's metric was unhealthy.
     pub(super) breached_at: u32,
@@ -41,7 +41,7 @@ pub(super) struct Run {
     failures: BTreeMap<String, (u64, u32)>,
 }
 
-pub(super) fn time(second: u32) -> SimTime {
+pub(super) fn sim_time(second: u32) -> SimTime {
     SimTime(u64::from(second) * 1_000_000)
 }
 
@@ -53,7 +53,7 @@ impl Run {
             metrics: incident.metrics.clone(),
             incident: Arc::new(incident),
             now: 0,
-            progress: vec![0],
+            line_by_second: vec![0],
             paged_at: u32::MAX,
             breached_at: 0,
             cleared_at: None,
@@ -63,10 +63,10 @@ impl Run {
         while !run.session.lines_are_over() {
             run.tick();
             let latest = run.session.next_line().checked_sub(1).and_then(|n| run.session.script().lines.get(n));
-            let at = latest.map_or(START, |line| line.at);
-            run.progress.push(at.line);
+            let at = latest.map_or(FILE_START, |line| line.at);
+            run.line_by_second.push(at.line);
             limits::check_work(&run.session, MAX_LEAD_EVENTS)?;
-            if run.now > MAX_LEAD {
+            if run.now > MAX_LEAD_SECS {
                 return Err(Error::new(at, "cannot run for more than 30 minutes before the alert"));
             }
         }
@@ -101,25 +101,25 @@ impl Run {
     }
 
     pub(super) fn alert_reading(&self) -> String {
-        terrarium_model::incident::reading(self.alert_metric().unit, self.alert_metric().value(self.now))
+        terrarium_model::incident::format_reading(self.alert_metric().unit, self.alert_metric().value(self.now))
     }
 
     /// A metric without data isn't healthy, so turning things off doesn't clear an alert.
     pub(super) fn is_healthy(&self, second: u32) -> bool {
         let alert = &self.incident.alert;
-        let is_fine = |value| if alert.fires_above { value <= alert.threshold } else { value >= alert.threshold };
-        self.alert_metric().value(second).is_some_and(is_fine)
+        let is_within_threshold = |value| if alert.fires_above { value <= alert.threshold } else { value >= alert.threshold };
+        self.alert_metric().value(second).is_some_and(is_within_threshold)
     }
 
     /// Returns the producers whose writes are still failing. Writes that fail quickly can clear an alert on latency or lag.
     pub(super) fn failing_producers(&self) -> impl Iterator<Item = &String> {
-        self.failures.iter().filter(|(_, (_, at))| self.now - at < RECENT_FAILURE).map(|(name, _)| name)
+        self.failures.iter().filter(|(_, (_, at))| self.now - at < RECENT_FAILURE_SECS).map(|(name, _)| name)
     }
 
     /// Returns the second in which the script got past a line of the file.
     pub(super) fn time_of_line(&self, line: u32) -> u32 {
-        let after = self.progress.partition_point(|latest| *latest < line);
-        if after < self.progress.len() { after.saturating_sub(1) as u32 } else { self.paged_at }
+        let after = self.line_by_second.partition_point(|latest| *latest < line);
+        if after < self.line_by_second.len() { after.saturating_sub(1) as u32 } else { self.paged_at }
     }
 
     pub(super) fn advance_to(&mut self, second: u32) {
@@ -136,7 +136,7 @@ impl Run {
 
     pub(super) fn tick(&mut self) {
         self.now += 1;
-        limits::skip_to(&mut self.session, time(self.now));
+        limits::skip_to(&mut self.session, sim_time(self.now));
         for command in self.background_commands() {
             // The player may have removed a recurring fault's target.
             let _ = self.session.command(&command);
@@ -158,7 +158,7 @@ impl Run {
         }
         if !self.is_healthy(self.now) {
             self.breached_at = self.now;
-        } else if self.now > self.paged_at && self.now - self.breached_at > self.incident.alert.hold {
+        } else if self.now > self.paged_at && self.now - self.breached_at > self.incident.alert.hold_secs {
             self.cleared_at.get_or_insert(self.now);
         }
     }
@@ -174,7 +174,7 @@ impl Run {
             }
         }
         // A roll starts its brokers some time after the command.
-        commands.extend(self.revived(world).map(|(node, _)| format!("power-loss {node}")));
+        commands.extend(self.running_destroyed_node(world).map(|(node, _)| format!("power-loss {node}")));
         commands
     }
 
@@ -186,7 +186,7 @@ impl Run {
     }
 
     /// Returns a destroyed node that is running, with the reason that it can't be.
-    fn revived(&self, world: &World) -> Option<&(String, String)> {
+    fn running_destroyed_node(&self, world: &World) -> Option<&(String, String)> {
         let is_running = |node: &str| world.host_named(node).is_some_and(|host| world.is_running(host));
         self.incident.destroyed.iter().find(|(node, _)| self.now >= self.paged_at && is_running(node))
     }
@@ -199,7 +199,7 @@ impl Run {
             Access::Reads | Access::Changes => {}
         }
         let (session, reply) = orchestrator::apply(&self.session, text, statement)?;
-        if let Some((node, reason)) = self.revived(session.world()) {
+        if let Some((node, reason)) = self.running_destroyed_node(session.world()) {
             return Err(format!("cannot start {node}: {reason}"));
         }
         self.session = session;
@@ -208,8 +208,8 @@ impl Run {
 
     /// Returns a command's result, once it has finished.
     pub(super) fn result(&self, origin: Origin) -> Option<&CommandResult> {
-        let own = self.session.outputs().iter().rfind(|output| output.origin == origin);
-        own.filter(|_| !self.session.is_waiting(origin)).map(|output| &output.said)
+        let latest = self.session.outputs().iter().rfind(|output| output.origin == origin);
+        latest.filter(|_| !self.session.is_waiting(origin)).map(|output| &output.said)
     }
 
     /// Runs the commands of a fix, each after the previous one has finished.
@@ -218,9 +218,9 @@ impl Run {
             let failed = |reason: &str| error_at(remedy.line, format!("`{text}` failed: {reason}"));
             let statement = Line::parse(text).map_err(|error| failed(&error.message))?.kind;
             if let Statement::Run(span) = statement {
-                self.advance_to(self.after(span.0.div_ceil(1_000_000)));
+                self.advance_to(self.time_after(span.0.div_ceil(1_000_000)));
             } else if let Reply::Waits(origin) = self.command(text, &statement).map_err(|reason| failed(&reason))? {
-                let deadline = self.after(TOOL_TIMEOUT.into());
+                let deadline = self.time_after(TOOL_TIMEOUT_SECS.into());
                 while self.session.is_waiting(origin) && self.now < deadline {
                     self.tick();
                 }
@@ -235,7 +235,7 @@ impl Run {
     }
 
     /// Returns a later time, within the time limit.
-    pub(super) fn after(&self, seconds: u64) -> u32 {
-        (u64::from(self.now) + seconds).min((self.paged_at + TIME_LIMIT).into()) as u32
+    pub(super) fn time_after(&self, seconds: u64) -> u32 {
+        (u64::from(self.now) + seconds).min((self.paged_at + TIME_LIMIT_SECS).into()) as u32
     }
 }

@@ -7,7 +7,7 @@ use crate::queries::{settings, vocabulary};
 use crate::sim::deployments::{Instance, instances, status_since};
 use crate::sim::{World, monitoring};
 use terrarium_model::forms::Owner;
-use terrarium_model::incident::stopwatch;
+use terrarium_model::incident::format_stopwatch;
 
 pub(super) const UNAVAILABLE: &str =
     "cannot use that on call: only a simulator could do it. Type `help` to see what you can use";
@@ -74,7 +74,7 @@ fn table(rows: &[String]) -> String {
 }
 
 fn processes(world: &World) -> String {
-    let age = |host| stopwatch((world.now().since(status_since(world, host)).0 / 1_000_000) as u32);
+    let age = |host| format_stopwatch((world.now().since(status_since(world, host)).0 / 1_000_000) as u32);
     let mut rows = vec!["PROCESS\tSTATUS\tFOR\tRESTARTS".to_owned()];
     for (host, _) in world.servers() {
         let status = if world.is_running(host) { "Running" } else { "Down" };
@@ -94,15 +94,15 @@ fn processes(world: &World) -> String {
 
 fn configs(world: &World, wanted: Option<&str>) -> String {
     let mut blocks: Vec<(String, String)> = Vec::new();
-    for it in instances(world).filter(|it| wanted.is_none_or(|name| it.name == name || it.group.as_deref() == wanted)) {
-        let name = it.name.as_str().into();
-        let own = settings(world, &if it.is_producer { Owner::Producer(name) } else { Owner::Consumer(name) }).own;
+    for instance in instances(world).filter(|instance| wanted.is_none_or(|name| instance.name == name || instance.group.as_deref() == wanted)) {
+        let name = instance.name.as_str().into();
+        let client_settings = settings(world, &if instance.is_producer { Owner::Producer(name) } else { Owner::Consumer(name) }).own;
         // The other flags describe the application's code.
-        let visible = own.iter().filter(|(key, _)| !key.starts_with("--") || &***key == "--topic");
+        let visible = client_settings.iter().filter(|(key, _)| !key.starts_with("--") || &***key == "--topic");
         let text = visible.map(|(key, value)| format!("  {}={value}\n", key.trim_start_matches('-'))).collect();
         match blocks.last_mut().filter(|block| block.1 == text) {
-            Some(block) => block.0 += &format!(", {}", it.name),
-            None => blocks.push((world.host_name(it.host).into(), text)),
+            Some(block) => block.0 += &format!(", {}", instance.name),
+            None => blocks.push((world.host_name(instance.host).into(), text)),
         }
     }
     if blocks.is_empty() {
@@ -117,8 +117,8 @@ pub(super) fn config_changes(before: &World, after: &World) -> String {
     let mut changes = String::new();
     for client in instances(before) {
         let [old, new] = [before, after].map(|world| configs(world, Some(&client.name)));
-        for (sign, own, other) in [('-', &old, &new), ('+', &new, &old)] {
-            for line in own.lines().filter(|line| line.contains('=') && other.lines().all(|it| it != *line)) {
+        for (sign, text, other) in [('-', &old, &new), ('+', &new, &old)] {
+            for line in text.lines().filter(|line| line.contains('=') && other.lines().all(|it| it != *line)) {
                 let is_reset = sign == '-' && line.split_inclusive('=').next().is_some_and(|key| !new.contains(key));
                 let change = format!("\n{sign}{line}{}", if is_reset { " (the default applies now)" } else { "" });
                 if !changes.contains(&change) {

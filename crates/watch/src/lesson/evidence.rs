@@ -1,18 +1,18 @@
 //! Checks that every frame that a learner stops on can be read, and proves what its text says.
 
-use super::agreement::actors_in;
+use super::picture_check::actors_in;
 use super::stops::{Screen, Stop, StopKind};
 use super::text::Text;
 use crate::script::{Error, Position};
 use crate::sim::World;
-use crate::tour::{calls_in, whole_calls_in};
-use terrarium_model::picture::{Fill, Moment, Op, Picture, Reading, Setup, Shape, draw, flaws};
+use crate::tour::{calls_in, call_texts_in};
+use terrarium_model::picture::{Fill, Moment, Op, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::stage::Selection;
 
 /// The functions that authors use to tell one path from another. They aren't results, so no picture has to show them.
-const BOOKKEEPING: [&str; 6] = ["time", "requests", "generation", "epoch", "partition-epoch", "size"];
+const BOOKKEEPING_FUNCTIONS: [&str; 6] = ["time", "requests", "generation", "epoch", "partition-epoch", "size"];
 
-const NUMBERS: [&str; 11] =
+const NUMBER_WORDS: [&str; 11] =
     ["two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 
 /// Returns what's wrong with the pictures of a run's stops. Each problem is reported once, with its screens.
@@ -23,7 +23,7 @@ pub fn check_stops(stops: &[Stop]) -> Vec<Error> {
         let mut problems: Vec<(String, Vec<&str>)> = Vec::new();
         for (screen, picture) in Screen::ALL.into_iter().zip(&pictures) {
             let setup = stop.setup(screen);
-            let mut found = flaws(picture, Moment::of(&stop.player), &setup);
+            let mut found = find_flaws(picture, Moment::of(&stop.player), &setup);
             // These stages grow with their pictures.
             let can_grow = stop.kind == StopKind::Alternate && screen != Screen::Presenter
                 || screen == Screen::Phone && matches!(stop.kind, StopKind::Setup | StopKind::Check);
@@ -54,34 +54,34 @@ pub fn check_stops(stops: &[Stop]) -> Vec<Error> {
 }
 
 /// Evaluates a function call. Returns `None` if it refers to something that doesn't exist.
-fn value(call: &str, world: &World) -> Option<String> {
-    let text = Text::read(&format!("{{{call}}}"), Position { line: 1, column: 1 }).ok()?;
-    text.tell(world).ok().filter(|value| value != "none")
+fn evaluate_call(call: &str, world: &World) -> Option<String> {
+    let text = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 }).ok()?;
+    text.resolve(world).ok().filter(|value| value != "none")
 }
 
 /// Compares the numbers in a picture with what the script language says about the same world.
 pub fn wrong_values(picture: &Picture, world: &World) -> Vec<String> {
     let wrong = picture.readings.iter().filter_map(|reading| {
         let Reading::Value(call, drawn) = reading else { return None };
-        let actual = value(call, world).filter(|actual| actual != drawn)?;
+        let actual = evaluate_call(call, world).filter(|actual| actual != drawn)?;
         Some(format!("`{call}` is {actual}, but the stage shows {drawn}"))
     });
     wrong.collect()
 }
 
 /// Checks a verdict's picture against the picture that it has to differ from.
-fn missing_evidence(stop: &Stop, all: &[Stop], screen: Screen, picture: &Picture) -> Vec<String> {
+fn missing_evidence(stop: &Stop, stops: &[Stop], screen: Screen, picture: &Picture) -> Vec<String> {
     let other = match stop.kind {
         StopKind::Failed(task) => StopKind::Solved(task),
         StopKind::Solved(_) | StopKind::Alternate => StopKind::Check,
         StopKind::Setup | StopKind::Step(_) | StopKind::Check => return Vec::new(),
     };
-    let Some(other) = all.iter().find(|it| it.kind == other) else { return Vec::new() };
+    let Some(other) = stops.iter().find(|it| it.kind == other) else { return Vec::new() };
     let mut found = Vec::new();
-    for (call, (function, argument)) in whole_calls_in(&stop.verdict).into_iter().zip(calls_in(&stop.verdict)) {
-        let own = value(call, &stop.world);
+    for (call, (function, argument)) in call_texts_in(&stop.verdict).into_iter().zip(calls_in(&stop.verdict)) {
+        let actual = evaluate_call(call, &stop.world);
         // Nothing is drawn for something that doesn't exist.
-        let decides = !BOOKKEEPING.contains(&&*function) && own.is_some() && own != value(call, &other.world);
+        let decides = !BOOKKEEPING_FUNCTIONS.contains(&&*function) && actual.is_some() && actual != evaluate_call(call, &other.world);
         let is_drawn = match &*function {
             "record" | "partition-of" => picture.readable.iter().any(|it| it == call),
             _ => picture.readable.iter().any(|it| it == call || *it == format!("{function}({argument})")),
@@ -91,7 +91,7 @@ fn missing_evidence(stop: &Stop, all: &[Stop], screen: Screen, picture: &Picture
         }
     }
     if !matches!(stop.kind, StopKind::Solved(_))
-        && essence(stop, &stop.setup(screen)) == essence(other, &stop.setup(screen))
+        && static_ops(stop, &stop.setup(screen)) == static_ops(other, &stop.setup(screen))
     {
         found.push(format!("the picture is the same as in {}", other.name));
     }
@@ -99,9 +99,9 @@ fn missing_evidence(stop: &Stop, all: &[Stop], screen: Screen, picture: &Picture
 }
 
 /// Draws a stop without what depends on the exact moment: messages, waiting fetches, timers, and animations.
-fn essence(stop: &Stop, setup: &Setup) -> Vec<Op> {
+fn static_ops(stop: &Stop, setup: &Setup) -> Vec<Op> {
     let mut ops =
-        draw(Moment { flights: &[], ..Moment::of(&stop.player) }, &Setup { still: true, ..setup.clone() }).ops;
+        draw(Moment { in_flight: &[], ..Moment::of(&stop.player) }, &Setup { has_reduced_motion: true, ..setup.clone() }).ops;
     ops.retain(|op| op.fill.is_some());
     ops
 }
@@ -111,7 +111,7 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
     let scene = stop.player.scene();
     let is_separator = |c: char| !c.is_alphanumeric() && !"-_.".contains(c);
     let is_written = |word: &str| picture.texts().any(|(text, _)| text.split(is_separator).any(|it| it == word));
-    let caption = picture.rename(&stop.text.join(" "));
+    let caption = picture.apply_aliases(&stop.text.join(" "));
     let mut missing = Vec::new();
     for name in caption.split('`').skip(1).step_by(2) {
         let is_actor = scene.hosts.values().any(|host| *host.name == *name)
@@ -141,7 +141,7 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
             let hidden = offsets.filter(|offset| !picture.readings.contains(&Reading::Offset(*offset)));
             missing.extend(hidden.map(|offset| format!("offset {offset}")));
         }
-        let Some(count) = word.parse().ok().or_else(|| Some(NUMBERS.iter().position(|it| it == word)? + 2)) else {
+        let Some(count) = word.parse().ok().or_else(|| Some(NUMBER_WORDS.iter().position(|it| it == word)? + 2)) else {
             continue;
         };
         let noun = words.get(n + 1).map_or("", |noun| noun.trim_end_matches('.'));
@@ -161,7 +161,7 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
             missing.push(format!("{count} {noun}"));
         }
     }
-    missing.iter().map(|what| format!("the caption mentions {what}, which the stage doesn't show")).collect()
+    missing.iter().map(|item| format!("the caption mentions {item}, which the stage doesn't show")).collect()
 }
 
 /// Finds the numbers, crowns, and errors that only the desktop shows.
@@ -186,7 +186,7 @@ fn missing_on_phone(desktop: &Picture, phone: &Picture) -> Vec<String> {
     if errors(phone).len() < errors(desktop).len() {
         missing.extend(errors(desktop).into_iter().filter(|text| !errors(phone).contains(text)));
     }
-    missing.iter().map(|what| format!("only larger screens show {what}")).collect()
+    missing.iter().map(|item| format!("only larger screens show {item}")).collect()
 }
 
 /// Reports a record that the Check question's picture has, although no step showed it.

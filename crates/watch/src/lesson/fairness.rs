@@ -5,11 +5,10 @@ use super::text::Text;
 use crate::script::{Error, Position};
 use terrarium_model::lesson::RealKind;
 
-/// The most words that an explanation can have.
-const EXPLANATION: usize = 120;
+const MAX_EXPLANATION_WORDS: usize = 120;
 
 /// The most characters that a move's label can have.
-const MOVE: usize = 52;
+const MAX_MOVE_LABEL_LEN: usize = 52;
 
 /// A `key=value` that a script sets.
 struct Setting {
@@ -32,7 +31,7 @@ impl Lesson {
         hidden.retain(|setting| !is_named(&setting.key) && !self.asks_why());
         let decides = |setting: &&Setting| {
             let script = self.script.replace(&setting.text, "");
-            Self { script, ..self.clone() }.rehearse(1).is_ok_and(|run| !right.holds.holds(run.session.world()))
+            Self { script, ..self.clone() }.run_to_end(1).is_ok_and(|run| !right.holds.holds(run.session.world()))
         };
         let report = |Setting { line, key, .. }: &Setting| {
             let message = format!("`{key}` decides the answer, but the setup doesn't mention it: name it before `bet`");
@@ -43,9 +42,9 @@ impl Lesson {
 
     /// What the lesson's format requires and the lesson doesn't have.
     pub(super) fn missing_parts(&self) -> Vec<Error> {
-        let mut out = Vec::new();
+        let mut errors = Vec::new();
         let mut require =
-            |is_met: bool, at: Position, message: &str| out.extend((!is_met).then(|| Error::new(at, message)));
+            |is_met: bool, at: Position, message: &str| errors.extend((!is_met).then(|| Error::new(at, message)));
         let ids: Vec<usize> = self.choices.iter().enumerate().map(|(n, choice)| choice.id.unwrap_or(n)).collect();
         for (n, choice) in self.choices.iter().enumerate() {
             require(
@@ -55,7 +54,7 @@ impl Lesson {
             );
         }
         if self.heading.format == 1 {
-            return out;
+            return errors;
         }
         require(self.plan.has_steps(), self.deed.at, "missing steps: add `step` lines after the act's commands");
         for Choice { id, reply, answer, .. } in &self.choices {
@@ -64,13 +63,13 @@ impl Lesson {
         }
         let words: usize = self.explanation.iter().map(|text| text.plain().split_whitespace().count()).sum();
         require(
-            words <= EXPLANATION,
+            words <= MAX_EXPLANATION_WORDS,
             self.outcome.at,
-            &format!("the explanation has {words} words: shorten it to {EXPLANATION}"),
+            &format!("the explanation has {words} words: shorten it to {MAX_EXPLANATION_WORDS}"),
         );
         self.tasks.iter().for_each(|task| task.require_parts(&mut require));
         if self.heading.see.is_some() {
-            return out;
+            return errors;
         }
         let right = self.answers.iter().filter(|(_, is_right)| *is_right).count();
         let message = "expected one `answer right` and at least one `answer wrong` below `look`";
@@ -78,13 +77,13 @@ impl Lesson {
         for (kind, keyword, _) in
             RealKind::ALL.into_iter().filter(|(kind, ..)| !kind.is_runnable() && *kind != RealKind::Log)
         {
-            let has_it = self.real.iter().any(|real| real.kind == kind && !real.text.is_empty());
-            require(has_it, self.outcome.at, &format!("missing `real {keyword}`: add it after `why`, with a `>` line"));
+            let is_present = self.real.iter().any(|real| real.kind == kind && !real.text.is_empty());
+            require(is_present, self.outcome.at, &format!("missing `real {keyword}`: add it after `why`, with a `>` line"));
         }
         let has_code = self.real.iter().any(|real| real.kind.is_runnable() && !real.code.is_empty());
         require(has_code, self.outcome.at, "missing commands or code: add a block such as `real sh <<END`");
         require(self.tasks.len() == 1, self.outcome.at, "expected exactly one `task`");
-        out
+        errors
     }
 }
 
@@ -95,22 +94,22 @@ impl Task {
         require(!self.slips.is_empty(), at, "missing wrong move: add a `slip`");
         require(!self.hints.is_empty(), at, "missing `hint`: add at least one");
         require(!self.success.is_empty(), at, "missing success message: add a `>` line below `task`");
-        for slip in &self.slips {
-            require(!slip.text.is_empty(), slip.ends.at, "missing message: add a `>` line after the slip's block");
+        for mistake in &self.slips {
+            require(!mistake.text.is_empty(), mistake.ends.at, "missing message: add a `>` line after the slip's block");
         }
         for goal in self.goals.iter().filter(|goal| goal.lasts.is_none()) {
             require(!goal.broken.is_empty(), goal.text.at, "missing message: add a `>` line below `keep`");
         }
         for (label, _) in &self.offers {
-            let fits = label.replace('`', "").chars().count() <= MOVE;
-            require(fits, at, &format!("the label \"{label}\" is too long: shorten it to {MOVE} characters"));
+            let fits = label.replace('`', "").chars().count() <= MAX_MOVE_LABEL_LEN;
+            require(fits, at, &format!("the label \"{label}\" is too long: shorten it to {MAX_MOVE_LABEL_LEN} characters"));
         }
     }
 }
 
 /// Every distinct setting in a script.
 fn settings(script: &str) -> Vec<Setting> {
-    let mut all: Vec<Setting> = Vec::new();
+    let mut found: Vec<Setting> = Vec::new();
     for (line, source) in script.lines().enumerate().filter(|(_, line)| !line.starts_with('#')) {
         let words: Vec<&str> = source.split_whitespace().collect();
         for pair in words.windows(2) {
@@ -123,11 +122,11 @@ fn settings(script: &str) -> Vec<Setting> {
                 _ => continue,
             };
             for (key, _) in settings.iter().filter_map(|setting| setting.trim_matches(['"', '\'']).split_once('=')) {
-                if !all.iter().any(|known| known.text == text && known.key == key) {
-                    all.push(Setting { line, key: key.to_owned(), text: text.clone() });
+                if !found.iter().any(|known| known.text == text && known.key == key) {
+                    found.push(Setting { line, key: key.to_owned(), text: text.clone() });
                 }
             }
         }
     }
-    all
+    found
 }

@@ -4,15 +4,15 @@ use super::parts::Lesson;
 use crate::base::syntax::{plain_text, text_of_file};
 
 /// The maximum file size. No real lesson is this large.
-pub(crate) const LARGEST: usize = 1 << 18;
+pub(crate) const MAX_LESSON_BYTES: usize = 1 << 18;
 
 /// Returns the lesson in a file. It may be unfinished, but it must parse once the missing parts are filled in.
 ///
 /// # Errors
 /// Returns a clause that says what's wrong with the file.
 pub fn lesson_of_file(bytes: &[u8]) -> Result<String, String> {
-    if bytes.len() > LARGEST {
-        return Err(format!("it’s {} kB, and the limit for a lesson is {} kB", bytes.len() >> 10, LARGEST >> 10));
+    if bytes.len() > MAX_LESSON_BYTES {
+        return Err(format!("it’s {} kB, and the limit for a lesson is {} kB", bytes.len() >> 10, MAX_LESSON_BYTES >> 10));
     }
     let text = plain_text(&text_of_file(bytes.to_vec()).ok_or("it isn’t a text file")?);
     if !text.lines().any(|line| line.starts_with("lesson ")) {
@@ -21,9 +21,9 @@ pub fn lesson_of_file(bytes: &[u8]) -> Result<String, String> {
     match Lesson::parse(&terrarium_model::lesson::Draft::read(&text).filled().text()) {
         Err(error) => {
             // Drop the advice that follows the semicolon.
-            let what = error.message.split("; ").next().unwrap_or_default();
-            let newer = if what.contains("unknown") { ". It may be from a newer version" } else { "" };
-            Err(format!("line {}: {what}{newer}", error.line))
+            let problem = error.message.split("; ").next().unwrap_or_default();
+            let newer = if problem.contains("unknown") { ". It may be from a newer version" } else { "" };
+            Err(format!("line {}: {problem}{newer}", error.line))
         }
         Ok(_) => Ok(text),
     }

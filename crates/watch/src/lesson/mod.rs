@@ -15,37 +15,37 @@
 //! The page's side of lessons is in the `model` crate, and the course itself is in the `course` crate. docs/teach/writing-lessons.md
 //! explains how to write a lesson.
 
-mod agreement;
+mod picture_check;
 mod challenge;
 mod check;
-mod elsewhere;
+mod variants;
 mod evidence;
 mod fairness;
 mod file;
-mod making;
-mod offers;
+mod draft_runs;
+mod suggestions;
 mod parts;
-mod read;
+mod parser;
 mod recorded;
-mod rehearse;
+mod run;
 mod stops;
 #[cfg(test)]
 mod tests;
 mod text;
-mod words;
+mod line;
 
-pub use challenge::answer;
+pub use challenge::run_to_completion;
 pub use check::{LessonCheck, check};
-pub use elsewhere::Search;
+pub use variants::Search;
 pub use evidence::{check_stops, wrong_values};
 #[cfg(test)]
-pub(crate) use file::LARGEST;
+pub(crate) use file::MAX_LESSON_BYTES;
 pub use file::lesson_of_file;
-pub use making::DraftRuns;
+pub use draft_runs::DraftRuns;
 pub use parts::{Choice, Goal, Heading, Lesson, Stage, Task};
 pub use recorded::{Marks, Recorded, lesson_of};
-pub use rehearse::StartedLesson;
+pub use run::StartedLesson;
 pub use stops::{Screen, Stop, StopKind};
 pub use text::Text;
 pub(crate) use text::{expression_at, predicate_at};
-pub(crate) use words::LessonLine;
+pub(crate) use line::LessonLine;

@@ -5,7 +5,7 @@ use crate::base::SimDuration;
 use crate::script::{Error, Expression, Position, Script};
 use crate::tour::Plan;
 use crate::why::About;
-use terrarium_model::lesson::{Real, varied};
+use terrarium_model::lesson::{Real, substitute_for_seed};
 use terrarium_model::presentation::Subject;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -88,7 +88,7 @@ pub struct Task {
     /// Hints, starting with the least revealing.
     pub hints: Vec<Text>,
     /// The wrong paths.
-    pub slips: Vec<Slip>,
+    pub slips: Vec<Mistake>,
     /// The commands that solve it.
     pub solution: Vec<String>,
     /// Its checklist.
@@ -110,7 +110,7 @@ pub struct Goal {
 
 /// A wrong path in a challenge.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Slip {
+pub struct Mistake {
     /// The predicate that recognizes it.
     pub ends: Expression,
     /// The commands that lead there.
@@ -156,7 +156,7 @@ impl Lesson {
     /// # Errors
     /// Returns the first problem and its position.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        super::read::read(&varied(text, 1))
+        super::parser::parse(&substitute_for_seed(text, 1))
     }
 
     /// Parses a lesson with the alternate names for `seed` (see `names`).
@@ -164,7 +164,7 @@ impl Lesson {
     /// # Errors
     /// Returns the first problem and its position.
     pub fn named(text: &str, seed: u64) -> Result<Self, Error> {
-        Self::parse(&terrarium_model::lesson::named(text, seed))
+        Self::parse(&terrarium_model::lesson::text_for_seed(text, seed))
     }
 
     /// Returns whether the learner has to diagnose an existing problem. If so, its cause is hidden until the
@@ -174,7 +174,7 @@ impl Lesson {
     }
 
     /// Returns the run's commands, except those that only wait for something.
-    pub fn deeds(&self) -> impl Iterator<Item = &str> {
+    pub fn act_commands(&self) -> impl Iterator<Item = &str> {
         let lines = self.script.lines().skip(self.act as usize).map(str::trim);
         lines.filter(|line| !line.is_empty() && !line.starts_with('#') && !line.starts_with("run until"))
     }
@@ -195,4 +195,7 @@ impl Lesson {
         Script::parse(&script)?;
         Ok(Self { script, ..self.clone() })
     }
+
+    #[deprecated(note = "renamed to `act_commands`")]
+    pub fn deeds(&self) -> impl Iterator<Item = &str> { self.act_commands() }
 }

@@ -31,17 +31,17 @@ pub struct Recorded {
 }
 
 /// Shorter waits are dropped.
-const SHORT: SimDuration = SimDuration::from_millis(50);
+const MIN_WAIT: SimDuration = SimDuration::from_millis(50);
 
 /// A command and when it ran.
 struct RecordedCommand {
     at: SimTime,
     /// When the next command could start.
-    over: SimTime,
+    finished_at: SimTime,
     text: String,
     is_wait: bool,
     is_typed: bool,
-    breaks: bool,
+    is_disruptive: bool,
 }
 
 impl Recorded {
@@ -55,42 +55,42 @@ impl Recorded {
                 "External clients connected to this session, but a lesson can only use simulated clients.".into()
             );
         }
-        Ok(Self::of_deeds(session, &deeds(session, false)))
+        Ok(Self::from_commands(session, &recorded_commands(session, false)))
     }
 
     /// Records a session including its read-only commands and expectations. External clients are ignored.
     pub fn with_checks(session: &Session) -> Self {
-        Self::of_deeds(session, &deeds(session, true))
+        Self::from_commands(session, &recorded_commands(session, true))
     }
 
-    fn of_deeds(session: &Session, deeds: &[RecordedCommand]) -> Self {
-        let mut out = Self::default();
+    fn from_commands(session: &Session, commands: &[RecordedCommand]) -> Self {
+        let mut recorded = Self::default();
         let (mut now, mut act) = (SimTime::ZERO, None);
-        for (n, deed) in deeds.iter().enumerate() {
+        for (n, command) in commands.iter().enumerate() {
             // If the user typed during a wait, keep only the time that actually passed.
-            let is_interrupted = deeds.get(n + 1).is_some_and(|next| next.is_typed && next.at < deed.over);
-            if deed.is_wait && is_interrupted {
+            let is_interrupted = commands.get(n + 1).is_some_and(|next| next.is_typed && next.at < command.finished_at);
+            if command.is_wait && is_interrupted {
                 continue;
             }
             // Add waits only from the first typed command onward. Before that, the script sets its own timing.
-            out.wait(&mut now, if deed.is_typed || act.is_some() { deed.at } else { SimTime::ZERO });
-            if deed.is_typed && (act.is_none() || deed.breaks) {
-                act = Some(out.lines.len());
+            recorded.push_wait(&mut now, if command.is_typed || act.is_some() { command.at } else { SimTime::ZERO });
+            if command.is_typed && (act.is_none() || command.is_disruptive) {
+                act = Some(recorded.lines.len());
             }
-            out.lines.push(deed.text.clone());
-            now = now.max(deed.at) + deed.over.since(deed.at);
+            recorded.lines.push(command.text.clone());
+            now = now.max(command.at) + command.finished_at.since(command.at);
         }
-        out.wait(&mut now, session.world().now());
+        recorded.push_wait(&mut now, session.world().now());
         // If nothing was typed, the act is the script's last command.
-        let last = || deeds.iter().rposition(|deed| !deed.is_wait).unwrap_or_default();
-        out.marks.act = act.unwrap_or_else(last).min(out.lines.len());
-        out
+        let last = || commands.iter().rposition(|command| !command.is_wait).unwrap_or_default();
+        recorded.marks.act = act.unwrap_or_else(last).min(recorded.lines.len());
+        recorded
     }
 
     /// Adds a `run` line that reaches `until`, rounded up to a tenth of a second, or to a second for long waits.
-    fn wait(&mut self, now: &mut SimTime, until: SimTime) {
+    fn push_wait(&mut self, now: &mut SimTime, until: SimTime) {
         let span = until.since(*now);
-        if span < SHORT {
+        if span < MIN_WAIT {
             return;
         }
         let unit = if span < SimDuration::from_secs(10) { 100 } else { 1_000 };
@@ -130,64 +130,64 @@ fn stage_of(session: &Session) -> String {
 
 /// Returns all of a session's commands in order. This replays the session, which is the only way to learn when each
 /// script line ran.
-fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
-    let end = whole.world().now();
-    let mut session = Session::start(whole.source(), whole.seed()).expect("the session has already run once");
-    session.follow(whole);
+fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedCommand> {
+    let end = original.world().now();
+    let mut session = Session::start(original.source(), original.seed()).expect("the session has already run once");
+    session.follow(original);
     let lines = session.script().lines.clone();
-    let source: Vec<&str> = whole.source().lines().collect();
-    let (mut deeds, mut script, mut typed): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);
+    let source: Vec<&str> = original.source().lines().collect();
+    let (mut commands, mut script_index, mut typed_index): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);
     // The script line that's currently running.
-    let mut open: Option<usize> = None;
+    let mut running: Option<usize> = None;
     loop {
         let arrived = session.advance_within(end, 1);
         let now = session.world().now();
-        let over = session.lines_are_over();
-        if session.next_line() > script || over {
-            open.take().into_iter().for_each(|n: usize| deeds[n].over = now);
+        let is_script_over = session.lines_are_over();
+        if session.next_line() > script_index || is_script_over {
+            running.take().into_iter().for_each(|n: usize| commands[n].finished_at = now);
         }
         // The lines that a cancellation skipped never ran.
-        let canceled = session.log().iter().skip(typed).find(|command| cancels_script(&command.line));
-        while script < canceled.map_or(session.next_line(), |command| command.script as usize) {
-            let line = &lines[script];
+        let canceled = session.log().iter().skip(typed_index).find(|command| cancels_script(&command.line));
+        while script_index < canceled.map_or(session.next_line(), |command| command.script as usize) {
+            let line = &lines[script_index];
             // `consumer --count` expands to several lines with one position.
             let is_expanded =
-                [script.wrapping_sub(1), script + 1].iter().any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
-            script += 1;
+                [script_index.wrapping_sub(1), script_index + 1].iter().any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
+            script_index += 1;
             // In a lesson, the JSON of a `curl` command has to be on one line.
             let text = match is_expanded || line.text.starts_with("curl") && line.text.contains('\n') {
                 true => line.text.lines().map(str::trim).collect::<Vec<_>>().join(" "),
-                false => written(&source, line.at.line as usize - 1),
+                false => source_text(&source, line.at.line as usize - 1),
             };
             let text = crate::script::with_heredoc(line).filter(|_| !text.contains("<<")).unwrap_or(text);
             // A tutorial's sample output and cleanup steps are skipped, and aren't commands on their own.
             if crate::script::is_omitted(line) {
                 continue;
             }
-            if let Some(deed) = deed(&line.kind, &text, now, false, with_checks) {
-                open = Some(deeds.len());
-                deeds.push(deed);
+            if let Some(command) = record_command(&line.kind, &text, now, false, with_checks) {
+                running = Some(commands.len());
+                commands.push(command);
             }
         }
-        script = session.next_line();
-        for line in session.log().iter().skip(typed) {
-            typed += 1;
+        script_index = session.next_line();
+        for line in session.log().iter().skip(typed_index) {
+            typed_index += 1;
             let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
                 _ if cancels_script(&line.line) => {
-                    deeds.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
+                    commands.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
                 }
-                Some(Statement::Input(input)) => write(&mut deeds, input),
-                Some(kind) => deeds.extend(deed(&kind, &line.line, line.at, true, with_checks).map(|deed| {
-                    let origin = Origin::Typed(typed as u32 - 1);
-                    let answer = whole.outputs().iter().find(|output| output.origin == origin);
-                    RecordedCommand { over: answer.map_or(deed.at, |answer| answer.time), ..deed }
+                Some(Statement::Input(input)) => append_tool_input(&mut commands, input),
+                Some(kind) => commands.extend(record_command(&kind, &line.line, line.at, true, with_checks).map(|command| {
+                    let origin = Origin::Typed(typed_index as u32 - 1);
+                    let result = original.outputs().iter().find(|output| output.origin == origin);
+                    RecordedCommand { finished_at: result.map_or(command.at, |result| result.time), ..command }
                 })),
                 None => {}
             }
         }
         if arrived {
-            return deeds;
+            return commands;
         }
     }
 }
@@ -197,13 +197,13 @@ fn is_scheduled_after(line: &str, now: SimTime) -> bool {
 }
 
 /// Returns a command as written, including its continuation lines.
-fn written(source: &[&str], at: usize) -> String {
+fn source_text(source: &[&str], at: usize) -> String {
     let (lines, mut command) = (source.get(at..).unwrap_or_default(), Continuation::default());
-    let last = lines.iter().position(|line| !command.goes_on(line));
+    let last = lines.iter().position(|line| !command.continues_after(line));
     lines[..last.map_or(lines.len(), |last| last + 1)].join("\n")
 }
 
-fn deed(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: bool) -> Option<RecordedCommand> {
+fn record_command(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: bool) -> Option<RecordedCommand> {
     let is_wait = match kind {
         Statement::Note(_) | Statement::Front(_) | Statement::Input(_) => return None,
         Statement::Show(_)
@@ -220,19 +220,19 @@ fn deed(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: 
         Statement::Run(_) | Statement::RunUntil { .. } => true,
         _ => false,
     };
-    let breaks = match kind {
+    let is_disruptive = match kind {
         Statement::Fault(fault) => {
             !matches!(fault, Fault::Start(_) | Fault::StartAll | Fault::Resume(_) | Fault::Heal(_))
         }
         _ => kind.disrupts_containers(),
     };
-    Some(RecordedCommand { at, over: at, text: text.to_owned(), is_wait, is_typed, breaks })
+    Some(RecordedCommand { at, finished_at: at, text: text.to_owned(), is_wait, is_typed, is_disruptive })
 }
 
 /// Appends input that was typed into a tool to the tool's command, as a here-document.
-fn write(deeds: &mut [RecordedCommand], input: ToolInput) {
+fn append_tool_input(commands: &mut [RecordedCommand], input: ToolInput) {
     let ToolInput::Line(text) = input else { return };
-    let Some(tool) = deeds.iter_mut().rfind(|deed| deed.text.contains("console-producer")) else { return };
+    let Some(tool) = commands.iter_mut().rfind(|command| command.text.contains("console-producer")) else { return };
     match tool.text.strip_suffix("\nEND") {
         Some(written) => tool.text = format!("{written}\n{text}\nEND"),
         None => tool.text += &format!(" <<END\n{text}\nEND"),
@@ -294,7 +294,7 @@ mod tests {
         for scenario in SCENARIOS.iter().filter(|scenario| scenario.group.is_some()) {
             let session = session(scenario.script, &[]);
             let text = lesson_of(&session, None).expect("the session converts to a lesson");
-            let run = Lesson::parse(&text).and_then(|lesson| lesson.rehearse(7));
+            let run = Lesson::parse(&text).and_then(|lesson| lesson.run_to_end(7));
             let run = run.unwrap_or_else(|error| panic!("{}: {error}\n{text}", scenario.name)).session;
             assert_eq!(run.world().consumers().count(), session.world().consumers().count(), "{}", scenario.name);
         }
@@ -323,8 +323,8 @@ mod tests {
         session.command("send checkout value=early").expect("it exists");
         session.run_lines(u64::MAX);
         let lines = Recorded::of(&session).expect("the session converts to a lesson").lines;
-        let place = |text: &str| lines.iter().position(|line| line.contains(text)).expect("the command ran");
-        assert!(place("early") < place("late") && !lines.contains(&"run 10s".to_owned()), "{lines:?}");
+        let index_of = |text: &str| lines.iter().position(|line| line.contains(text)).expect("the command ran");
+        assert!(index_of("early") < index_of("late") && !lines.contains(&"run 10s".to_owned()), "{lines:?}");
     }
 
     #[test]
@@ -344,10 +344,10 @@ mod tests {
             let session = session(SCRIPT, &typed);
             let text = lesson_of(&session, None).expect("the session converts to a lesson");
             let lesson = Lesson::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
-            let run = lesson.rehearse(7).expect("it runs").session;
-            let (then, now) = (session.world().now(), run.world().now());
-            let apart = if then > now { then.since(now) } else { now.since(then) };
-            assert!(apart < SimDuration::from_secs(2), "{then} {now}\n{text}");
+            let run = lesson.run_to_end(7).expect("it runs").session;
+            let (original_end, replayed_end) = (session.world().now(), run.world().now());
+            let apart = if original_end > replayed_end { original_end.since(replayed_end) } else { replayed_end.since(original_end) };
+            assert!(apart < SimDuration::from_secs(2), "{original_end} {replayed_end}\n{text}");
             assert_eq!(run.world().producer("checkout").map(|it| it.acked()), {
                 session.world().producer("checkout").map(|it| it.acked())
             });

@@ -1,16 +1,16 @@
 //! The frames that a learner stops on, and the screens that they're seen on.
 
-use super::challenge::answer;
+use super::challenge::run_to_completion;
 use super::parts::{Lesson, Task};
-use super::rehearse::StartedLesson;
+use super::run::StartedLesson;
 use crate::base::SimTime;
 use crate::history::{HistoryCollector, Playback, Watch};
 use crate::script::{Error, Position};
 use crate::sim::World;
 use terrarium_model::picture::{Moment, Picture, Setup, draw};
 use terrarium_model::playback::Player;
-use terrarium_model::terminal::Pacing;
-use terrarium_model::timeline::Chapter;
+use terrarium_model::terminal::TimeCommand;
+use terrarium_model::timeline::TimelineDelta;
 use terrarium_model::tour::Cast;
 
 /// A screen size for checking pictures.
@@ -109,11 +109,11 @@ impl Stop {
     /// # Errors
     /// Returns what fails with this seed, and where.
     pub fn of_lesson(lesson: &Lesson, seed: u64) -> Result<Vec<Self>, Error> {
-        let StartedLesson { told: resolved, watched: (watch, _), .. } = lesson.begin(seed)?;
+        let StartedLesson { told: resolved, watched: (watch, _), .. } = lesson.start(seed)?;
         let Some(cast) = watch.tour().map(|tour| &tour.cast) else { return Ok(Vec::new()) };
         let mut playback = playback_of(watch.clone());
         let mut end = Self { at: lesson.look.at, ..Self::new(StopKind::Check, "the check".into(), &playback, cast) };
-        end.verdict = resolved.right().map(|right| lesson.choices[right].holds.text.clone()).unwrap_or_default();
+        end.verdict = resolved.correct_choice().map(|right| lesson.choices[right].holds.text.clone()).unwrap_or_default();
         playback.go_to(resolved.moments.bet);
         let before = Cast { from_outside: resolved.asks_why, ..cast.clone() };
         let mut stops = vec![Self::new(StopKind::Setup, "the setup".into(), &playback, &before)];
@@ -123,8 +123,8 @@ impl Stop {
         stops.push(end);
         let choices = lesson.choices.iter().zip(&resolved.choices);
         for (choice, option) in choices.filter(|(_, option)| option.holds_elsewhere && !option.holds) {
-            let mut history = HistoryCollector::with(lesson.recorder());
-            let run = lesson.changed(&choice.elsewhere)?.run(seed, |run, events| history.take_in(run, events))?;
+            let mut history = HistoryCollector::with_recorder(lesson.recorder());
+            let run = lesson.changed(&choice.elsewhere)?.run(seed, |run, events| history.record_turn(run, events))?;
             let playback = Playback::of(Watch::after(run.session, history));
             let name = format!("the run for \"{}\"", option.answer);
             stops.push(Self {
@@ -137,14 +137,14 @@ impl Stop {
         for (n, (task, texts)) in lesson.tasks.iter().zip(&resolved.tasks).enumerate() {
             let cast = cast.for_challenge(task.stage.as_ref(), resolved.moments.end);
             let ending = |kind, name, lines: &[String], text: &str| -> Result<Self, Error> {
-                let stop = Self::new(kind, name, &playback_of(after(&watch, lines)?), &cast);
+                let stop = Self::new(kind, name, &playback_of(play_commands(&watch, lines)?), &cast);
                 Ok(Self { text: [text.into(), String::new()], ..stop })
             };
             let solved = ending(StopKind::Solved(n), "the solution".into(), &task.solution, &texts.success)?;
             stops.push(Self { at: task.goal.at, verdict: success_predicate(task), ..solved });
-            for (index, (slip, (verdict, text))) in task.slips.iter().zip(&texts.slips).enumerate() {
-                let failed = ending(StopKind::Failed(n), format!("slip {}", index + 1), &slip.lines, text)?;
-                stops.push(Self { at: slip.ends.at, verdict: verdict.clone(), ..failed });
+            for (index, (mistake, (verdict, text))) in task.slips.iter().zip(&texts.slips).enumerate() {
+                let failed = ending(StopKind::Failed(n), format!("slip {}", index + 1), &mistake.lines, text)?;
+                stops.push(Self { at: mistake.ends.at, verdict: verdict.clone(), ..failed });
             }
         }
         Ok(stops)
@@ -167,21 +167,21 @@ pub(super) fn success_predicate(task: &Task) -> String {
 }
 
 fn playback_of(watch: Watch) -> Playback {
-    Playback::of((watch, Chapter::default()))
+    Playback::of((watch, TimelineDelta::default()))
 }
 
 /// Plays a challenge's commands as the page does: each wait's end is worked out first, and then watched.
-fn after(start: &Watch, lines: &[String]) -> Result<Watch, Error> {
+fn play_commands(start: &Watch, lines: &[String]) -> Result<Watch, Error> {
     let mut watch = start.clone();
     for line in lines {
         let mut ahead = watch.session().clone();
-        answer(&mut ahead, line)?;
-        if Pacing::of(line).is_none() {
+        run_to_completion(&mut ahead, line)?;
+        if TimeCommand::parse(line).is_none() {
             watch.command(line, false)?;
         }
         let until: SimTime = ahead.world().now();
         if until > watch.position().at {
-            while !watch.leap(until).1 {}
+            while !watch.advance_unwatched(until).1 {}
         }
     }
     Ok(watch)

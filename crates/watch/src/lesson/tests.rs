@@ -1,14 +1,14 @@
-use super::challenge::answer;
+use super::challenge::run_to_completion;
 use super::check::{LessonCheck, check};
 use super::parts::Lesson;
-use super::rehearse::StartedLesson;
+use super::run::StartedLesson;
 use crate::script::CommandResult;
-use crate::tests::course::{FORMAT_1, format_2, lessons, released, released_text, text_of};
+use crate::tests::course::{FORMAT_1, format_2, lessons, released_lesson, released_text, lesson_source};
 use terrarium_course::{ExamKind, ItemKind};
-use terrarium_model::lesson::{Step, chosen};
+use terrarium_model::lesson::{Step, substitute_choices};
 use terrarium_model::playback::Goal;
-use terrarium_model::presentation::Hall;
-use terrarium_model::timeline::Chronicle;
+use terrarium_legacy::hall::Hall;
+use terrarium_model::timeline::TimelineLog;
 
 /// How many seeds the default test tier checks each lesson on.
 const FEW_SEEDS: u64 = 3;
@@ -44,7 +44,7 @@ fn questions() -> std::collections::BTreeSet<String> {
     ExamKind::ALL
         .into_iter()
         .flat_map(ExamKind::items)
-        .filter(|id| ItemKind::of(id) != Some(ItemKind::Design))
+        .filter(|id| ItemKind::from_id(id) != Some(ItemKind::Design))
         .collect()
 }
 
@@ -56,22 +56,22 @@ fn check_half(first: usize, seeds: u64) {
 
 /// Returns a lesson's errors and warnings.
 fn problems(id: &str, seeds: u64) -> Vec<String> {
-    let mut checking = LessonCheck::new(text_of(id).expect("the lesson has a file"), seeds);
-    while checking.go_on() {}
-    let errors = checking.found.iter().map(|found| format!("{id}: {} (seed {:?})", found.error, found.seed));
-    errors.chain(checking.warnings.iter().map(|warning| format!("{id}: {}", warning.message))).collect()
+    let mut checker = LessonCheck::new(lesson_source(id).expect("the lesson has a file"), seeds);
+    while checker.check_next_seed() {}
+    let errors = checker.found.iter().map(|found| format!("{id}: {} (seed {:?})", found.error, found.seed));
+    errors.chain(checker.warnings.iter().map(|warning| format!("{id}: {}", warning.message))).collect()
 }
 
 #[test]
 fn the_hot_key_challenge_accepts_any_keys_that_keep_each_department_together() {
     let verdict = |keys: [&str; 8]| {
-        let (lesson, _) = text_of("2.5").unwrap().split_once("solution <<END").unwrap();
+        let (lesson, _) = lesson_source("2.5").unwrap().split_once("solution <<END").unwrap();
         let values = ["bar1", "cafe1", "lobby1", "kitchen1", "bar2", "cafe2", "lobby2", "kitchen2"];
         let sends = keys.iter().zip(values).map(|(key, value)| format!("send checkout key={key} value={value}\n"));
-        let mut checking =
+        let mut checker =
             LessonCheck::new(&format!("{lesson}solution <<END\n{}run 2s\nEND\n", String::from_iter(sends)), 1);
-        while checking.go_on() {}
-        checking.found.iter().map(|found| found.error.to_string()).collect::<String>()
+        while checker.check_next_seed() {}
+        checker.found.iter().map(|found| found.error.to_string()).collect::<String>()
     };
     assert_eq!(verdict(["bar", "bar", "lobby", "kitchen", "bar", "bar", "lobby", "kitchen"]), "");
     assert!(
@@ -82,48 +82,48 @@ fn the_hot_key_challenge_accepts_any_keys_that_keep_each_department_together() {
 
 #[test]
 fn incident_lessons_ask_why() {
-    let sick = |lesson: &&Lesson| {
+    let is_incident = |lesson: &&Lesson| {
         // The lesson about alerts predicts an incident instead of diagnosing one.
         lesson.heading.module() == Some(12) && lesson.heading.id != "12.6"
             || ["11.1", "11.2"].contains(&lesson.heading.id.as_str())
     };
     let others: Vec<&str> =
-        lessons().iter().filter(|it| sick(it) != it.asks_why()).map(|it| it.heading.id.as_str()).collect();
+        lessons().iter().filter(|it| is_incident(it) != it.asks_why()).map(|it| it.heading.id.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
 }
 
 #[test]
 fn only_tools_reveal_the_cause_before_the_prediction() {
-    let lesson = released("12.3");
-    let StartedLesson { told, watched: (mut watch, _), mut at_bet } = lesson.begin(1).expect("it runs");
-    assert_eq!(Ok(&told), lesson.tell(1).as_ref(), "both come from the same run");
-    assert_eq!(watch.position().at, told.moments.end);
-    assert!(told.tools[0].said.contains("min.insync.replicas=3"), "{:?}", told.tools);
-    watch.seek(Goal::Time(told.moments.bet));
-    while watch.seek_on(1_000).is_none() {}
-    let now = told.moments.bet.0 as f64;
+    let lesson = released_lesson("12.3");
+    let StartedLesson { told: resolved, watched: (mut watch, _), at_bet: mut at_prediction } = lesson.start(1).expect("it runs");
+    assert_eq!(Ok(&resolved), lesson.resolve(1).as_ref(), "both come from the same run");
+    assert_eq!(watch.position().at, resolved.moments.end);
+    assert!(resolved.tools[0].said.contains("min.insync.replicas=3"), "{:?}", resolved.tools);
+    watch.seek(Goal::Time(resolved.moments.bet));
+    while watch.continue_seek(1_000).is_none() {}
+    let now = resolved.moments.bet.0 as f64;
     let picture = |hall: &Hall| hall.said();
-    let after = picture(&Hall::new(&told.stage, watch.scene(), &[], &[], now));
+    let after = picture(&Hall::new(&resolved.stage, watch.scene(), &[], &[], now));
     assert!(after.contains("Broker 1: leader, too few in sync: no writes"), "{after}");
-    let before = picture(&Hall::from_outside(&told.stage, watch.scene()));
+    let before = picture(&Hall::from_outside(&resolved.stage, watch.scene()));
     assert_eq!(before, "Broker 1. Broker 2. Broker 3. checkout failed to send 1 record");
     // The learner explores a separate cluster, in which the run never starts.
-    let mut ask = |line: &str| answer(&mut at_bet, line).expect("the command succeeds");
+    let mut run = |line: &str| run_to_completion(&mut at_prediction, line).expect("the command succeeds");
     assert!(
-        matches!(ask("kafka-topics.sh --describe"), Some(CommandResult::Tool(tool)) if tool.stdout.contains("Isr: 1,2"))
+        matches!(run("kafka-topics.sh --describe"), Some(CommandResult::Tool(tool)) if tool.stdout.contains("Isr: 1,2"))
     );
-    assert_eq!(ask("run 300s"), None);
-    assert!(matches!(ask("show failed(checkout)"), Some(CommandResult::Value(value)) if value.to_string() == "1"));
+    assert_eq!(run("run 300s"), None);
+    assert!(matches!(run("show failed(checkout)"), Some(CommandResult::Value(value)) if value.to_string() == "1"));
 }
 
 #[test]
 #[expect(deprecated, reason = "it's a released function")]
 fn reduced_motion_shows_a_run_as_a_few_still_pictures() {
-    let StartedLesson { told, watched: (watch, history), .. } = released("6.1").begin(1).expect("it runs");
-    let mut chronicle = Chronicle::default();
-    chronicle.hear(history);
-    let stills = told.moments.stills(&chronicle);
-    let seconds: Vec<u64> = stills.iter().map(|at| at.since(told.moments.bet).0 / 1_000_000).collect();
+    let StartedLesson { told: resolved, watched: (watch, history), .. } = released_lesson("6.1").start(1).expect("it runs");
+    let mut timeline = TimelineLog::default();
+    timeline.apply(history);
+    let stills = resolved.moments.stills(&timeline);
+    let seconds: Vec<u64> = stills.iter().map(|at| at.since(resolved.moments.bet).0 / 1_000_000).collect();
     assert_eq!(seconds.len(), 4, "the crash, halfway through the wait, the new leader, the write: {seconds:?}");
     assert!(seconds[0] < 1 && seconds[1] > 2 && seconds[2] > 2 * seconds[1] - 2, "{seconds:?}");
     assert!(stills[3] > stills[2] && watch.position().at >= stills[3]);
@@ -133,46 +133,45 @@ fn error(text: &str) -> String {
     Lesson::parse(text).expect_err("the lesson is invalid").to_string()
 }
 
-/// Returns a valid lesson.
-fn good() -> String {
+fn valid_lesson() -> String {
     FORMAT_1.to_owned()
 }
 
 #[test]
 fn errors_include_their_line_number() {
     assert!(error("").starts_with("1:1: missing `lesson`"), "{}", error(""));
-    let text = good().replace("run 60s", "rnu 60s");
+    let text = valid_lesson().replace("run 60s", "rnu 60s");
     let line = text.lines().position(|line| line == "rnu 60s").expect("it exists") + 1;
     assert_eq!(error(&text), format!("{line}:1: unknown command `rnu`; did you mean `run`?"));
-    let text = good().replace("{delivered(billing)}", "{deliverd(billing)}");
+    let text = valid_lesson().replace("{delivered(billing)}", "{deliverd(billing)}");
     assert!(error(&text).contains("unknown function `deliverd`; did you mean `delivered`?"), "{}", error(&text));
-    let text = good().replace("--chain received(billing)", "--chain received");
+    let text = valid_lesson().replace("--chain received(billing)", "--chain received");
     assert!(error(&text).contains("cannot explain `received`"), "{}", error(&text));
-    let text = good().replace("act \"", "act ");
+    let text = valid_lesson().replace("act \"", "act ");
     assert!(error(&text).contains("in quotes"), "{}", error(&text));
 }
 
 #[test]
 fn the_check_catches_a_lesson_that_is_no_longer_true() {
-    let wrong = |text: &str| {
+    let errors = |text: &str| {
         let found = check(text, 1).expect_err("the lesson is invalid");
         found.iter().map(|found| found.error.message.clone()).collect::<Vec<_>>().join("\n")
     };
-    let never = good().replace("--if delivered(billing) = 1", "--if delivered(billing) = 7");
-    assert!(wrong(&never).contains("expected exactly one true option, but none is true"), "{}", wrong(&never));
-    let straw = good().replace("with \"auto.offset.reset=latest\"", "with \"auto.offset.reset=earliest\"");
-    assert!(wrong(&straw).contains("to make the option true, but it's still false"), "{}", wrong(&straw));
-    let solved = good().replace(
+    let never = valid_lesson().replace("--if delivered(billing) = 1", "--if delivered(billing) = 7");
+    assert!(errors(&never).contains("expected exactly one true option, but none is true"), "{}", errors(&never));
+    let straw_man = valid_lesson().replace("with \"auto.offset.reset=latest\"", "with \"auto.offset.reset=earliest\"");
+    assert!(errors(&straw_man).contains("to make the option true, but it's still false"), "{}", errors(&straw_man));
+    let solved = valid_lesson().replace(
         "task \"Get a second order to `billing`\" --if delivered(billing) = 2",
         "task \"x\" --if delivered(billing) = 1",
     );
-    assert!(wrong(&solved).contains("already solved before the first move"), "{}", wrong(&solved));
+    assert!(errors(&solved).contains("already solved before the first move"), "{}", errors(&solved));
 }
 
 #[test]
 fn parsing_arbitrary_text_never_panics() {
     let mut rng = crate::base::Rng::stream(7, "lessons");
-    let lines: Vec<String> = good().lines().chain(format_2().lines()).map(str::to_owned).collect();
+    let lines: Vec<String> = valid_lesson().lines().chain(format_2().lines()).map(str::to_owned).collect();
     for round in 0..1_200 {
         let mut text: Vec<String> = [FORMAT_1, format_2()][round % 2].lines().map(str::to_owned).collect();
         for _ in 0..=rng.below(3) {
@@ -194,10 +193,10 @@ fn findings(text: &str) -> (String, String) {
     if let Err(error) = Lesson::parse(text) {
         return (error.message, String::new());
     }
-    let mut checking = LessonCheck::new(text, 1);
-    while checking.go_on() {}
-    let warnings = checking.warnings.into_iter().map(|warning| warning.message);
-    (checking.found.into_iter().map(|found| found.error.message).collect(), warnings.collect())
+    let mut checker = LessonCheck::new(text, 1);
+    while checker.check_next_seed() {}
+    let warnings = checker.warnings.into_iter().map(|warning| warning.message);
+    (checker.found.into_iter().map(|found| found.error.message).collect(), warnings.collect())
 }
 
 #[test]
@@ -245,12 +244,12 @@ fn format_2_needs_all_its_parts_and_a_challenge_that_works() {
 
 #[test]
 fn options_are_shuffled_by_seed_but_keep_their_ids() {
-    let told = |text: &str, seed| Lesson::parse(text).unwrap().tell(seed).unwrap();
+    let resolve = |text: &str, seed| Lesson::parse(text).unwrap().resolve(seed).unwrap();
     let text = format_2().replace("--id A", "--id E");
-    let shown = |seed| told(&text, seed).shown_choices().map(|(_, choice)| choice.id).collect::<Vec<_>>();
+    let shown = |seed| resolve(&text, seed).shown_choices().map(|(_, choice)| choice.id).collect::<Vec<_>>();
     let orders: Vec<_> = (1..=6).map(shown).collect();
     assert!(orders.contains(&vec![4, 1]) && orders.contains(&vec![1, 4]), "{orders:?}");
-    assert!((1..=4).all(|seed| told(FORMAT_1, seed).order(Step::Bet) == [0, 1, 2]));
+    assert!((1..=4).all(|seed| resolve(FORMAT_1, seed).order(Step::Bet) == [0, 1, 2]));
 }
 
 #[test]
@@ -263,7 +262,7 @@ fn released_lessons_still_pass_their_check() {
 #[test]
 fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
     for id in questions() {
-        let right = |seed| Lesson::named(text_of(&id).unwrap(), seed).unwrap().tell(seed).unwrap().right();
+        let right = |seed| Lesson::named(lesson_source(&id).unwrap(), seed).unwrap().resolve(seed).unwrap().correct_choice();
         let [first, second, third] = [1, 2, 3].map(right);
         assert!(first.is_some() && first != second && second != third, "{id}");
     }
@@ -272,13 +271,13 @@ fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
 #[test]
 fn every_field_of_the_design_matters() {
     let points = |picks: &[usize]| {
-        let told = Lesson::parse(&chosen(text_of("final-design").unwrap(), picks)).unwrap().tell(1).unwrap();
-        told.tasks[0].goals.iter().filter(|goal| goal.holds).count() as u32
+        let resolved = Lesson::parse(&substitute_choices(lesson_source("final-design").unwrap(), picks)).unwrap().resolve(1).unwrap();
+        resolved.tasks[0].goals.iter().filter(|goal| goal.holds).count() as u32
     };
     let designs = [[2, 1, 2, 1, 2, 3], [2, 2, 2, 1, 2, 1], [1, 1, 2, 0, 2, 3]];
-    for (column, own) in designs.iter().enumerate().skip(1) {
+    for (column, best) in designs.iter().enumerate().skip(1) {
         let in_variant = |design: &[usize]| points(&[design, &[column; 99]].concat());
-        assert!(in_variant(own) == ItemKind::Design.points() && in_variant(&designs[0]) < in_variant(own), "{column}");
+        assert!(in_variant(best) == ItemKind::Design.points() && in_variant(&designs[0]) < in_variant(best), "{column}");
     }
     let passing = designs[0];
     assert_eq!(points(&passing), ItemKind::Design.points());

@@ -2,7 +2,7 @@
 
 use crate::script::{Error, Expression, Line, Position, Statement, Value};
 use crate::sim::World;
-use terrarium_model::text::long;
+use terrarium_model::text::format_duration;
 
 /// A piece of lesson text. Names go in backticks, as they do in captions.
 #[derive(Clone, Debug, PartialEq)]
@@ -14,7 +14,7 @@ pub struct Text {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Piece {
-    Words(String),
+    Literal(String),
     Value(Expression),
 }
 
@@ -23,23 +23,23 @@ impl Text {
     ///
     /// # Errors
     /// Fails if it contains an invalid expression.
-    pub(crate) fn read(text: &str, at: Position) -> Result<Self, Error> {
+    pub(crate) fn parse(text: &str, at: Position) -> Result<Self, Error> {
         let (mut pieces, mut rest, mut column) = (Vec::new(), text, at.column);
-        while let Some((words, after)) = rest.split_once('{') {
-            column += words.chars().count() as u32 + 1;
-            let place = Position { column, ..at };
+        while let Some((literal, after)) = rest.split_once('{') {
+            column += literal.chars().count() as u32 + 1;
+            let position = Position { column, ..at };
             let Some((expression, next)) = after.split_once('}') else {
-                return Err(Error::new(place, "missing `}`: write a value from the run like `{leo(orders-0)}`"));
+                return Err(Error::new(position, "missing `}`: write a value from the run like `{leo(orders-0)}`"));
             };
-            if !words.is_empty() {
-                pieces.push(Piece::Words(words.to_owned()));
+            if !literal.is_empty() {
+                pieces.push(Piece::Literal(literal.to_owned()));
             }
-            pieces.push(Piece::Value(expression_at(expression, place)?));
+            pieces.push(Piece::Value(expression_at(expression, position)?));
             column += expression.chars().count() as u32 + 1;
             rest = next;
         }
         if !rest.is_empty() {
-            pieces.push(Piece::Words(rest.to_owned()));
+            pieces.push(Piece::Literal(rest.to_owned()));
         }
         Ok(Self { at, pieces })
     }
@@ -48,14 +48,14 @@ impl Text {
     ///
     /// # Errors
     /// Fails if an expression refers to something that doesn't exist.
-    pub fn tell(&self, world: &World) -> Result<String, Error> {
+    pub fn resolve(&self, world: &World) -> Result<String, Error> {
         let piece = |piece: &Piece| match piece {
-            Piece::Words(words) => Ok(words.clone()),
+            Piece::Literal(literal) => Ok(literal.clone()),
             Piece::Value(expression) => {
                 let found = expression.evaluate(world);
                 match found.missing.into_iter().next() {
                     Some((_, message)) => Err(Error::new(expression.at, message)),
-                    None => Ok(said(&found.value)),
+                    None => Ok(format_value(&found.value)),
                 }
             }
         };
@@ -65,28 +65,31 @@ impl Text {
     /// Returns the shortest form that the text can take: no backticks, and one character for each value.
     pub(crate) fn plain(&self) -> String {
         let piece = |piece: &Piece| match piece {
-            Piece::Words(words) => words.replace('`', ""),
+            Piece::Literal(literal) => literal.replace('`', ""),
             Piece::Value(_) => "0".to_owned(),
         };
         self.pieces.iter().map(piece).collect()
     }
+
+    #[deprecated(note = "renamed to `resolve`")]
+    pub fn tell(&self, world: &World) -> Result<String, Error> { self.resolve(world) }
 }
 
 /// Parses an expression that starts at `at` in a lesson.
 pub(crate) fn expression_at(text: &str, at: Position) -> Result<Expression, Error> {
-    asked("show", text, at)
+    parse_after_verb("show", text, at)
 }
 
 /// Parses a predicate that starts at `at` in a lesson.
 pub(crate) fn predicate_at(text: &str, at: Position) -> Result<Expression, Error> {
-    asked("expect", text, at)
+    parse_after_verb("expect", text, at)
 }
 
-fn asked(verb: &str, text: &str, at: Position) -> Result<Expression, Error> {
+fn parse_after_verb(verb: &str, text: &str, at: Position) -> Result<Expression, Error> {
     let before = verb.len() as u32 + 1;
-    let moved = |column: u32| Position { line: at.line, column: at.column + column.saturating_sub(before + 1) };
+    let relocate = |column: u32| Position { line: at.line, column: at.column + column.saturating_sub(before + 1) };
     let line = Line::parse(&format!("{verb} {text}"));
-    let line = line.map_err(|error| Error::new(moved(error.column), error.message))?;
+    let line = line.map_err(|error| Error::new(relocate(error.column), error.message))?;
     match line.kind {
         Statement::Show(expression) | Statement::Expect(expression) => Ok(Expression { at, ..expression }),
         _ => Err(Error::new(at, format!("expected an expression, found `{text}`"))),
@@ -94,15 +97,15 @@ fn asked(verb: &str, text: &str, at: Position) -> Result<Expression, Error> {
 }
 
 /// Formats a value for use in a sentence: `8.6 s`, `1, 2 and 3`.
-fn said(value: &Value) -> String {
+fn format_value(value: &Value) -> String {
     match value {
-        Value::Duration(span) => long(*span),
-        Value::Set(all) | Value::Sequence(all) => match all.split_last() {
+        Value::Duration(span) => format_duration(*span),
+        Value::Set(items) | Value::Sequence(items) => match items.split_last() {
             None => "none".into(),
-            Some((last, [])) => said(last),
+            Some((last, [])) => format_value(last),
             Some((last, others)) => {
-                let others: Vec<String> = others.iter().map(said).collect();
-                format!("{} and {}", others.join(", "), said(last))
+                let others: Vec<String> = others.iter().map(format_value).collect();
+                format!("{} and {}", others.join(", "), format_value(last))
             }
         },
         other => other.to_string(),

@@ -6,16 +6,15 @@ use crate::machine::{Assigned, Fact};
 use terrarium_model::timeline::Weight;
 use terrarium_model::timeline::Weight::{Alarm, Notable, Routine};
 
-/// How many characters of a member's UUID are shown.
-const SHOWN: usize = 4;
+const UUID_CHARS_SHOWN: usize = 4;
 
 /// The maximum number of partitions that a sentence lists for an assignment or a commit.
-const NAMED: usize = 6;
+const MAX_LISTED: usize = 6;
 
 /// Shortens a member ID, keeping just enough of its UUID to distinguish it.
 pub(super) fn short_member(id: &str) -> String {
     let uuid = member_name::split(id).1.map_or(0, str::len);
-    id[..id.len() - uuid.saturating_sub(SHOWN)].to_owned()
+    id[..id.len() - uuid.saturating_sub(UUID_CHARS_SHOWN)].to_owned()
 }
 
 /// Returns a member ID without its UUID, which leaves the client ID or the instance ID.
@@ -28,46 +27,46 @@ pub(crate) fn member_client(id: &str) -> &str {
 
 /// Describes what the leader of an internal topic's partition coordinates.
 fn coordinated(partition: &TopicPartition) -> String {
-    let what = match &*partition.topic {
+    let state = match &*partition.topic {
         "__transaction_state" => "transactions",
         "__share_group_state" => "share group state",
         _ => "groups",
     };
-    format!("the {what} in {partition}")
+    format!("the {state} in {partition}")
 }
 
-pub(crate) fn group_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
+pub(crate) fn group_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::CoordinatorLoaded { groups: 0, .. } | Fact::ShareStateLoaded { states: 0, .. } => return None,
         Fact::ShareStateLoaded { partition, .. } => {
-            (Notable, format!("{who} has loaded {partition} and is now its share coordinator."))
+            (Notable, format!("{actor} has loaded {partition} and is now its share coordinator."))
         }
         Fact::CoordinatorLoaded { partition, groups, offsets } => {
             let groups = if *groups == 1 { "1 group".to_owned() } else { format!("{groups} groups") };
             let offsets = if *offsets == 1 { "1 offset".to_owned() } else { format!("{offsets} offsets") };
-            (Notable, format!("{who} has loaded {partition} and now coordinates {groups} ({offsets})."))
+            (Notable, format!("{actor} has loaded {partition} and now coordinates {groups} ({offsets})."))
         }
         Fact::CoordinatorUnloaded { partition } => {
-            (Routine, format!("{who} no longer coordinates {}.", coordinated(partition)))
+            (Routine, format!("{actor} no longer coordinates {}.", coordinated(partition)))
         }
         Fact::CoordinatorFailed { partition, .. } => (
             Alarm,
             format!(
-                "{who} can’t coordinate {}, because that partition contains an unreadable record.",
+                "{actor} can’t coordinate {}, because that partition contains an unreadable record.",
                 coordinated(partition)
             ),
         ),
         Fact::MemberJoined { group, member, instance } => {
-            let whom = match instance {
+            let member_text = match instance {
                 Some(instance) => format!("static member {instance} ({})", short_member(member)),
                 None => format!("member {}", short_member(member)),
             };
-            (Notable, format!("{who} adds {whom} to group {group}."))
+            (Notable, format!("{actor} adds {member_text} to group {group}."))
         }
         Fact::MemberReplaced { group, instance, old, member } => {
             let (old, new) = (short_member(old), short_member(member));
             let text =
-                format!("{who} gives static member {instance} of group {group} the new ID {new} and fences {old}.");
+                format!("{actor} gives static member {instance} of group {group} the new ID {new} and fences {old}.");
             (Notable, text)
         }
         Fact::MemberRemoved { group, member, reason } => {
@@ -82,7 +81,7 @@ pub(crate) fn group_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         }
         Fact::GroupRebalancing { group, reason, .. } => {
             let reason = reason.trim_end_matches('.');
-            (Notable, format!("{who} starts rebalancing group {group} and waits for its members to join: {reason}."))
+            (Notable, format!("{actor} starts rebalancing group {group} and waits for its members to join: {reason}."))
         }
         Fact::GroupGeneration { group, generation, protocol, leader, members } => {
             let members = if members.len() == 1 { "1 member".to_owned() } else { format!("{} members", members.len()) };
@@ -94,53 +93,53 @@ pub(crate) fn group_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
             (Notable, text)
         }
         Fact::GroupAssigned { group, generation, assignment } => {
-            let all = shares(assignment, short_member);
-            (Notable, format!("Group {group} is stable in generation {generation}: {all}."))
+            let assignments = format_assignment(assignment, short_member);
+            (Notable, format!("Group {group} is stable in generation {generation}: {assignments}."))
         }
         Fact::GroupTargeted { group, epoch, assignment } => {
-            let all = shares(assignment, |member| member_client(member).to_owned());
-            (Notable, format!("{who} computes the assignment for epoch {epoch} of group {group}: {all}."))
+            let assignments = format_assignment(assignment, |member| member_client(member).to_owned());
+            (Notable, format!("{actor} computes the assignment for epoch {epoch} of group {group}: {assignments}."))
         }
         Fact::GroupEmpty { group, .. } => (Notable, format!("Group {group} is now empty.")),
         Fact::OffsetsCommitted { group, offsets, .. }
         | Fact::TransactionOffsetsEnded { group, offsets, is_commit: true, .. } => {
-            (Routine, format!("Group {group} has committed {}.", places(offsets)))
+            (Routine, format!("Group {group} has committed {}.", format_offsets(offsets)))
         }
         Fact::OffsetsPending { group, offsets, .. } => {
-            let text = format!("Group {group} will commit {} when the transaction commits.", places(offsets));
+            let text = format!("Group {group} will commit {} when the transaction commits.", format_offsets(offsets));
             (Routine, text)
         }
         Fact::TransactionOffsetsEnded { group, offsets, .. } => {
             let text =
-                format!("Group {group} doesn’t commit {}, because the transaction was aborted.", places(offsets));
+                format!("Group {group} doesn’t commit {}, because the transaction was aborted.", format_offsets(offsets));
             (Notable, text)
         }
         _ => return None,
     })
 }
 
-/// Lists each member's partitions, for up to `NAMED` members.
-fn shares(assignment: &[Assigned], name: impl Fn(&str) -> String) -> String {
-    let share = |to: &Assigned| format!("{} gets {}", name(&to.member), listed(to.partitions.iter()));
-    let all: Vec<String> = assignment.iter().take(NAMED).map(share).collect();
-    let more = if assignment.len() > NAMED { "; …" } else { "" };
-    all.join("; ") + more
+/// Lists each member's partitions, for up to `MAX_LISTED` members.
+fn format_assignment(assignment: &[Assigned], name: impl Fn(&str) -> String) -> String {
+    let describe = |assigned: &Assigned| format!("{} gets {}", name(&assigned.member), format_list(assigned.partitions.iter()));
+    let entries: Vec<String> = assignment.iter().take(MAX_LISTED).map(describe).collect();
+    let more = if assignment.len() > MAX_LISTED { "; …" } else { "" };
+    entries.join("; ") + more
 }
 
 /// Lists partitions with their offsets.
-fn places(offsets: &[(TopicPartition, i64)]) -> String {
+fn format_offsets(offsets: &[(TopicPartition, i64)]) -> String {
     let texts: Vec<String> = offsets.iter().map(|(partition, offset)| format!("{partition} at {offset}")).collect();
-    listed(texts.iter())
+    format_list(texts.iter())
 }
 
-/// Joins up to `NAMED` items with commas and counts the rest.
-fn listed<'a, T: std::fmt::Display + 'a>(all: impl ExactSizeIterator<Item = &'a T>) -> String {
-    let count = all.len();
-    let named: Vec<String> = all.take(NAMED).map(T::to_string).collect();
+/// Joins up to `MAX_LISTED` items with commas and counts the rest.
+fn format_list<'a, T: std::fmt::Display + 'a>(items: impl ExactSizeIterator<Item = &'a T>) -> String {
+    let count = items.len();
+    let shown: Vec<String> = items.take(MAX_LISTED).map(T::to_string).collect();
     match count {
         0 => "nothing".into(),
-        _ if count > NAMED => format!("{} and {} more", named.join(", "), count - NAMED),
-        _ => named.join(", "),
+        _ if count > MAX_LISTED => format!("{} and {} more", shown.join(", "), count - MAX_LISTED),
+        _ => shown.join(", "),
     }
 }
 

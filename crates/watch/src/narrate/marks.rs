@@ -4,9 +4,9 @@ use super::PreviousPartitions;
 use super::groups::member_client;
 use super::registry::schema_event;
 use super::shares::share_detail;
-use super::{name, reasons};
+use super::{actor_name, reasons};
 use crate::base::{SimTime, TopicPartition};
-use crate::check::{LOSS_LAW, LawReport};
+use crate::check::{LOSS_GUARANTEE, GuaranteeReport};
 use crate::machine::LogStartMove;
 use crate::machine::reasons::Halt;
 use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
@@ -15,7 +15,7 @@ use crate::sim::{TraceEvent, TraceKind, World};
 use std::sync::Arc;
 use terrarium_model::scene::{BROKERS_ZNODE, PartitionView, ReassignmentStep, Role, Scene, ZnodeChange};
 use terrarium_model::stage::Selection;
-use terrarium_model::timeline::{Assignment, Chapter, Leadership, Line, Mark, MarkKind, ProcessChange, Write};
+use terrarium_model::timeline::{Assignment, TimelineDelta, Leadership, Line, Mark, MarkKind, ProcessChange, Write};
 use terrarium_model::timeline::{MarkDetail, ShareEvent};
 
 /// Returns whether an event may add anything to a chapter.
@@ -52,7 +52,7 @@ pub fn is_marked(event: &TraceEvent) -> bool {
 /// Adds an event to a chapter. `line` is its sentence, and `before` has the previous state of the partitions that it
 /// changes.
 pub fn mark_event(
-    chapter: &mut Chapter,
+    delta: &mut TimelineDelta,
     event: &TraceEvent,
     line: Option<&Line>,
     scene: &Scene,
@@ -66,55 +66,55 @@ pub fn mark_event(
         TraceKind::Started { .. } | TraceKind::Exited => {
             let up = matches!(event.kind, TraceKind::Started { .. });
             let change = ProcessChange { id: event.id, at: event.at, up };
-            chapter.processes.extend(broker(event.host).map(|id| (id, change)));
+            delta.processes.extend(broker(event.host).map(|id| (id, change)));
         }
         TraceKind::Fact(fact @ Fact::PartitionChanged { partition, leader, leader_epoch, replicas, .. }) => {
             let after = changed_partition(fact).expect("the fact is a `PartitionChanged`");
             let configured = scene.topics.get(&partition.topic).map_or(1, |t| t.min_isr);
             let health = after.health(configured.min(replicas.len().max(1) as i32));
             let leadership = Leadership { id: event.id, at: event.at, leader: *leader, epoch: *leader_epoch, health };
-            chapter.leaderships.push((partition.clone(), leadership));
+            delta.leaderships.push((partition.clone(), leadership));
         }
-        TraceKind::Fact(Fact::Acknowledged { .. }) => chapter.writes.extend(write_of(event)),
-        TraceKind::Fact(fact) => chapter.assignments.extend(assignment(event, fact)),
+        TraceKind::Fact(Fact::Acknowledged { .. }) => delta.writes.extend(write_of(event)),
+        TraceKind::Fact(fact) => delta.assignments.extend(assignment(event, fact)),
         _ => {}
     }
-    if let (Some(kind), Some(line)) = (kind(event, before), line) {
+    if let (Some(kind), Some(line)) = (mark_kind(event, before), line) {
         let text = match &event.kind {
             TraceKind::Commanded { line } if event.cause.is_none() => line.to_string(),
             _ => line.text.clone(),
         };
-        let about = about(event, broker(event.host));
-        chapter.marks.push(Mark {
+        let about = mark_subject(event, broker(event.host));
+        delta.marks.push(Mark {
             id: event.id,
             at: event.at,
             kind,
             text,
             about,
-            detail: detail(event, scene).unwrap_or_default(),
+            detail: mark_detail(event, scene).unwrap_or_default(),
         });
     }
 }
 
 /// Adds a mark for a guarantee that broke at `at`.
-pub fn mark_breach(chapter: &mut Chapter, law: &LawReport, at: SimTime) {
-    if let Some(breach) = &law.breach {
-        let text = format!("“{}” is broken: {}", law.title, breach.what);
-        let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: breach.what.clone() };
-        chapter.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about: None, detail });
+pub fn mark_breach(delta: &mut TimelineDelta, guarantee: &GuaranteeReport, at: SimTime) {
+    if let Some(breach) = &guarantee.breach {
+        let text = format!("“{}” is broken: {}", guarantee.title, breach.what);
+        let detail = MarkDetail::Broken { guarantee: guarantee.title.to_string(), what: breach.what.clone() };
+        delta.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about: None, detail });
     }
 }
 
 /// Adds a mark for a guarantee that just broke in `world`. A mark is written once, while the count of a loss can still
 /// grow, so the mark for a loss gives only its position and its cause.
-pub(crate) fn mark_breach_in(chapter: &mut Chapter, law: &LawReport, world: &World) {
-    let Some(loss) = world.losses().first().filter(|_| law.name == LOSS_LAW && law.breach.is_some()) else {
-        return mark_breach(chapter, law, world.now());
+pub(crate) fn mark_breach_in(delta: &mut TimelineDelta, guarantee: &GuaranteeReport, world: &World) {
+    let Some(loss) = world.losses().first().filter(|_| guarantee.name == LOSS_GUARANTEE && guarantee.breach.is_some()) else {
+        return mark_breach(delta, guarantee, world.now());
     };
-    let text = format!("“{}” is broken: {}", law.title, loss.without_count());
+    let text = format!("“{}” is broken: {}", guarantee.title, loss.without_count());
     let about = Some(Selection::Partition(loss.partition.clone()));
-    let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: loss.without_count() };
-    chapter.marks.push(Mark { id: loss.event, at: world.now(), kind: MarkKind::Broken, text, about, detail });
+    let detail = MarkDetail::Broken { guarantee: guarantee.title.to_string(), what: loss.without_count() };
+    delta.marks.push(Mark { id: loss.event, at: world.now(), kind: MarkKind::Broken, text, about, detail });
 }
 
 /// Returns the partition state in a `PartitionChanged` fact.
@@ -137,7 +137,7 @@ pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
     })
 }
 
-fn kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
+fn mark_kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
     Some(match &event.kind {
         // A request fault is marked as a fault when it fires.
         TraceKind::Commanded { line } if event.cause.is_none() && is_request_fault(line) => MarkKind::Command,
@@ -202,7 +202,7 @@ fn zookeeper_kind(fact: &ZooKeeperFact) -> Option<MarkKind> {
 }
 
 /// Returns the subject of an event. `broker` is the broker where it happened.
-fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
+fn mark_subject(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
     let TraceKind::Fact(fact) = &event.kind else { return None };
     Some(match fact {
         Fact::BrokerFenced { broker } | Fact::BrokerUnfenced { broker } => Selection::Broker(*broker),
@@ -231,8 +231,8 @@ fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)>
         Fact::GroupRebalancing { group, .. } => (group, None),
         Fact::GroupEmpty { group, .. } => (group, Some(Vec::new())),
         Fact::GroupAssigned { group, assignment, .. } | Fact::GroupTargeted { group, assignment, .. } => {
-            let of = |to: &Assigned| (member_client(&to.member).into(), to.partitions.clone());
-            (group, Some(assignment.iter().map(of).collect()))
+            let entry = |assigned: &Assigned| (member_client(&assigned.member).into(), assigned.partitions.clone());
+            (group, Some(assignment.iter().map(entry).collect()))
         }
         _ => return None,
     };
@@ -256,9 +256,9 @@ pub(crate) fn command_kind(line: &str) -> MarkKind {
 /// Returns the acknowledged write that an event reports.
 pub fn write_of(event: &TraceEvent) -> Option<(TopicPartition, Write)> {
     let TraceKind::Fact(Fact::Acknowledged { partition, records, acks, .. }) = &event.kind else { return None };
-    let told = *acks != 0 && !terrarium_model::scene::is_system_topic(&partition.topic);
+    let is_reported = *acks != 0 && !terrarium_model::scene::is_system_topic(&partition.topic);
     let write = Write { id: event.id, at: event.at, producer: event.host?.0, records: *records };
-    told.then(|| (partition.clone(), write))
+    is_reported.then(|| (partition.clone(), write))
 }
 
 /// Returns the broker whose znode a fact creates or deletes, and whether the znode exists afterward.
@@ -278,30 +278,30 @@ pub(crate) fn znode_changes(fact: &ZooKeeperFact) -> impl Iterator<Item = (Znode
         }
         _ => [&[], &[], &[]],
     };
-    let all = [(ZnodeChange::Set, changed), (ZnodeChange::Created, created), (ZnodeChange::Deleted, deleted)];
-    all.into_iter().flat_map(|(change, paths)| paths.iter().map(move |path| (change, path.as_str())))
+    let changes = [(ZnodeChange::Set, changed), (ZnodeChange::Created, created), (ZnodeChange::Deleted, deleted)];
+    changes.into_iter().flat_map(|(change, paths)| paths.iter().map(move |path| (change, path.as_str())))
 }
 
-fn detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
+fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
     let fact = match &event.kind {
         TraceKind::Commanded { line } => return fault_detail(line),
         TraceKind::Fact(fact) => fact,
         _ => return None,
     };
-    let who = || Some(name(scene, event.host?));
+    let actor = || Some(actor_name(scene, event.host?));
     Some(match fact {
         Fact::TransactionCalled { call: call @ (TransactionCall::Commit | TransactionCall::Abort), .. } => {
-            MarkDetail::TransactionEnded { producer: who()?, committed: *call == TransactionCall::Commit }
+            MarkDetail::TransactionEnded { producer: actor()?, committed: *call == TransactionCall::Commit }
         }
         Fact::SharePartition { event, .. } => share_detail(event)?,
-        Fact::ProducerFenced { .. } => MarkDetail::ProducerFenced(who()?),
-        Fact::LogCleaned { records: (of, kept), .. } => MarkDetail::Compacted { kept: *kept, of: *of },
+        Fact::ProducerFenced { .. } => MarkDetail::ProducerFenced(actor()?),
+        Fact::LogCleaned { records: (total, kept), .. } => MarkDetail::Compacted { kept: *kept, of: *total },
         Fact::SegmentsDeleted { segments, cause, .. } => MarkDetail::SegmentsDeleted(*segments, *cause),
         Fact::LogStartMoved { to, cause: LogStartMove::DeleteRecords, .. } => MarkDetail::RecordsDeleted(*to),
         Fact::Truncated { from, to, .. } => MarkDetail::Truncated { from: *from, to: *to },
-        Fact::Registry(fact) => MarkDetail::Schema(who()?, schema_event(fact)?),
+        Fact::Registry(fact) => MarkDetail::Schema(actor()?, schema_event(fact)?),
         Fact::FatalFault { reason } if Halt::of(reason) == Some(Halt::OldSession) => MarkDetail::OldSession,
-        Fact::FatalFault { reason } => MarkDetail::Halted(reasons::shown(reason)),
+        Fact::FatalFault { reason } => MarkDetail::Halted(reasons::display_text(reason)),
         _ => return None,
     })
 }

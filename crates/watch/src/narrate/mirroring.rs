@@ -5,7 +5,7 @@ use crate::sim::{ClusterCommand, LinkFault, NodesFault};
 use terrarium_model::timeline::Weight;
 
 /// Describes a command, as the rest of a sentence that starts with "You".
-pub(crate) fn command_words(command: &ClusterCommand) -> String {
+pub(crate) fn describe_command(command: &ClusterCommand) -> String {
     match command {
         ClusterCommand::Mirror(name, _) => format!("started MirrorMaker {name}"),
         ClusterCommand::MirrorFile(_) => "started MirrorMaker mm2".into(),
@@ -13,31 +13,31 @@ pub(crate) fn command_words(command: &ClusterCommand) -> String {
         ClusterCommand::Nodes(name, NodesFault::PowerLoss) => format!("cut power to cluster {name}"),
         ClusterCommand::Nodes(name, NodesFault::Start) => format!("started cluster {name}"),
         ClusterCommand::Link([a, b], fault) => {
-            let did = match fault {
+            let verb = match fault {
                 LinkFault::Cut => "cut",
                 LinkFault::Heal => "healed",
                 LinkFault::Slow(_) => "slowed",
             };
-            format!("{did} the link between clusters {a} and {b}")
+            format!("{verb} the link between clusters {a} and {b}")
         }
     }
 }
 
 /// Returns the event log sentence for a MirrorMaker fact.
-pub(super) fn fact_text(fact: &MirrorFact, who: &str) -> (Weight, String) {
+pub(super) fn fact_text(fact: &MirrorFact, actor: &str) -> (Weight, String) {
     match fact {
-        MirrorFact::TopicFound { from, to } => (Weight::Notable, format!("{who} starts mirroring {from} to {to}.")),
+        MirrorFact::TopicFound { from, to } => (Weight::Notable, format!("{actor} starts mirroring {from} to {to}.")),
         MirrorFact::Copied { from, to, upstream, downstream, records } => {
             let more = if *records > 1 { format!(", plus {} more", records - 1) } else { String::new() };
-            (Weight::Routine, format!("{who} has mirrored {from} @{upstream} to {to} @{downstream}{more}."))
+            (Weight::Routine, format!("{actor} has mirrored {from} @{upstream} to {to} @{downstream}{more}."))
         }
         MirrorFact::OffsetSync { from, upstream, downstream } => (
             Weight::Routine,
-            format!("{who} records that {from} @{upstream} is @{downstream} in the mirror topic (offset sync)."),
+            format!("{actor} records that {from} @{upstream} is @{downstream} in the mirror topic (offset sync)."),
         ),
         MirrorFact::Checkpoint { group, to, upstream, downstream } => (
             Weight::Notable,
-            format!("{who} translates offset {upstream} of group {group} to {downstream} in {to} (checkpoint)."),
+            format!("{actor} translates offset {upstream} of group {group} to {downstream} in {to} (checkpoint)."),
         ),
     }
 }

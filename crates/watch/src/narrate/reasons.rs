@@ -63,23 +63,23 @@ const WORDING: &[(&str, &str)] = &[
 ];
 
 /// Returns the text to show for a frozen reason, without a final period.
-pub(crate) fn shown(reason: &str) -> String {
+pub(crate) fn display_text(reason: &str) -> String {
     let reason = reason.trim_end_matches('.');
-    let Some((wording, values)) = WORDING.iter().find_map(|(frozen, shown)| Some((shown, values(frozen, reason)?)))
+    let Some((wording, values)) = WORDING.iter().find_map(|(frozen, shown)| Some((shown, match_pattern(frozen, reason)?)))
     else {
         return reason.to_owned();
     };
     let (mut parts, mut text) = (wording.split("{}"), String::new());
     text.extend(parts.next());
     for (value, part) in values.into_iter().zip(parts) {
-        text += &shown(value);
+        text += &display_text(value);
         text += part;
     }
     text
 }
 
 /// Returns the value of each `{}`, if `reason` matches `pattern`.
-fn values<'a>(pattern: &str, reason: &'a str) -> Option<Vec<&'a str>> {
+fn match_pattern<'a>(pattern: &str, reason: &'a str) -> Option<Vec<&'a str>> {
     let mut parts = pattern.split("{}");
     let mut rest = reason.strip_prefix(parts.next()?)?;
     let mut values = Vec::new();
@@ -102,14 +102,14 @@ mod tests {
 
     #[test]
     fn values_are_kept_and_kafkas_own_messages_are_quoted() {
-        assert_eq!(shown("API key 3 is not served at version 99"), "API key 3 isn’t supported at version 99");
-        assert_eq!(shown("API key 3 is not served"), "API key 3 isn’t supported");
+        assert_eq!(display_text("API key 3 is not served at version 99"), "API key 3 isn’t supported at version 99");
+        assert_eq!(display_text("API key 3 is not served"), "API key 3 isn’t supported");
         assert_eq!(
-            shown("alice cannot log in with SCRAM-SHA-256, because there is no such credential"),
+            display_text("alice cannot log in with SCRAM-SHA-256, because there is no such credential"),
             "alice can’t authenticate with SCRAM-SHA-256, because the user has no credential for that mechanism"
         );
         assert_eq!(
-            shown("The coordinator is not aware of this member."),
+            display_text("The coordinator is not aware of this member."),
             "The coordinator is not aware of this member"
         );
     }
@@ -120,13 +120,13 @@ mod tests {
         for _ in 0..2_000 {
             let (frozen, wording) = WORDING[rng.below(WORDING.len() as u64) as usize];
             let value = ["{}", "é", "7", "", "a/b"][rng.below(5) as usize].repeat(1 + rng.below(3) as usize) + "x";
-            assert_eq!(shown(&frozen.replace("{}", &value)), wording.replace("{}", &value));
+            assert_eq!(display_text(&frozen.replace("{}", &value)), wording.replace("{}", &value));
         }
     }
 
-    fn source(folder: &Path) -> String {
+    fn read_sources(folder: &Path) -> String {
         let read =
-            |path: &Path| if path.is_dir() { source(path) } else { fs::read_to_string(path).unwrap_or_default() };
+            |path: &Path| if path.is_dir() { read_sources(path) } else { fs::read_to_string(path).unwrap_or_default() };
         fs::read_dir(folder).unwrap().map(|entry| read(&entry.unwrap().path())).collect()
     }
 
@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn the_engine_still_uses_the_frozen_wording() {
         let crates = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let engine = ["protocol", "server", "clients"].map(|name| source(&crates.join(name).join("src"))).concat();
+        let engine = ["protocol", "server", "clients"].map(|name| read_sources(&crates.join(name).join("src"))).concat();
         for part in WORDING.iter().flat_map(|(frozen, _)| frozen.split("{}")) {
             assert!(engine.contains(part), "{part:?} is hashed, so rewording it would change saved sessions");
         }

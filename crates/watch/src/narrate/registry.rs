@@ -5,28 +5,28 @@ use terrarium_model::timeline::SchemaEvent;
 use terrarium_model::timeline::Weight;
 use terrarium_model::timeline::Weight::{Alarm, Notable};
 
-pub(crate) fn registry_text(fact: &RegistryFact, who: &str) -> (Weight, String) {
+pub(crate) fn registry_text(fact: &RegistryFact, actor: &str) -> (Weight, String) {
     match fact {
-        RegistryFact::Loaded { versions: 0 } => (Notable, format!("{who} is ready. It has no schemas yet.")),
+        RegistryFact::Loaded { versions: 0 } => (Notable, format!("{actor} is ready. It has no schemas yet.")),
         RegistryFact::Loaded { versions } => {
             let schemas = if *versions == 1 { "1 schema".into() } else { format!("{versions} schemas") };
-            (Notable, format!("{who} has loaded {schemas} from _schemas and is ready."))
+            (Notable, format!("{actor} has loaded {schemas} from _schemas and is ready."))
         }
         RegistryFact::Registered { .. } | RegistryFact::Refused { .. } | RegistryFact::NotDeserialized { .. } => {
-            let (what, details) = schema_event(fact).expect("these are schema events").sentences(who);
+            let (summary, details) = schema_event(fact).expect("these are schema events").sentences(actor);
             (
                 if matches!(fact, RegistryFact::Registered { .. }) { Notable } else { Alarm },
-                format!("{what}. {details}."),
+                format!("{summary}. {details}."),
             )
         }
         RegistryFact::LevelSet { subject, level } => {
-            let whose = subject.as_deref().unwrap_or("all subjects");
-            (Notable, format!("{who} sets the compatibility of {whose} to {level}."))
+            let scope = subject.as_deref().unwrap_or("all subjects");
+            (Notable, format!("{actor} sets the compatibility of {scope} to {level}."))
         }
         RegistryFact::NotSerialized { topic, reason } => {
             // The sentence for the registry's rejection already includes the details.
             let reason = reason.split(", details:").next().unwrap_or_default();
-            (Alarm, format!("{who} can’t serialize a record for {topic}. {reason}."))
+            (Alarm, format!("{actor} can’t serialize a record for {topic}. {reason}."))
         }
     }
 }

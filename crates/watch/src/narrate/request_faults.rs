@@ -4,7 +4,7 @@ use crate::script::{Line, request_fault_of};
 use crate::sim::request_faults::{RequestAction, RequestFault};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::wire::api_name;
-use terrarium_model::text::long;
+use terrarium_model::text::format_duration;
 
 /// Returns the fault that fires in an event. It names the client that it hits.
 pub(crate) fn fired_fault(event: &TraceEvent) -> Option<RequestFault> {
@@ -16,7 +16,7 @@ pub(crate) fn fired_fault(event: &TraceEvent) -> Option<RequestFault> {
 pub(crate) fn fired_text(fault: &RequestFault) -> String {
     let (verb, rest) = match fault.action {
         RequestAction::Drop => ("drops", String::new()),
-        RequestAction::Delay(span) => ("delays", format!(" by {}", long(span))),
+        RequestAction::Delay(span) => ("delays", format!(" by {}", format_duration(span))),
         RequestAction::Fail(error) => ("fails", format!(" with {error}")),
     };
     let message = if fault.on_response { "response to" } else { "request from" };

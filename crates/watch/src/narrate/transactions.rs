@@ -5,53 +5,53 @@ use crate::machine::{Fact, TransactionCall};
 use terrarium_model::scene::records_text;
 use terrarium_model::timeline::Weight;
 
-pub(super) fn transaction_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
+pub(super) fn transaction_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::TransactionsLoaded { ids: 0, .. } => return None,
         Fact::TransactionsLoaded { partition, ids } => {
             let ids = if *ids == 1 { "1 transactional ID".to_owned() } else { format!("{ids} transactional IDs") };
-            (Weight::Notable, format!("{who} has loaded {partition} and now coordinates {ids}."))
+            (Weight::Notable, format!("{actor} has loaded {partition} and now coordinates {ids}."))
         }
         Fact::TransactionChanged { id, producer_id, epoch, state, partitions } => {
             let (weight, text) = match &**state {
                 "Empty" => {
-                    let text = format!("{who} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
+                    let text = format!("{actor} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
                     (Weight::Notable, text)
                 }
-                "Ongoing" => (Weight::Notable, format!("Transaction {id} writes to {}", list(partitions))),
+                "Ongoing" => (Weight::Notable, format!("Transaction {id} writes to {}", format_partitions(partitions))),
                 "PrepareCommit" => {
-                    (Weight::Notable, format!("{who} commits transaction {id}, which can no longer be aborted"))
+                    (Weight::Notable, format!("{actor} commits transaction {id}, which can no longer be aborted"))
                 }
-                "PrepareAbort" => (Weight::Notable, format!("{who} aborts transaction {id}")),
+                "PrepareAbort" => (Weight::Notable, format!("{actor} aborts transaction {id}")),
                 "CompleteCommit" => (Weight::Routine, format!("Transaction {id} is committed in all its partitions")),
                 _ => (Weight::Routine, format!("Transaction {id} is aborted in all its partitions")),
             };
             (weight, format!("{text}."))
         }
         Fact::TransactionTimedOut { id } => {
-            (Weight::Alarm, format!("{who} aborts transaction {id} because it timed out."))
+            (Weight::Alarm, format!("{actor} aborts transaction {id} because it timed out."))
         }
         Fact::TransactionalIdExpired { id } => {
-            (Weight::Routine, format!("{who} expires transactional ID {id} because it has been idle for too long."))
+            (Weight::Routine, format!("{actor} expires transactional ID {id} because it has been idle for too long."))
         }
-        Fact::TransactionCalled { call, epoch, .. } => called_text(*call, *epoch, who),
+        Fact::TransactionCalled { call, epoch, .. } => call_text(*call, *epoch, actor),
         Fact::TransactionCallFailed { call, message, .. } => {
-            let what = match call {
+            let action = match call {
                 TransactionCall::Begin => "begin a transaction",
                 TransactionCall::SendOffsets => "add offsets to its transaction",
                 TransactionCall::Commit => "commit its transaction",
                 TransactionCall::Abort => "abort its transaction",
             };
-            (Weight::Alarm, format!("{who} can’t {what}: {}.", message.trim_end_matches('.')))
+            (Weight::Alarm, format!("{actor} can’t {action}: {}.", message.trim_end_matches('.')))
         }
         Fact::ProducerFenced { id, epoch, .. } => {
             let text = format!(
-                "{who} is fenced: another producer took over transactional ID {id}, so epoch {epoch} is stale."
+                "{actor} is fenced: another producer took over transactional ID {id}, so epoch {epoch} is stale."
             );
             (Weight::Alarm, text)
         }
         Fact::Copied { read, to, written, .. } => {
-            let text = format!("{who} has written {} to {to}", records_text(*written));
+            let text = format!("{actor} has written {} to {to}", records_text(*written));
             let read: Vec<String> = read.iter().map(|(tp, _, end)| format!("{tp} at {end}")).collect();
             (
                 Weight::Routine,
@@ -63,16 +63,16 @@ pub(super) fn transaction_text(fact: &Fact, who: &str) -> Option<(Weight, String
 }
 
 /// Describes a transactional call that has returned to the application.
-fn called_text(call: TransactionCall, epoch: i16, who: &str) -> (Weight, String) {
+fn call_text(call: TransactionCall, epoch: i16, actor: &str) -> (Weight, String) {
     match call {
-        TransactionCall::Begin => (Weight::Notable, format!("{who} begins a transaction in epoch {epoch}.")),
-        TransactionCall::SendOffsets => (Weight::Routine, format!("{who} adds consumer offsets to its transaction.")),
-        TransactionCall::Commit => (Weight::Notable, format!("{who} learns that its transaction is committed.")),
-        TransactionCall::Abort => (Weight::Notable, format!("{who} learns that its transaction is aborted.")),
+        TransactionCall::Begin => (Weight::Notable, format!("{actor} begins a transaction in epoch {epoch}.")),
+        TransactionCall::SendOffsets => (Weight::Routine, format!("{actor} adds consumer offsets to its transaction.")),
+        TransactionCall::Commit => (Weight::Notable, format!("{actor} learns that its transaction is committed.")),
+        TransactionCall::Abort => (Weight::Notable, format!("{actor} learns that its transaction is aborted.")),
     }
 }
 
-fn list(partitions: &[TopicPartition]) -> String {
+fn format_partitions(partitions: &[TopicPartition]) -> String {
     let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();
     match &names[..] {
         [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),

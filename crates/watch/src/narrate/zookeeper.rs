@@ -6,43 +6,43 @@ use terrarium_model::timeline::Weight;
 use terrarium_model::timeline::Weight::{Alarm, Notable, Routine};
 
 /// Describes a fact from a ZooKeeper server.
-pub(crate) fn zookeeper_text(fact: &ZooKeeperFact, who: &str) -> (Weight, String) {
+pub(crate) fn zookeeper_text(fact: &ZooKeeperFact, actor: &str) -> (Weight, String) {
     match fact {
         ZooKeeperFact::Looking { stops_serving: true } => (
             Alarm,
             format!(
-                "{who} has lost contact with its leader or the majority. It disconnects its clients and starts \
+                "{actor} has lost contact with its leader or the majority. It disconnects its clients and starts \
              an election."
             ),
         ),
-        ZooKeeperFact::Looking { stops_serving: false } => (Routine, format!("{who} is looking for a leader.")),
+        ZooKeeperFact::Looking { stops_serving: false } => (Routine, format!("{actor} is looking for a leader.")),
         ZooKeeperFact::Elected { epoch, sessions } => {
             let role = if *epoch == 0 {
                 "runs in standalone mode".into()
             } else {
                 format!("leads the ensemble in epoch {epoch}")
             };
-            let again = if *sessions == 0 { "" } else { " Every session’s timeout starts over." };
-            (Notable, format!("{who} {role}.{again}"))
+            let timeout_note = if *sessions == 0 { "" } else { " Every session’s timeout starts over." };
+            (Notable, format!("{actor} {role}.{timeout_note}"))
         }
         ZooKeeperFact::Following { leader, epoch } => {
-            (Routine, format!("{who} follows zookeeper {leader} in epoch {epoch}."))
+            (Routine, format!("{actor} follows zookeeper {leader} in epoch {epoch}."))
         }
         ZooKeeperFact::SessionOpened { session, timeout, .. } => {
-            (Routine, format!("ZooKeeper opens a session for {}, with a timeout of {timeout}.", client(session)))
+            (Routine, format!("ZooKeeper opens a session for {}, with a timeout of {timeout}.", client_name(session)))
         }
         ZooKeeperFact::SessionClosed { session, deleted, .. } => {
             let weight = if deleted.is_empty() { Routine } else { Notable };
-            (weight, format!("ZooKeeper closes the session for {}{}.", client(session), with_it(deleted)))
+            (weight, format!("ZooKeeper closes the session for {}{}.", client_name(session), deletion_clause(deleted)))
         }
         ZooKeeperFact::SessionExpired { session, silent, deleted, .. } => {
-            let (client, silent) = (client(session), terrarium_model::text::long(*silent));
+            let (client, silence) = (client_name(session), terrarium_model::text::format_duration(*silent));
             let weight = if deleted.is_empty() { Routine } else { Alarm };
             (
                 weight,
                 format!(
-                    "ZooKeeper hasn’t heard from {client} for {silent}, so it expires the session{}.",
-                    with_it(deleted)
+                    "ZooKeeper hasn’t heard from {client} for {silence}, so it expires the session{}.",
+                    deletion_clause(deleted)
                 ),
             )
         }
@@ -50,27 +50,27 @@ pub(crate) fn zookeeper_text(fact: &ZooKeeperFact, who: &str) -> (Weight, String
             let parts = [("creates", created), ("writes", changed), ("deletes", deleted)];
             let parts = parts.iter().filter(|(_, paths)| !paths.is_empty());
             let parts: Vec<String> = parts.map(|(verb, paths)| format!("{verb} {}", paths.join(", "))).collect();
-            let what = if parts.is_empty() { "changes nothing".into() } else { parts.join(" and ") };
-            (Routine, format!("ZooKeeper {what} for {}.", client(session)))
+            let changes = if parts.is_empty() { "changes nothing".into() } else { parts.join(" and ") };
+            (Routine, format!("ZooKeeper {changes} for {}.", client_name(session)))
         }
         ZooKeeperFact::Refused { session, path, error, .. } => (
             Routine,
-            format!("ZooKeeper rejects a write from {} to {path}: {} ({error}).", client(session), why(*error)),
+            format!("ZooKeeper rejects a write from {} to {path}: {} ({error}).", client_name(session), error_text(*error)),
         ),
         ZooKeeperFact::WatchFired { session, event } => {
-            let what = match event.kind {
+            let change = match event.kind {
                 WatchKind::NodeCreated => "was created",
                 WatchKind::NodeDeleted => "was deleted",
                 WatchKind::NodeDataChanged => "has new data",
                 WatchKind::NodeChildrenChanged => "has different children",
             };
-            (Routine, format!("A watch fires: {who} tells {} that {} {what}.", client(session), event.path))
+            (Routine, format!("A watch fires: {actor} tells {} that {} {change}.", client_name(session), event.path))
         }
     }
 }
 
 /// Describes a fact from a broker in ZooKeeper mode.
-pub(crate) fn zk_mode_text(fact: &ZkModeFact, who: &str) -> (Weight, String) {
+pub(crate) fn zk_mode_text(fact: &ZkModeFact, actor: &str) -> (Weight, String) {
     match fact {
         ZkModeFact::BrokerJoined { broker } => {
             (Notable, format!("The controller sees broker {broker}’s znode and sends the broker its partitions."))
@@ -79,27 +79,27 @@ pub(crate) fn zk_mode_text(fact: &ZkModeFact, who: &str) -> (Weight, String) {
             (Alarm, format!("The controller sees that broker {broker}’s znode is gone."))
         }
         ZkModeFact::RaceLost { winner } => {
-            (Notable, format!("{who} loses the controller election because broker {winner} created /controller first."))
+            (Notable, format!("{actor} loses the controller election because broker {winner} created /controller first."))
         }
         ZkModeFact::SessionLost => {
-            (Alarm, format!("{who} learns that its session has expired. It opens a new one and registers again."))
+            (Alarm, format!("{actor} learns that its session has expired. It opens a new one and registers again."))
         }
         ZkModeFact::ControllerReady { partitions } => {
             let partitions = if *partitions == 1 { "1 partition".into() } else { format!("{partitions} partitions") };
-            (Routine, format!("{who} has read the state of {partitions} from ZooKeeper and sends it to the brokers."))
+            (Routine, format!("{actor} has read the state of {partitions} from ZooKeeper and sends it to the brokers."))
         }
     }
 }
 
-fn client(session: &SessionName) -> &str {
+fn client_name(session: &SessionName) -> &str {
     session.client.as_deref().unwrap_or("a client")
 }
 
-fn with_it(deleted: &[String]) -> String {
+fn deletion_clause(deleted: &[String]) -> String {
     if deleted.is_empty() { String::new() } else { format!(" and deletes {}", deleted.join(" and ")) }
 }
 
-fn why(error: ZkError) -> &'static str {
+fn error_text(error: ZkError) -> &'static str {
     match error {
         ZkError::NoNode => "the znode or its parent is missing",
         ZkError::NodeExists => "the znode already exists",

@@ -1,113 +1,113 @@
 //! The readouts for causes that have no shape on the stage, such as a key's hash.
 
 use super::Observer;
-use super::details::Wanted;
-use super::readouts::{about, readout};
+use super::details::WantedDetails;
+use super::readouts::{readout_about, readout};
 use crate::base::{HostId, SortedSet};
 use crate::client::Producer;
 use crate::sim::{BrokerMetric, World, bandwidth_limits, last_send_time};
 use crate::wire::records;
 use std::slice::from_ref;
 use terrarium_clients::client::{key_hash, retry_queue, uses_avro};
-use terrarium_model::scene::{Cell, HISTORY, Readout, Role, TAIL, Tone, is_system_topic, key_label, own_text};
-use terrarium_model::text::{count, list, long};
+use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, Readout, Role, TAIL, Tone, is_system_topic, key_label, user_value_label};
+use terrarium_model::text::{count, format_ids, format_duration};
 
 const MEGABYTE: usize = 1_000_000;
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 impl Observer {
-    pub(super) fn causes(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
-        let mut all = Vec::new();
+    pub(super) fn cause_readouts(&self, world: &World, wanted: &WantedDetails) -> Vec<Readout> {
+        let mut readouts = Vec::new();
         for (_, producer) in world.producers() {
             let causes = [
-                wanted.has("hashes").then(|| match self.annals.details.named_partitions.get(producer.name()) {
+                wanted.has("hashes").then(|| match self.digest.details.named_partitions.get(producer.name()) {
                     Some(Some(partition)) => Some(format!("chose P{partition} itself, without a hash")),
-                    _ => hash(producer),
+                    _ => describe_key_hash(producer),
                 }),
-                wanted.has("sequences").then(|| identity(producer)),
-                wanted.has("sent").then(|| retries(producer)),
-                (self.scene.registry.is_some() && !wanted.has("compatibility")).then(|| Some(format(producer).into())),
+                wanted.has("sequences").then(|| describe_producer_id(producer)),
+                wanted.has("sent").then(|| describe_retries(producer)),
+                (self.scene.registry.is_some() && !wanted.has("compatibility")).then(|| Some(describe_format(producer).into())),
             ];
             let name = [producer.name().into()];
-            all.extend(causes.into_iter().flatten().flatten().map(|text| about(&name, &text, Tone::Plain)));
+            readouts.extend(causes.into_iter().flatten().flatten().map(|text| readout_about(&name, &text, Tone::Plain)));
             if (wanted.has("buffer.memory") || wanted.has("delivery.timeout.ms")) && producer.blocked() > 0 {
-                all.push(about(&name, "send() is blocked", Tone::Warn));
+                readouts.push(readout_about(&name, "send() is blocked", Tone::Warn));
             }
         }
         for subject in self.scene.registry.iter().flat_map(|it| &*it.subjects).filter(|_| wanted.has("compatibility")) {
-            all.push(readout(format!("Compatibility: {}", subject.level), Tone::Plain));
+            readouts.push(readout(format!("Compatibility: {}", subject.level), Tone::Plain));
             for version in &subject.versions[subject.versions.len().saturating_sub(2)..] {
                 let names: Vec<&str> = version.fields.iter().filter_map(|it| it.split([':', ' ']).next()).collect();
-                all.push(readout(format!("v{}: {}", version.version, names.join(", ")), Tone::Plain));
+                readouts.push(readout(format!("v{}: {}", version.version, names.join(", ")), Tone::Plain));
             }
         }
         for (host, _) in self.scene.clients.iter().filter(|(_, it)| it.unreachable.is_some()) {
-            let reason = self.annals.details.unreachable.get(&HostId(*host));
-            all.extend(reason.map(|it| about(&[self.scene.host_name(*host)], it, Tone::Warn)));
+            let reason = self.digest.details.unreachable.get(&HostId(*host));
+            readouts.extend(reason.map(|it| readout_about(&[self.scene.host_name(*host)], it, Tone::Warn)));
         }
         for task in self.scene.processes.values().flat_map(|it| &it.tasks).filter(|_| wanted.has("database")) {
             let limit = task.detail.split(" · ").find(|part| part.starts_with("tasks.max"));
-            all.extend(limit.map(|limit| readout(format!("{}: {limit}", task.label), Tone::Plain)));
+            readouts.extend(limit.map(|limit| readout(format!("{}: {limit}", task.label), Tone::Plain)));
         }
-        if let [Some(sync), Some(checkpoint)] = &self.annals.details.translation
+        if let [Some(sync), Some(checkpoint)] = &self.digest.details.translation
             && wanted.has("translation")
         {
-            all.extend(
+            readouts.extend(
                 [sync, checkpoint]
                     .map(|text| Readout { is_for_prediction: true, ..readout(text.clone(), Tone::Plain) }),
             );
-            all.extend(self.failover_costs(world));
+            readouts.extend(self.failover_readouts(world));
         }
         if wanted.has("duplicates") {
-            all.extend(self.own_duplicates(wanted));
+            readouts.extend(self.consumer_duplicates(wanted));
         }
-        all.extend(metrics(world, wanted));
-        all.extend(self.partition_causes(world, wanted));
-        all.extend(self.group_causes(wanted));
-        all
+        readouts.extend(metric_readouts(world, wanted));
+        readouts.extend(self.partition_causes(world, wanted));
+        readouts.extend(self.group_causes(wanted));
+        readouts
     }
 
     /// Returns what a failover to the mirror would lose, and what it has repeated.
-    fn failover_costs(&self, world: &World) -> Vec<Readout> {
+    fn failover_readouts(&self, world: &World) -> Vec<Readout> {
         let is_mirrored = |topic: &str| self.scene.topics.keys().any(|other| other.ends_with(&format!(".{topic}")));
         let topics = self.scene.topics.keys().filter(|topic| !is_system_topic(topic) && is_mirrored(topic));
         let missing = topics.filter_map(|topic| Some((topic, world.mirror_lag(topic).filter(|lag| *lag > 0)?)));
-        let mut all: Vec<_> =
+        let mut readouts: Vec<_> =
             missing.map(|(topic, lag)| readout(format!("{topic}: {lag} not copied"), Tone::Warn)).collect();
         // A group of the second cluster has its prefix.
         for id in self.scene.groups.keys().filter(|id| id.contains('/')) {
             if let repeated @ 1.. = world.failover(id).duplicates {
                 let value = Some((format!("mirror-duplicates({id})"), repeated.to_string()));
-                all.push(Readout { value, ..readout(format!("{id}: {repeated} processed twice"), Tone::Warn) });
+                readouts.push(Readout { value, ..readout(format!("{id}: {repeated} processed twice"), Tone::Warn) });
             }
         }
-        all
+        readouts
     }
 
     /// Counts what each consumer has processed more than once itself. A group's count also includes its former members.
-    fn own_duplicates(&self, wanted: &Wanted) -> Vec<Readout> {
-        let mut all = Vec::new();
+    fn consumer_duplicates(&self, wanted: &WantedDetails) -> Vec<Readout> {
+        let mut readouts = Vec::new();
         for (name, consumer) in &self.scene.consumers {
             let Some(client) = self.scene.clients.get(&consumer.host) else { continue };
             let distinct: SortedSet<_> = client.processed.iter().map(|it| (&it.partition, it.offset)).collect();
             let repeats = client.processed.len() - distinct.len();
             if repeats > 0 && !wanted.has(&format!("replay:{name}")) {
-                let at_least = if client.processed.len() == HISTORY { "at least " } else { "" };
-                all.push(about(from_ref(name), &format!("{at_least}{repeats} processed twice"), Tone::Bad));
+                let at_least = if client.processed.len() == RECORD_HISTORY_LEN { "at least " } else { "" };
+                readouts.push(readout_about(from_ref(name), &format!("{at_least}{repeats} processed twice"), Tone::Bad));
             }
         }
-        all
+        readouts
     }
 
-    fn partition_causes(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
-        let mut all = Vec::new();
+    fn partition_causes(&self, world: &World, wanted: &WantedDetails) -> Vec<Readout> {
+        let mut readouts = Vec::new();
         for (tp, partition) in self.scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic)) {
             if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
-                all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
+                readouts.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
             }
-            if let Some((_, changes)) = self.annals.details.leaders.get(tp) {
+            if let Some((_, changes)) = self.digest.details.leaders.get(tp) {
                 let value = Some((format!("leader-changes({tp})"), changes.to_string()));
-                all.push(Readout {
+                readouts.push(Readout {
                     is_for_verdict: true,
                     value,
                     ..readout(count(*changes, "leader change"), Tone::Plain)
@@ -120,56 +120,56 @@ impl Observer {
                 let large: Vec<_> = headers.filter(|header| header.size >= MEGABYTE).collect();
                 for header in large.iter().rev() {
                     let text = format!("Offset {}: {} MB", header.base_offset, header.size / MEGABYTE);
-                    all.push(readout(text, Tone::Plain));
+                    readouts.push(readout(text, Tone::Plain));
                 }
             }
             if wanted.has("epochs") {
                 let log =
-                    |id: &i32| self.scene.replicas.get(&(tp.clone(), *id)).map_or(String::new(), |it| epochs(&it.tail));
-                for same in partition.replicas.chunk_by(|a, b| log(a) == log(b)).filter(|it| !log(&it[0]).is_empty()) {
-                    let names: Vec<String> = same.iter().map(|id| format!("B{id}")).collect();
-                    all.push(readout(format!("{}: {}", names.join(", "), log(&same[0])), Tone::Plain));
+                    |id: &i32| self.scene.replicas.get(&(tp.clone(), *id)).map_or(String::new(), |it| describe_epochs(&it.tail));
+                for brokers in partition.replicas.chunk_by(|a, b| log(a) == log(b)).filter(|it| !log(&it[0]).is_empty()) {
+                    let names: Vec<String> = brokers.iter().map(|id| format!("B{id}")).collect();
+                    readouts.push(readout(format!("{}: {}", names.join(", "), log(&brokers[0])), Tone::Plain));
                 }
             }
             if wanted.has("flushes") {
                 let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);
                 let dirty: Vec<i32> = partition.replicas.iter().copied().filter(is_dirty).collect();
                 let brokers = if dirty.len() == 1 { "broker" } else { "brokers" };
-                let text = || format!("The newest records are only in memory on {brokers} {}", list(&dirty));
-                all.extend((!dirty.is_empty()).then(|| readout(text(), Tone::Warn)));
+                let text = || format!("The newest records are only in memory on {brokers} {}", format_ids(&dirty));
+                readouts.extend((!dirty.is_empty()).then(|| readout(text(), Tone::Warn)));
             }
         }
-        all
+        readouts
     }
 
-    fn group_causes(&self, wanted: &Wanted) -> Vec<Readout> {
-        let mut all = Vec::new();
+    fn group_causes(&self, wanted: &WantedDetails) -> Vec<Readout> {
+        let mut readouts = Vec::new();
         for (id, group) in &self.scene.groups {
             if wanted.has("rebalances") && group.generation > 1 {
                 let rebalances = count(i64::from(group.generation) - 1, "rebalance");
-                all.push(readout(format!("{id}: {rebalances} so far"), Tone::Plain));
-                if let Some((HostId(host), since)) = self.annals.details.since_exit
+                readouts.push(readout(format!("{id}: {rebalances} so far"), Tone::Plain));
+                if let Some((HostId(host), since)) = self.digest.details.since_exit
                     && self.scene.role(host) == Some(Role::Consumer)
                 {
                     let text = format!("{} since {} exited", count(since, "rebalance"), self.scene.host_name(host));
-                    all.push(readout(text, if since > 0 { Tone::Warn } else { Tone::Plain }));
+                    readouts.push(readout(text, if since > 0 { Tone::Warn } else { Tone::Plain }));
                 }
-                let newest = group.members.iter().find(|it| Some(&it.id) == self.annals.details.newest_member.as_ref());
-                all.extend(newest.map(|it| readout(format!("{} got a new member ID", it.client), Tone::Plain)));
+                let newest = group.members.iter().find(|it| Some(&it.id) == self.digest.details.newest_member.as_ref());
+                readouts.extend(newest.map(|it| readout(format!("{} got a new member ID", it.client), Tone::Plain)));
             }
             if wanted.has(OFFSETS_TOPIC) && self.scene.topics.contains_key(OFFSETS_TOPIC) && group.coordinator.is_none()
             {
                 let text = format!("{id} has no coordinator: its offsets partition has no leader");
-                all.push(readout(text, Tone::Bad));
+                readouts.push(readout(text, Tone::Bad));
             }
         }
-        all
+        readouts
     }
 }
 
 /// Returns the operators' metrics that the cast asks for, and any bandwidth limits.
-fn metrics(world: &World, wanted: &Wanted) -> Vec<Readout> {
-    let (mut all, mut counts) = (Vec::new(), Vec::new());
+fn metric_readouts(world: &World, wanted: &WantedDetails) -> Vec<Readout> {
+    let (mut readouts, mut counts) = (Vec::new(), Vec::new());
     if wanted.has("health") {
         counts.push(("under-replicated", "Under-replicated", world.under_replicated_partitions(), Tone::Warn));
         counts.push(("under-min-isr", "Below min ISR", BrokerMetric::UnderMinIsr.of_cluster(world), Tone::Bad));
@@ -186,7 +186,7 @@ fn metrics(world: &World, wanted: &Wanted) -> Vec<Readout> {
     }
     for (function, label, count, tone) in counts {
         let value = Some((format!("{function}()"), count.to_string()));
-        all.push(Readout { value, ..readout(format!("{label}: {count}"), if count > 0 { tone } else { Tone::Plain }) });
+        readouts.push(Readout { value, ..readout(format!("{label}: {count}"), if count > 0 { tone } else { Tone::Plain }) });
     }
     for (host, producer) in world.producers().filter(|_| wanted.has("latency")) {
         // One quick acknowledgment would look healthy next to records that are stuck.
@@ -197,20 +197,20 @@ fn metrics(world: &World, wanted: &Wanted) -> Vec<Readout> {
         };
         let text = last_send_time(world, host)
             .filter(|time| !is_misleading(time))
-            .map(|time| format!("last ack took {}", long(time)));
-        all.extend(text.map(|text| about(&[producer.name().into()], &text, Tone::Plain)));
+            .map(|time| format!("last ack took {}", format_duration(time)));
+        readouts.extend(text.map(|text| readout_about(&[producer.name().into()], &text, Tone::Plain)));
     }
     for (host, bytes_per_second) in bandwidth_limits(world) {
-        all.push(readout(
+        readouts.push(readout(
             format!("{}: {} Mbit/s", world.host_name(host), bytes_per_second as f64 / 125_000.0),
             Tone::Quiet,
         ));
     }
-    all
+    readouts
 }
 
 /// Lists the offsets of some records by leader epoch.
-fn epochs(cells: &[Cell]) -> String {
+fn describe_epochs(cells: &[Cell]) -> String {
     let runs = cells.chunk_by(|a, b| a.epoch == b.epoch).map(|run| match run {
         [first, .., last] => format!("{}–{} from epoch {}", first.offset, last.offset, first.epoch),
         _ => format!("{} from epoch {}", run[0].offset, run[0].epoch),
@@ -218,17 +218,17 @@ fn epochs(cells: &[Cell]) -> String {
     runs.collect::<Vec<_>>().join(", ")
 }
 
-fn format(producer: &Producer) -> &'static str {
+fn describe_format(producer: &Producer) -> &'static str {
     if uses_avro(&producer.config().common.avro) { "Avro, uses the registry" } else { "plain text, no registry" }
 }
 
-fn retries(producer: &Producer) -> Option<String> {
-    let values: Vec<_> = retry_queue(producer).take(4).filter_map(|value| own_text(value)).collect();
+fn describe_retries(producer: &Producer) -> Option<String> {
+    let values: Vec<_> = retry_queue(producer).take(4).filter_map(|value| user_value_label(value)).collect();
     (!values.is_empty()).then(|| format!("will retry {}", values.join(", then ")))
 }
 
 /// Shows how a producer's partitioner maps its newest key, given the number of partitions that it knows of.
-fn hash(producer: &Producer) -> Option<String> {
+fn describe_key_hash(producer: &Producer) -> Option<String> {
     let config = producer.config();
     let (key, _) = producer.recent_keys().next().filter(|_| !config.round_robin_partitioner)?;
     let Some(key) = key.filter(|_| !config.ignore_keys) else {
@@ -242,7 +242,7 @@ fn hash(producer: &Producer) -> Option<String> {
     Some(format!("{function}({}) → {hash} % {} → P{partition}", key_label(key), leaders.len()))
 }
 
-fn identity(producer: &Producer) -> Option<String> {
+fn describe_producer_id(producer: &Producer) -> Option<String> {
     if !producer.config().is_idempotent() {
         return Some("no producer ID or sequence numbers".into());
     }

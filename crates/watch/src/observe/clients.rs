@@ -1,8 +1,8 @@
 //! What each client knows and what it did recently.
 
 use super::Observer;
-use super::fetched::Fetched;
-use super::produced::MOST_KEYS;
+use super::recent_fetches::RecentFetches;
+use super::produced_batches::MAX_KEYS;
 use crate::base::{HostId, OrdMap, SimTime, SortedSet, TopicPartition};
 use crate::client::{CachedLeaders, Consumer, Producer, Reads, last_failure};
 use crate::machine::{ConnectFact, Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
@@ -10,16 +10,16 @@ use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use terrarium_model::scene::{ClientKnowledge, Delta, HISTORY, Handled, Outgoing, Role, is_system_topic, key_label};
+use terrarium_model::scene::{ClientKnowledge, Delta, RECORD_HISTORY_LEN, ConsumedRecord, OutgoingRecord, Role, is_system_topic, key_label};
 
 /// How many records the scene has of a producer's outbox, and of a consumer's last poll.
-const RECENT: usize = 3;
+const MAX_RECENT_RECORDS: usize = 3;
 
 /// How many advertised addresses the scene has for each client.
-const ADDRESSES: usize = 8;
+const MAX_ADDRESSES: usize = 8;
 
 /// The errors that stop a consumer: a part of each message, and a name that fits on a card.
-const ERRORS: [(&str, &str); 3] = [
+const CONSUMER_ERRORS: [(&str, &str); 3] = [
     ("Not authorized", "Not authorized"),
     ("Undefined offset", "No offset found"),
     ("is out of range", "Out of range"),
@@ -33,21 +33,21 @@ pub(super) struct ClientHistories(OrdMap<HostId, Arc<History>>);
 struct History {
     restarts: u32,
     group: Option<Arc<str>>,
-    fetched: Fetched,
+    fetched: RecentFetches,
     /// A follower's fetches aren't worth keeping.
     is_consumer: bool,
     /// An application's clients aren't in the scene, so only its traffic shows which partitions it uses.
     may_be_application: bool,
-    used: Vec<(TopicPartition, bool)>,
-    polled: VecDeque<Handled>,
-    processed: VecDeque<Handled>,
+    used_partitions: Vec<(TopicPartition, bool)>,
+    polled: VecDeque<ConsumedRecord>,
+    processed: VecDeque<ConsumedRecord>,
     added: Option<(SimTime, Vec<TopicPartition>)>,
     revoked: Vec<TopicPartition>,
     revoked_at: SimTime,
     /// The trace reports an unreachable address only once, so this outlives the process.
     unreachable: Option<String>,
     /// Whether the current process has failed to connect.
-    has_tried: bool,
+    has_failed_to_connect: bool,
     addresses: Vec<String>,
     failed_at: Option<SimTime>,
     send_failed_at: Option<SimTime>,
@@ -58,11 +58,11 @@ struct History {
 
 impl History {
     fn is_first_use(&self, partition: &TopicPartition, writes: bool) -> bool {
-        self.may_be_application && !self.used.iter().any(|it| (&it.0, it.1) == (partition, writes))
+        self.may_be_application && !self.used_partitions.iter().any(|it| (&it.0, it.1) == (partition, writes))
     }
 
-    fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> Handled {
-        Handled { partition: partition.clone(), offset, at, restarts: self.restarts, group: None }
+    fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> ConsumedRecord {
+        ConsumedRecord { partition: partition.clone(), offset, at, restarts: self.restarts, group: None }
     }
 }
 
@@ -72,72 +72,72 @@ impl ClientHistories {
     }
 
     /// Takes in an event, and reports each host whose history it changed.
-    pub(super) fn hear(&mut self, event: &TraceEvent, changed: &mut dyn FnMut(HostId)) {
+    pub(super) fn on_event(&mut self, event: &TraceEvent, on_change: &mut dyn FnMut(HostId)) {
         let Some(host) = event.host else { return };
         match &event.kind {
             TraceKind::Started { name } => {
                 let restarts = self.0.get(&host).map_or(0, |history| history.restarts + 1);
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 (history.restarts, history.error) = (restarts, None);
                 history.is_consumer = matches!(client_of(name), Some(("consumer" | "copier", _)));
                 history.may_be_application = client_of(name).is_none();
-                history.used.clear();
+                history.used_partitions.clear();
             }
             TraceKind::Exited => {
-                let history = self.of(host);
-                (history.added, history.revoked, history.has_tried) = (None, Vec::new(), false);
+                let history = self.history_mut(host);
+                (history.added, history.revoked, history.has_failed_to_connect) = (None, Vec::new(), false);
                 history.has_died = history.failed_at == Some(event.at) || history.error.is_some();
             }
             TraceKind::Fact(Fact::Registry(RegistryFact::NotDeserialized { .. })) => {
-                self.of(host).error = Some("Can't deserialize");
+                self.history_mut(host).error = Some("Can't deserialize");
             }
             TraceKind::Fact(Fact::ClientError { message }) => {
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 history.failed_at = Some(event.at);
-                history.error = ERRORS.iter().find(|(part, _)| message.contains(part)).map(|(_, name)| *name);
+                history.error = CONSUMER_ERRORS.iter().find(|(part, _)| message.contains(part)).map(|(_, name)| *name);
             }
             TraceKind::Sent { packet, message: Message::Response(response) }
                 if let ResponseKind::Metadata(body) = &response.body =>
             {
-                let addresses = body.brokers.iter().take(ADDRESSES).map(|it| format!("{}:{}", &*it.host, it.port));
-                self.of(packet.to).addresses = addresses.collect();
-                return changed(packet.to);
+                let addresses = body.brokers.iter().take(MAX_ADDRESSES).map(|it| format!("{}:{}", &*it.host, it.port));
+                self.history_mut(packet.to).addresses = addresses.collect();
+                return on_change(packet.to);
             }
             TraceKind::Sent { packet, message: Message::Response(response) }
                 if let ResponseKind::Fetch(body) = &response.body
                     && self.0.get(&packet.to).is_some_and(|history| history.is_consumer) =>
             {
-                return self.of(packet.to).fetched.add(body);
+                return self.history_mut(packet.to).fetched.add(body);
             }
             // Only a client that has reached a leader sends these.
             TraceKind::Sent { packet, .. } if packet.api == ApiKey::Produce as i16 && !packet.response => {
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 (history.unreachable, history.produced_at) = (None, Some(event.at));
             }
             TraceKind::Sent { packet, .. }
                 if (packet.api == ApiKey::Fetch as i16 || packet.api == ApiKey::ShareFetch as i16)
                     && self.0.get(&host).is_some_and(|history| history.unreachable.is_some()) =>
             {
-                self.of(host).unreachable = None;
+                self.history_mut(host).unreachable = None;
             }
-            TraceKind::Fact(Fact::SendFailed { .. }) => self.of(host).send_failed_at = Some(event.at),
+            TraceKind::Fact(Fact::SendFailed { .. }) => self.history_mut(host).send_failed_at = Some(event.at),
             TraceKind::Fact(Fact::Acknowledged { partition, .. })
                 if self.0.get(&host).is_some_and(|history| history.is_first_use(partition, true)) =>
             {
-                self.of(host).used.push((partition.clone(), true));
+                self.history_mut(host).used_partitions.push((partition.clone(), true));
             }
             TraceKind::Fact(Fact::Connect(ConnectFact::Assigned { revoked, .. })) if !revoked.is_empty() => {
-                self.of(host).used.clear();
+                self.history_mut(host).used_partitions.clear();
             }
-            TraceKind::Connecting { to: None, .. } => self.of(host).has_tried = true,
-            TraceKind::Fact(Fact::Unreachable { address, .. }) => self.of(host).unreachable = Some(address.clone()),
+            TraceKind::Connecting { to: None, .. } => self.history_mut(host).has_failed_to_connect = true,
+            TraceKind::Fact(Fact::Unreachable { address, .. }) => self.history_mut(host).unreachable = Some(address.clone()),
             TraceKind::Fact(Fact::Polled { partition, first_offset, last_offset, records, .. }) => {
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 let last = history.handled(partition, *last_offset, event.at);
                 push_run(&mut history.polled, &history.fetched, *first_offset, *records, last);
                 history.error = None;
                 if history.is_first_use(partition, false) {
-                    history.used.push((partition.clone(), false));
+                    history.used_partitions.push((partition.clone(), false));
                 }
             }
             TraceKind::Fact(Fact::SharePartition {
@@ -151,7 +151,7 @@ impl ClientHistories {
                     },
                 ..
             }) => {
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 let last = history.handled(partition, *last_offset, event.at);
                 push_run(
                     &mut history.polled,
@@ -162,40 +162,40 @@ impl ClientHistories {
                 );
             }
             TraceKind::Fact(Fact::Processed { group, partition, first_offset, last_offset, records, .. }) => {
-                let history = self.of(host);
-                let last = Handled { group: Some(group.clone()), ..history.handled(partition, *last_offset, event.at) };
+                let history = self.history_mut(host);
+                let last = ConsumedRecord { group: Some(group.clone()), ..history.handled(partition, *last_offset, event.at) };
                 push_run(&mut history.processed, &history.fetched, *first_offset, *records, last);
             }
             TraceKind::Fact(Fact::PartitionsRevoked { group, partitions, .. })
             | TraceKind::Fact(Fact::PartitionsLost { group, partitions, .. }) => {
-                let history = self.of(host);
+                let history = self.history_mut(host);
                 history.group = Some(group.clone());
                 history.revoked.retain(|tp| !partitions.contains(tp));
                 history.revoked.extend_from_slice(partitions);
                 history.revoked_at = event.at;
-                history.used.retain(|(tp, _)| !partitions.contains(tp));
+                history.used_partitions.retain(|(tp, _)| !partitions.contains(tp));
             }
             TraceKind::Fact(Fact::PartitionsAssigned { group, added, .. }) => {
-                self.assigned(host, group, added, event.at, changed);
+                self.on_assigned(host, group, added, event.at, on_change);
             }
             _ => return,
         }
-        changed(host);
+        on_change(host);
     }
 
-    fn of(&mut self, host: HostId) -> &mut History {
+    fn history_mut(&mut self, host: HostId) -> &mut History {
         Arc::make_mut(self.0.entry(host).or_default())
     }
 
-    fn assigned(
+    fn on_assigned(
         &mut self,
         host: HostId,
         group: &Arc<str>,
         added: &[TopicPartition],
         at: SimTime,
-        changed: &mut dyn FnMut(HostId),
+        on_change: &mut dyn FnMut(HostId),
     ) {
-        let history = self.of(host);
+        let history = self.history_mut(host);
         // A cooperative consumer revokes partitions as part of applying an assignment.
         if history.revoked_at < at {
             history.revoked.clear();
@@ -204,25 +204,25 @@ impl ClientHistories {
             history.added = Some((at, added.to_vec()));
         }
         let is_previous_owner =
-            |it: &History| it.group.as_ref() == Some(group) && it.revoked.iter().any(|tp| added.contains(tp));
+            |history: &History| history.group.as_ref() == Some(group) && history.revoked.iter().any(|tp| added.contains(tp));
         let owners: Vec<HostId> = self.0.iter().filter(|(_, it)| is_previous_owner(it)).map(|(id, _)| *id).collect();
         for owner in owners {
-            self.of(owner).revoked.retain(|tp| !added.contains(tp));
-            changed(owner);
+            self.history_mut(owner).revoked.retain(|tp| !added.contains(tp));
+            on_change(owner);
         }
     }
 }
 
 /// Adds a run of records to a history.
-fn push_run(history: &mut VecDeque<Handled>, fetched: &Fetched, first: i64, records: u32, last: Handled) {
+fn push_run(history: &mut VecDeque<ConsumedRecord>, fetched: &RecentFetches, first: i64, records: u32, last: ConsumedRecord) {
     let offsets = if last.offset - first + 1 == i64::from(records) {
-        (first.max(last.offset - HISTORY as i64)..=last.offset).collect()
+        (first.max(last.offset - RECORD_HISTORY_LEN as i64)..=last.offset).collect()
     } else {
         let known = fetched.offsets(last.partition.partition, &(first..=last.offset), records);
         known.unwrap_or_else(|| vec![first, last.offset])
     };
-    history.extend(offsets.into_iter().map(|offset| Handled { offset, ..last.clone() }));
-    history.drain(..history.len().saturating_sub(HISTORY));
+    history.extend(offsets.into_iter().map(|offset| ConsumedRecord { offset, ..last.clone() }));
+    history.drain(..history.len().saturating_sub(RECORD_HISTORY_LEN));
 }
 
 /// The counters of a client that can change without a trace event.
@@ -253,35 +253,35 @@ fn caches<'a>(producer: Option<&'a Producer>, consumer: Option<&'a Consumer>) ->
 }
 
 /// A host's clients, while its process is running.
-fn running(world: &World, host: HostId) -> (Option<&Producer>, Option<&Consumer>) {
+fn running_clients(world: &World, host: HostId) -> (Option<&Producer>, Option<&Consumer>) {
     if world.is_running(host) { (world.producer_on(host), world.consumer_on(host)) } else { (None, None) }
 }
 
 impl Observer {
     /// Updates what clients know: those in `hosts`, and any others whose counters have changed.
-    pub(super) fn client_knowledge(&mut self, world: &World, mut hosts: SortedSet<HostId>, delta: &mut Delta) {
+    pub(super) fn update_client_knowledge(&mut self, world: &World, mut hosts: SortedSet<HostId>, delta: &mut Delta) {
         for (host, known) in &self.counters {
-            let (producer, consumer) = running(world, *host);
+            let (producer, consumer) = running_clients(world, *host);
             if Counters::of(producer, consumer, known.restarts) != *known {
                 hosts.insert(*host);
             }
         }
         for host in &hosts {
-            self.client(world, *host, delta);
+            self.update_client(world, *host, delta);
         }
-        if !hosts.is_empty() || self.scene.keys != self.annals.produced.keys {
-            self.keys(delta);
+        if !hosts.is_empty() || self.scene.keys != self.digest.produced.keys {
+            self.update_keys(delta);
         }
     }
 
-    fn client(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+    fn update_client(&mut self, world: &World, host: HostId, delta: &mut Delta) {
         let Some(view) = self.scene.hosts.get(&host.0) else { return };
         if matches!(view.role, Role::Broker(_) | Role::Controller(_) | Role::ZooKeeper(_)) {
             return;
         }
-        let Some(history) = self.annals.clients.0.get(&host) else { return };
+        let Some(history) = self.digest.clients.0.get(&host) else { return };
         let prefix = world.prefix(world.cluster_of(host));
-        let (producer, consumer) = running(world, host);
+        let (producer, consumer) = running_clients(world, host);
         let counters = Counters::of(producer, consumer, history.restarts);
         let before = match world.is_running(host) {
             true => self.counters.insert(host, counters),
@@ -304,7 +304,7 @@ impl Observer {
         let knowledge = ClientKnowledge {
             leaders,
             outbox: producer.map(outbox).unwrap_or_default(),
-            polled: history.polled.iter().skip(history.polled.len().saturating_sub(RECENT)).cloned().collect(),
+            polled: history.polled.iter().skip(history.polled.len().saturating_sub(MAX_RECENT_RECORDS)).cloned().collect(),
             processed: processed.iter().take(processed.len().saturating_sub(pending)).cloned().collect(),
             group,
             uses_assign: consumer.is_some_and(|it| matches!(it.reads(), Reads::Partitions(_))),
@@ -313,14 +313,14 @@ impl Observer {
             has_paused_all: consumer.is_some_and(crate::client::has_paused_all),
             added: history.added.clone(),
             revoked: history.revoked.clone(),
-            unreachable: history.unreachable.clone().filter(|_| history.has_tried),
+            unreachable: history.unreachable.clone().filter(|_| history.has_failed_to_connect),
             addresses: history.addresses.clone(),
             has_died: history.has_died,
             error: history.error.map(Into::into),
             failed_at: history.send_failed_at,
             failed_key: producer.and_then(|it| last_failure(it).0).map(|key| key_label(key)),
-            is_failure_old: producer.is_some_and(|it| last_failure(it).1 >= RECENT as u64),
-            used: history.used.clone(),
+            is_failure_old: producer.is_some_and(|it| last_failure(it).1 >= MAX_RECENT_RECORDS as u64),
+            used: history.used_partitions.clone(),
             produced_at: history.produced_at,
             work: consumer.map(|it| it.config().application.work).unwrap_or_default(),
             transactional_id: producer.and_then(|it| it.config().transactional_id.clone()),
@@ -331,14 +331,14 @@ impl Observer {
     }
 
     /// Updates the scene's keys. A key that is still in an outbox gets its place early, so its token doesn't change when it's sent.
-    fn keys(&mut self, delta: &mut Delta) {
-        let produced = &self.annals.produced;
+    fn update_keys(&mut self, delta: &mut Delta) {
+        let produced = &self.digest.produced;
         let mut keys = produced.keys.clone();
         let producers =
-            self.scene.producers.values().filter(|it| produced.collects_keys() && !is_system_topic(&it.topic));
+            self.scene.producers.values().filter(|it| produced.is_collecting_keys() && !is_system_topic(&it.topic));
         let waiting = producers.filter_map(|it| self.scene.clients.get(&it.host)).flat_map(|it| &it.outbox);
         for key in waiting.filter_map(|it| it.key.as_ref()) {
-            if keys.len() < MOST_KEYS && !keys.contains(key) {
+            if keys.len() < MAX_KEYS && !keys.contains(key) {
                 keys.push(key.clone());
             }
         }
@@ -349,10 +349,10 @@ impl Observer {
     }
 }
 
-fn outbox(producer: &Producer) -> Vec<Outgoing> {
-    let recent = producer.recent_keys().take(RECENT);
-    let mut outbox: Vec<Outgoing> =
-        recent.map(|(key, acked)| Outgoing { key: key.map(|key| key_label(key)), acked }).collect();
+fn outbox(producer: &Producer) -> Vec<OutgoingRecord> {
+    let recent = producer.recent_keys().take(MAX_RECENT_RECORDS);
+    let mut outbox: Vec<OutgoingRecord> =
+        recent.map(|(key, acked)| OutgoingRecord { key: key.map(|key| key_label(key)), acked }).collect();
     outbox.reverse();
     outbox
 }

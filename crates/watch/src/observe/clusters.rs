@@ -8,7 +8,7 @@ use terrarium_model::scene::{ConsumerView, Delta, ProducerView, TwoClusters};
 
 impl Observer {
     /// Updates the link between the clusters and each host's side. A client changes sides when it connects.
-    pub(super) fn clusters(&mut self, world: &World, delta: &mut Delta) {
+    pub(super) fn update_clusters(&mut self, world: &World, delta: &mut Delta) {
         let Some((is_cut, latency)) = world.cluster_link() else { return };
         let hosts = self.scene.hosts.keys().copied();
         let view = TwoClusters {

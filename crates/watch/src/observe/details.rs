@@ -1,7 +1,7 @@
 //! Collects the [`StageDetails`] that a lesson's cast and predicates ask for.
 
 use super::Observer;
-use super::data::cells;
+use super::partitions::cells;
 use crate::base::{HostId, SimTime, Sort, SortedMap, TopicPartition};
 use crate::lesson::Text;
 use crate::machine::{Fact, MirrorFact, RegistryFact};
@@ -11,15 +11,15 @@ use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
 use terrarium_model::scene::{
-    Cell, ClientKnowledge, DETAILS_HOST, Delta, HISTORY, StageDetails, TAIL, is_system_topic,
+    Cell, ClientKnowledge, DETAILS_HOST, Delta, RECORD_HISTORY_LEN, StageDetails, TAIL, is_system_topic,
 };
 
 /// How many rows of a table are kept.
-const ROWS: usize = 4;
+const MAX_ROWS: usize = 4;
 
 /// What a lesson wants on its stage.
 #[derive(Debug, Default)]
-pub(crate) struct Wanted {
+pub(crate) struct WantedDetails {
     /// The words of its `cast` lines.
     pub(super) words: Vec<String>,
     pub(super) counters: Vec<Counter>,
@@ -32,34 +32,34 @@ pub(super) struct Counter {
     pub(super) expression: Text,
     pub(super) is_predicted: bool,
     /// Whether a challenge depends on it.
-    pub(super) is_judged: bool,
+    pub(super) is_in_challenge: bool,
 }
 
-impl Wanted {
+impl WantedDetails {
     /// Each call comes with whether the prediction depends on it.
     pub(crate) fn new(words: Vec<String>, calls: &[(String, bool)]) -> Self {
         let mut counters: Vec<Counter> = Vec::new();
         for (call, is_predicted) in calls {
             if counters.iter().all(|known| known.call != *call)
-                && let Ok(expression) = Text::read(&format!("{{{call}}}"), Position { line: 1, column: 1 })
+                && let Ok(expression) = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 })
             {
                 let is_judged = calls.contains(&(call.clone(), false));
-                counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted, is_judged });
+                counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted, is_in_challenge: is_judged });
             }
         }
         Self { words, counters }
     }
 
     pub(super) fn has(&self, word: &str) -> bool {
-        self.words.iter().any(|own| own == word)
+        self.words.iter().any(|cast_word| cast_word == word)
     }
 }
 
 /// What the details need from the trace.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct DetailNotes {
+pub(crate) struct DetailHistory {
     /// `None` unless this is a lesson or a scenario with a cast.
-    pub(crate) wanted: Option<Arc<Wanted>>,
+    pub(crate) wanted: Option<Arc<WantedDetails>>,
     sent: Vec<Cell>,
     /// The partition that each producer's last `send` named, which bypasses the partitioner.
     pub(super) named_partitions: SortedMap<String, Option<i32>>,
@@ -92,13 +92,13 @@ pub(super) enum Operation {
     Request,
 }
 
-impl DetailNotes {
-    pub(super) fn hear(&mut self, event: &TraceEvent) {
+impl DetailHistory {
+    pub(super) fn on_event(&mut self, event: &TraceEvent) {
         let Some(wanted) = &self.wanted else { return };
         match (&event.kind, event.host) {
-            (TraceKind::Commanded { line }, _) if wanted.has("sent") || wanted.has("hashes") => self.note_send(line),
+            (TraceKind::Commanded { line }, _) if wanted.has("sent") || wanted.has("hashes") => self.record_send(line),
             (TraceKind::Started { name }, Some(host)) => {
-                self.errors.retain(|(own, ..)| *own != host);
+                self.errors.retain(|(error_host, ..)| *error_host != host);
                 if name.starts_with("consumer ") {
                     self.revoked.clear();
                 }
@@ -118,13 +118,13 @@ impl DetailNotes {
                 if matches!(fact, Fact::SendFailed { .. } | Fact::ClientError { .. }) {
                     self.failed_at.insert(host, event.at);
                 }
-                self.note_fact(fact, host);
+                self.record_fact(fact, host);
             }
             _ => {}
         }
     }
 
-    fn note_send(&mut self, line: &str) {
+    fn record_send(&mut self, line: &str) {
         let Ok(Statement::Change(Command::Send { producer, key, value, partition, .. })) =
             Line::parse(line).map(|line| line.kind)
         else {
@@ -134,10 +134,10 @@ impl DetailNotes {
         let offset = self.sent.last().map_or(0, |last| last.offset + 1);
         let (is_tombstone, key, text) = (value.is_none(), key.map(Into::into), value.map(Into::into));
         self.sent.push(Cell { offset, epoch: 0, key, text, transaction: None, is_tombstone });
-        self.sent.drain(..self.sent.len().saturating_sub(HISTORY));
+        self.sent.drain(..self.sent.len().saturating_sub(RECORD_HISTORY_LEN));
     }
 
-    fn note_fact(&mut self, fact: &Fact, host: HostId) {
+    fn record_fact(&mut self, fact: &Fact, host: HostId) {
         let (operation, error) = match fact {
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
                 self.revoked.extend_from_slice(partitions);
@@ -150,7 +150,7 @@ impl DetailNotes {
                 return self.errors.retain(|(_, it, _)| *it != Operation::Request);
             }
             Fact::CommitAcknowledged { .. } => {
-                return self.errors.retain(|(own, it, _)| (*own, *it) != (host, Operation::Commit));
+                return self.errors.retain(|(error_host, operation, _)| (*error_host, *operation) != (host, Operation::Commit));
             }
             Fact::ClientError { message } if message.starts_with("the application fails on") => {
                 (Operation::Process, message.clone())
@@ -167,13 +167,13 @@ impl DetailNotes {
             Fact::Registry(RegistryFact::NotDeserialized { offset, reason, .. }) => {
                 (Operation::Deserialize, format!("can't deserialize offset {offset}: {reason}"))
             }
-            _ => return self.note_cause(fact, host),
+            _ => return self.record_cause(fact, host),
         };
-        self.errors.retain(|(own, ..)| *own != host);
+        self.errors.retain(|(error_host, ..)| *error_host != host);
         self.errors.push((host, operation, error));
     }
 
-    fn note_cause(&mut self, fact: &Fact, host: HostId) {
+    fn record_cause(&mut self, fact: &Fact, host: HostId) {
         match fact {
             Fact::Unreachable { address, reason } => {
                 self.unreachable.insert(host, Unreachable::explain(address, reason).unwrap_or_else(|| reason.clone()));
@@ -196,22 +196,22 @@ impl DetailNotes {
 
 impl Observer {
     /// Updates the details. Call this last, because it reads the scene.
-    pub(super) fn details(&mut self, world: &World, has_new_settings: bool, delta: &mut Delta) {
-        let Some(wanted) = self.annals.details.wanted.clone() else { return };
+    pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool, delta: &mut Delta) {
+        let Some(wanted) = self.digest.details.wanted.clone() else { return };
         if has_new_settings {
             self.settings = self.setting_readouts(world, &wanted);
         }
         let mut details = StageDetails {
             readouts: self.readouts(world, &wanted),
-            sent: if wanted.has("sent") { self.annals.details.sent.clone() } else { Vec::new() },
+            sent: if wanted.has("sent") { self.digest.details.sent.clone() } else { Vec::new() },
             ..StageDetails::default()
         };
         if wanted.has("database") {
-            details.rows = last_rows(&world.systems(), ROWS);
+            details.rows = last_rows(&world.systems(), MAX_ROWS);
         }
         for tp in self.scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic)) {
             if wanted.has("segments") {
-                details.removed.extend(self.removed(world, tp).into_iter().map(|cell| (tp.clone(), cell)));
+                details.removed.extend(self.removed_cells(world, tp).into_iter().map(|cell| (tp.clone(), cell)));
             }
             if wanted.has("sequences") {
                 details.sequences.extend(sequences(world, tp));
@@ -221,22 +221,22 @@ impl Observer {
         delta.clients.put(&mut self.scene.clients, DETAILS_HOST, knowledge);
     }
 
-    fn removed(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {
+    fn removed_cells(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {
         let Some(log) = self.scene.foremost_replica(tp).filter(|log| log.leo <= TAIL as i64) else { return Vec::new() };
-        let batches = self.annals.produced.between(tp, 0, log.leo, log.epoch);
-        let all = batches
+        let batches = self.digest.produced.batches_between(tp, 0, log.leo, log.epoch);
+        let produced = batches
             .iter()
-            .flat_map(|it| cells(world, records::decode(&it.bytes).unwrap_or_default(), it.base, it.epoch, None));
-        all.filter(|cell| cell.offset < log.start || log.tail.iter().all(|kept| kept.offset != cell.offset)).collect()
+            .flat_map(|it| cells(world, records::decode(&it.bytes).unwrap_or_default(), it.base_offset, it.epoch, None));
+        produced.filter(|cell| cell.offset < log.start || log.tail.iter().all(|kept| kept.offset != cell.offset)).collect()
     }
 }
 
 fn sequences(world: &World, tp: &TopicPartition) -> Vec<(TopicPartition, i64, (i64, i32))> {
     let Some(log) = world.acting_leader(tp).and_then(|id| world.replica(id, tp)) else { return Vec::new() };
     let headers = log.batches_newest_first().filter_map(|batch| records::header(&batch.bytes).ok());
-    let all = headers.take(TAIL).filter(|header| header.base_sequence >= 0).flat_map(|header| {
+    let entries = headers.take(TAIL).filter(|header| header.base_sequence >= 0).flat_map(|header| {
         let numbered = move |n: i32| (header.producer_id, header.base_sequence.wrapping_add(n));
         (0..header.record_count).rev().map(move |n| (tp.clone(), header.base_offset + i64::from(n), numbered(n)))
     });
-    all.take(TAIL).collect()
+    entries.take(TAIL).collect()
 }

@@ -2,7 +2,7 @@
 
 use super::Observer;
 use super::clusters::{qualify_consumer, qualify_producer};
-use super::records::record_words;
+use super::metadata_records::summarize_record;
 use super::registry::registry_view;
 use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::broker::{BrokerProcess, ConfigLayers};
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use terrarium_model::playback::NotableEvent;
 use terrarium_model::scene::{
     BrokerPhase, BrokerView, ConsumerView, ControllerView, Delta, HostView, LinkView, Process, ProducerView,
-    ProgramView, QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters, is_real,
+    ProgramView, QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters, is_real_client,
 };
 
 /// An acknowledgment that takes longer than this is a notable event.
@@ -24,26 +24,26 @@ const LONG_WAIT: SimDuration = SimDuration::from_secs(1);
 
 impl Observer {
     /// Adds a new host to the scene.
-    pub(super) fn host_started(&mut self, world: &World, host: HostId, delta: &mut Delta) {
-        let started = self.annals.started.get(&host).cloned().unwrap_or_default();
+    pub(super) fn add_host(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        let full_name = self.digest.host_names.get(&host).cloned().unwrap_or_default();
         let server = world.servers().find(|(id, _)| *id == host).map(|(_, server)| server);
         // Identify clients by name, because the simulation forgets a client once it exits.
-        let (role, called) = match (server, client_of(&started)) {
-            (Some(server), _) if server.broker_listener().is_some() => (Role::Broker(server.id()), &*started),
-            (Some(server), _) => (Role::Controller(server.id()), &*started),
-            _ if let Some(server) = world.zookeeper_server(host) => (Role::ZooKeeper(server.id()), &*started),
+        let (role, display_name) = match (server, client_of(&full_name)) {
+            (Some(server), _) if server.broker_listener().is_some() => (Role::Broker(server.id()), &*full_name),
+            (Some(server), _) => (Role::Controller(server.id()), &*full_name),
+            _ if let Some(server) = world.zookeeper_server(host) => (Role::ZooKeeper(server.id()), &*full_name),
             (None, Some(("producer", name))) => (Role::Producer, name),
             (None, Some(("consumer", name))) => (Role::Consumer, name),
             (None, Some(("copier", name))) => (Role::Copier, name),
             // A program's actual role depends on the clients that it creates.
             (None, Some(("program", name))) => (Role::Producer, name),
-            _ if let Some((_, it)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, it.name()),
-            _ => process_of(&started).map_or((Role::Tool, &*started), |(kind, name)| (Role::Application(kind), name)),
+            _ if let Some((_, registry)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, registry.name()),
+            _ => process_of(&full_name).map_or((Role::Tool, &*full_name), |(kind, name)| (Role::Application(kind), name)),
         };
         let view = HostView {
-            name: called.into(),
+            name: display_name.into(),
             role,
-            process: process(world, host),
+            process: process_state(world, host),
             since: world.host_since(host),
             skew_ms: 0,
             slow_disk: 1,
@@ -51,47 +51,46 @@ impl Observer {
             dirs: Vec::new(),
             program: world.program(host).map(|_| ProgramView::default()),
         };
-        delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
-        self.server(world, host, delta);
+        delta.hosts.put(&mut self.scene.hosts, host.0, with_impairments(world, host, view));
+        self.update_server(world, host, delta);
         if let Role::Broker(id) = role {
-            self.listeners(world, host, id, delta);
+            self.update_listeners(world, host, id, delta);
         }
     }
 
-    fn listeners(&mut self, world: &World, host: HostId, id: i32, delta: &mut Delta) {
+    fn update_listeners(&mut self, world: &World, host: HostId, id: i32, delta: &mut Delta) {
         let spec = world.spec_of(world.cluster_of(host)).brokers.iter().filter(|it| it.id == id);
-        let own = spec.flat_map(|it| it.own_listeners());
-        let listeners: Vec<_> = own.map(|it| (it.name.clone(), it.advertised.to_string())).collect();
+        let configured = spec.flat_map(|it| it.own_listeners());
+        let listeners: Vec<_> = configured.map(|it| (it.name.clone(), it.advertised.to_string())).collect();
         if !listeners.is_empty() {
             delta.listeners.put(&mut self.scene.listeners, id, listeners);
         }
     }
 
-    /// Updates the state of a host's process.
-    pub(super) fn process(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+    pub(super) fn update_process(&mut self, world: &World, host: HostId, delta: &mut Delta) {
         let Some(mut view) = self.scene.hosts.get(&host.0).cloned() else { return };
-        let process = process(world, host);
+        let process = process_state(world, host);
         if view.process != process {
             (view.process, view.since) = (process, world.host_since(host));
         }
-        delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
+        delta.hosts.put(&mut self.scene.hosts, host.0, with_impairments(world, host, view));
     }
 
     /// Updates a node's state as a broker and as a controller.
-    pub(super) fn server(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+    pub(super) fn update_server(&mut self, world: &World, host: HostId, delta: &mut Delta) {
         match self.scene.hosts.get(&host.0).map(|h| h.role) {
-            Some(Role::Broker(id)) => self.broker(world, id, delta),
+            Some(Role::Broker(id)) => self.update_broker(world, id, delta),
             Some(Role::Controller(_)) => {}
-            Some(Role::Application(_)) => return self.application(world, host, delta),
-            Some(Role::Registry) => return self.registry(world, delta),
+            Some(Role::Application(_)) => return self.update_application(world, host, delta),
+            Some(Role::Registry) => return self.update_registry(world, delta),
             _ => return,
         }
         if world.servers().any(|(id, server)| id == host && server.controller_listener().is_some()) {
-            self.controllers(world, delta);
+            self.update_controllers(world, delta);
         }
     }
 
-    fn registry(&mut self, world: &World, delta: &mut Delta) {
+    fn update_registry(&mut self, world: &World, delta: &mut Delta) {
         let view = world.registry().map(|(host, registry)| registry_view(host.0, registry));
         if view != self.scene.registry {
             self.scene.registry.clone_from(&view);
@@ -100,19 +99,19 @@ impl Observer {
     }
 
     /// Updates an application process's report.
-    fn application(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+    fn update_application(&mut self, world: &World, host: HostId, delta: &mut Delta) {
         if let Some(report) = world.process_report(host) {
             delta.processes.put(&mut self.scene.processes, host.0, report);
         }
     }
 
     /// Updates a broker from its own process and from the cluster metadata.
-    pub(super) fn broker(&mut self, world: &World, id: i32, delta: &mut Delta) {
+    pub(super) fn update_broker(&mut self, world: &World, id: i32, delta: &mut Delta) {
         let Some((host, server)) = world.brokers().find(|(_, server)| server.id() == id) else { return };
         let known = self.scene.brokers.get(&id).cloned().unwrap_or_default();
         let process = server.broker();
         // An unregistered broker with no process has left the cluster.
-        if process.is_none() && self.annals.unregistered.contains(&id) {
+        if process.is_none() && self.digest.unregistered.contains(&id) {
             return delta.brokers.remove(&mut self.scene.brokers, &id);
         }
         let registration =
@@ -130,7 +129,7 @@ impl Observer {
                 heartbeat: ConfigLayers::file(server.file()).millis("broker.heartbeat.interval.ms"),
                 epoch: registration.map(|r| r.epoch),
                 fenced: registration.is_none_or(|r| r.fenced),
-                fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
+                fenced_since: self.digest.fenced_since.get(&id).copied().unwrap_or_default(),
                 metadata_offset: process.map_or(0, |broker| broker.metadata_offset()),
                 ..known
             },
@@ -146,9 +145,9 @@ impl Observer {
     }
 
     /// Updates every controller and the quorum.
-    pub(super) fn controllers(&mut self, world: &World, delta: &mut Delta) {
+    pub(super) fn update_controllers(&mut self, world: &World, delta: &mut Delta) {
         if !world.spec().has_zookeeper() {
-            world.clusters().for_each(|cluster| self.quorum(world, cluster, delta));
+            world.clusters().for_each(|cluster| self.update_quorum(world, cluster, delta));
         }
     }
 
@@ -168,21 +167,21 @@ impl Observer {
         }
     }
 
-    fn quorum(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
+    fn update_quorum(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
         let Some(before) = self.known_quorum(cluster).cloned() else { return };
-        let mut all = world.controllers();
-        all.retain(|controller| world.cluster_of(controller.host) == cluster);
-        let newest = all.iter().map(|c| c.epoch).max().unwrap_or(0);
-        let active = all.iter().filter(|c| c.is_active && c.epoch == newest).map(|c| c.id).next();
-        let committed = |c: &ControllerInfo| c.high_watermark.max(self.annals.metadata_ends.get(&c.host).copied());
-        let hw = all.iter().filter_map(committed).max().unwrap_or(0);
+        let mut controllers = world.controllers();
+        controllers.retain(|controller| world.cluster_of(controller.host) == cluster);
+        let latest_epoch = controllers.iter().map(|c| c.epoch).max().unwrap_or(0);
+        let active = controllers.iter().filter(|c| c.is_active && c.epoch == latest_epoch).map(|c| c.id).next();
+        let committed = |c: &ControllerInfo| c.high_watermark.max(self.digest.metadata_ends.get(&c.host).copied());
+        let hw = controllers.iter().filter_map(committed).max().unwrap_or(0);
         // To the other nodes, a frozen active controller is the same as none.
-        let leads = active.and_then(|id| all.iter().find(|c| c.id == id)).map(|c| c.host);
-        let frozen = leads.filter(|host| process(world, *host) != Process::Running).map(|host| world.host_since(host));
-        let since = all.iter().filter_map(|c| self.annals.terms.get(&c.host)).max().and_then(|(_, ended)| *ended);
+        let active_host = active.and_then(|id| controllers.iter().find(|c| c.id == id)).map(|c| c.host);
+        let frozen = active_host.filter(|host| process_state(world, *host) != Process::Running).map(|host| world.host_since(host));
+        let since = controllers.iter().filter_map(|c| self.digest.controller_terms.get(&c.host)).max().and_then(|(_, ended)| *ended);
         let leaderless_since = frozen.or(since.filter(|_| active.is_none()));
-        for controller in &all {
-            let last_role = || self.annals.raft_roles.get(&controller.host).map(|role| &**role);
+        for controller in &controllers {
+            let last_role = || self.digest.raft_roles.get(&controller.host).map(|role| &**role);
             let view = ControllerView {
                 host: controller.host.0,
                 role: controller.role.as_deref().or_else(last_role).map_or(RaftRole::Unattached, raft_role),
@@ -193,73 +192,73 @@ impl Observer {
             };
             delta.controllers.put(&mut self.scene.controllers, controller.id, view);
         }
-        let acts = leads.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
+        let active_controller = active_host.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
         let brokers: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
         for id in brokers {
-            let session = acts.and_then(|controller| controller.broker_session(id));
+            let session = active_controller.and_then(|controller| controller.broker_session(id));
             let Some(known) = self.scene.brokers.get(&id).filter(|known| known.session != session) else { continue };
             let view = BrokerView { session, ..known.clone() };
             delta.brokers.put(&mut self.scene.brokers, id, view);
         }
         let record = self.committed_record(world, cluster).or(before.record);
         // A cluster that is completely down has no metadata to describe the record with.
-        let record = record.filter(|_| all.iter().any(|c| c.role.is_some()) || world.metadata_of(cluster).is_some());
-        self.set_quorum(cluster, QuorumView { active, epoch: newest, hw, record, leaderless_since }, delta);
+        let record = record.filter(|_| controllers.iter().any(|c| c.role.is_some()) || world.metadata_of(cluster).is_some());
+        self.set_quorum(cluster, QuorumView { active, epoch: latest_epoch, hw, record, leaderless_since }, delta);
     }
 
     /// Returns the most notable record in the last committed batch, read from the log that has it.
     fn committed_record(&mut self, world: &World, cluster: Cluster) -> Option<QuorumRecord> {
-        let (host, base) = self.annals.committed.take_if(|(host, _)| world.cluster_of(*host) == cluster)?;
+        let (host, base) = self.digest.last_committed_batch.take_if(|(host, _)| world.cluster_of(*host) == cluster)?;
         let (_, server) = world.servers().find(|(id, _)| *id == host)?;
         let batch = server.raft()?.replica().log().batches_from(base).next()?;
-        told_of(batch, world.metadata_of(cluster)?)
+        most_notable_record(batch, world.metadata_of(cluster)?)
     }
 
     /// Updates the most recent notable record from the whole committed log, for a simulation that wasn't watched.
-    pub(super) fn last_record(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
+    pub(super) fn update_last_record(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
         let Some(known) = self.known_quorum(cluster).cloned() else { return };
-        let ends = world.servers_of(cluster).filter_map(|(_, server)| Some(server.raft()?.replica()));
-        let Some(replica) = ends.max_by_key(|replica| replica.high_watermark()) else { return };
+        let replicas = world.servers_of(cluster).filter_map(|(_, server)| Some(server.raft()?.replica()));
+        let Some(replica) = replicas.max_by_key(|replica| replica.high_watermark()) else { return };
         let (Some(hw), Some(metadata)) = (replica.high_watermark(), world.metadata_of(cluster)) else { return };
         let committed = replica.log().batches_from(0).take_while(|batch| batch.header.last_offset() < hw);
-        let record = committed.filter_map(|batch| told_of(batch, metadata)).last();
+        let record = committed.filter_map(|batch| most_notable_record(batch, metadata)).last();
         self.set_quorum(cluster, QuorumView { record, ..known }, delta);
     }
 
     /// Updates the links that have faults.
-    pub(super) fn links(&mut self, world: &World, delta: &mut Delta) {
+    pub(super) fn update_links(&mut self, world: &World, delta: &mut Delta) {
         // A fault applies to every real client if it names `outside`, or else to those with its `client.id`.
         let scene = &self.scene;
-        let ends = |host: HostId| {
+        let endpoints = |host: HostId| {
             let is_named =
                 move |id: &str| [world.external_host(), crate::sim::real_client_host(world, id)].contains(&Some(host));
             let real = scene.real.iter().filter(move |(_, client)| is_named(&client.client_id));
             real.map(|(host, _)| *host).chain(Some(host.0).filter(|host| scene.hosts.contains_key(host)))
         };
-        let mut now: SortedMap<(u32, u32), LinkView> = SortedMap::new();
+        let mut current: SortedMap<(u32, u32), LinkView> = SortedMap::new();
         for link in world.unusual_links().filter(|link| link.cut || is_slow_link(world, link.from, link.to)) {
             let view = LinkView { cut: link.cut, latency: link.latency };
-            now.extend(ends(link.from).flat_map(|from| ends(link.to).map(move |to| ((from, to), view))));
+            current.extend(endpoints(link.from).flat_map(|from| endpoints(link.to).map(move |to| ((from, to), view))));
         }
-        let gone: Vec<(u32, u32)> = self.scene.links.keys().filter(|key| !now.contains_key(key)).copied().collect();
-        for key in gone {
+        let removed: Vec<(u32, u32)> = self.scene.links.keys().filter(|key| !current.contains_key(key)).copied().collect();
+        for key in removed {
             delta.links.remove(&mut self.scene.links, &key);
         }
-        for (key, view) in now {
+        for (key, view) in current {
             delta.links.put(&mut self.scene.links, key, view);
         }
     }
 
     /// Returns the number of controllers that are requesting votes or pre-votes.
-    pub(super) fn candidates(&self) -> usize {
-        let stands = |view: &&ControllerView| matches!(view.role, RaftRole::Prospective | RaftRole::Candidate);
-        self.scene.controllers.values().filter(stands).count()
+    pub(super) fn candidate_count(&self) -> usize {
+        let is_candidate = |view: &&ControllerView| matches!(view.role, RaftRole::Prospective | RaftRole::Candidate);
+        self.scene.controllers.values().filter(is_candidate).count()
     }
 
     /// Returns a notable event if a producer's records failed, or were acknowledged after a long wait, since the last
     /// frame.
-    pub(super) fn answered(&self, world: &World) -> Option<NotableEvent> {
-        let news = |(_, producer): (HostId, &Producer)| {
+    pub(super) fn producer_notable_event(&self, world: &World) -> Option<NotableEvent> {
+        let notable_event = |(_, producer): (HostId, &Producer)| {
             let known = self.scene.producers.get(producer.name())?;
             let oldest = producer.oldest_batch().map(|(_, wait)| wait.since);
             let waited = |since| world.now() > since + LONG_WAIT && oldest.is_none_or(|oldest| oldest > since);
@@ -270,86 +269,86 @@ impl Observer {
                 _ => None,
             }
         };
-        NotableEvent::greatest(world.producers().filter_map(news))
+        NotableEvent::greatest(world.producers().filter_map(notable_event))
     }
 
     /// Updates every client. This runs after each step, because clients' counters change without a trace event. Returns
     /// whether any consumer was added or removed.
-    pub(super) fn clients(&mut self, world: &World, delta: &mut Delta) -> bool {
+    pub(super) fn update_clients(&mut self, world: &World, delta: &mut Delta) -> bool {
         for host in self.scene.processes.keys().copied().collect::<Vec<_>>() {
-            self.application(world, HostId(host), delta);
+            self.update_application(world, HostId(host), delta);
         }
-        let (mut there, mut came) = (SortedSet::new(), false);
-        for (host, p) in world.producers() {
-            let (acks, pending, acked, failed) = (p.config().acks, p.pending(), p.acked(), p.failed());
-            let oldest = p.oldest_batch().map(|(tp, countdown)| (tp.clone(), countdown));
-            let transaction = p.transaction_manager().and_then(transaction);
-            let (host, topic) = (host.0, p.topic().into());
+        let (mut live_hosts, mut has_new_consumer) = (SortedSet::new(), false);
+        for (host, producer) in world.producers() {
+            let (acks, pending, acked, failed) = (producer.config().acks, producer.pending(), producer.acked(), producer.failed());
+            let oldest = producer.oldest_batch().map(|(tp, countdown)| (tp.clone(), countdown));
+            let transaction = producer.transaction_manager().and_then(transaction_stage);
+            let (host, topic) = (host.0, producer.topic().into());
             let mut view = ProducerView { host, topic, acks, pending, acked, failed, oldest, transaction };
             qualify_producer(world, &mut view);
-            delta.producers.put(&mut self.scene.producers, p.name().into(), view);
-            there.insert(host);
+            delta.producers.put(&mut self.scene.producers, producer.name().into(), view);
+            live_hosts.insert(host);
         }
         for (host, c) in world.consumers() {
-            let mut view = consumer(host, c);
+            let mut view = consumer_view(host, c);
             qualify_consumer(world, &mut view);
-            let begun =
-                |(tp, at): &(_, i64)| self.annals.begun.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at);
-            view.begun = view.positions.iter().map(begun).collect();
-            came |= !self.scene.consumers.contains_key(c.name());
+            let start_offset =
+                |(tp, at): &(_, i64)| self.digest.reset_offsets.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at);
+            view.begun = view.positions.iter().map(start_offset).collect();
+            has_new_consumer |= !self.scene.consumers.contains_key(c.name());
             delta.consumers.put(&mut self.scene.consumers, c.name().into(), view);
-            there.insert(host.0);
+            live_hosts.insert(host.0);
         }
-        came |= self.programs(world, &mut there, delta);
-        let gone = |host: u32| !there.contains(&host) && !is_real(host);
-        let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| gone(p.host)).map(first).collect();
+        has_new_consumer |= self.update_programs(world, &mut live_hosts, delta);
+        let is_gone = |host: u32| !live_hosts.contains(&host) && !is_real_client(host);
+        let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| is_gone(p.host)).map(key_of).collect();
         for name in &producers {
             delta.producers.remove(&mut self.scene.producers, name);
         }
-        let consumers: Vec<Arc<str>> = self.scene.consumers.iter().filter(|(_, c)| gone(c.host)).map(first).collect();
+        let consumers: Vec<Arc<str>> = self.scene.consumers.iter().filter(|(_, c)| is_gone(c.host)).map(key_of).collect();
         for name in &consumers {
             delta.consumers.remove(&mut self.scene.consumers, name);
         }
-        came || !consumers.is_empty()
+        has_new_consumer || !consumers.is_empty()
     }
 }
 
-fn consumer(host: HostId, c: &Consumer) -> ConsumerView {
-    let membership = c.membership();
+fn consumer_view(host: HostId, consumer: &Consumer) -> ConsumerView {
+    let membership = consumer.membership();
     ConsumerView {
-        is_closing: c.is_closing(),
+        is_closing: consumer.is_closing(),
         host: host.0,
-        delivered: c.delivered(),
-        read_committed: c.config().read_committed,
-        positions: c.positions(),
+        delivered: consumer.delivered(),
+        read_committed: consumer.config().read_committed,
+        positions: consumer.positions(),
         begun: Vec::new(),
-        group: c.group().map(Into::into),
+        group: consumer.group().map(Into::into),
         member: membership.map(|(id, _)| id.into()),
         generation: membership.map_or(-1, |(_, generation)| generation),
-        rebalances: c.is_rebalancing(),
-        assigned: c.assigned(),
-        heartbeat: c.config().heartbeat_interval,
-        overworked: c.overworked(),
+        rebalances: consumer.is_rebalancing(),
+        assigned: consumer.assigned(),
+        heartbeat: consumer.config().heartbeat_interval,
+        overworked: consumer.poll_timeout_countdown(),
     }
 }
 
-fn first<V>((name, _): (&Arc<str>, V)) -> Arc<str> {
+fn key_of<V>((name, _): (&Arc<str>, V)) -> Arc<str> {
     name.clone()
 }
 
 /// Returns `view` with the host's current impairments.
-fn impaired(world: &World, host: HostId, view: HostView) -> HostView {
-    let now = world.host_impairments(host);
+fn with_impairments(world: &World, host: HostId, view: HostView) -> HostView {
+    let impairments = world.host_impairments(host);
     HostView {
-        skew_ms: now.skew_us / 1_000,
-        slow_disk: now.slow_disk,
-        slow_cpu: now.slow_cpu,
+        skew_ms: impairments.skew_us / 1_000,
+        slow_disk: impairments.slow_disk,
+        slow_cpu: impairments.slow_cpu,
         dirs: world.log_dirs(host),
         ..view
     }
 }
 
-pub(super) fn process(world: &World, host: HostId) -> Process {
+pub(super) fn process_state(world: &World, host: HostId) -> Process {
     match world.host_state(host) {
         "running" => Process::Running,
         "paused" => Process::Paused,
@@ -373,21 +372,21 @@ fn raft_role(role: &str) -> RaftRole {
 pub(super) const NO_LEADER_CHANGE: i32 = -2;
 
 /// Returns the most notable record in a metadata batch.
-fn told_of(batch: &LogBatch, metadata: &Controller) -> Option<QuorumRecord> {
-    let told = |(offset, record): (i64, crate::wire::VersionedRecord)| {
-        let matters = match &record.record {
+fn most_notable_record(batch: &LogBatch, metadata: &Controller) -> Option<QuorumRecord> {
+    let ranked = |(offset, record): (i64, crate::wire::VersionedRecord)| {
+        let rank = match &record.record {
             MetadataRecord::PartitionChange(r) if r.leader != NO_LEADER_CHANGE => 2,
             MetadataRecord::PartitionChange(_) => 1,
             _ => 0,
         };
-        Some((matters, QuorumRecord { offset, words: record_words(&record.record, metadata)? }))
+        Some((rank, QuorumRecord { offset, words: summarize_record(&record.record, metadata)? }))
     };
     // A failover is one batch, and the new leader is more informative than the fencing of the old one.
-    let all: Vec<(u8, QuorumRecord)> = batch.metadata_records().into_iter().filter_map(told).collect();
-    all.into_iter().max_by_key(|(matters, record)| (*matters, record.offset)).map(|(_, record)| record)
+    let records: Vec<(u8, QuorumRecord)> = batch.metadata_records().into_iter().filter_map(ranked).collect();
+    records.into_iter().max_by_key(|(rank, record)| (*rank, record.offset)).map(|(_, record)| record)
 }
 
-fn transaction(manager: &TransactionManager) -> Option<TransactionStage> {
+fn transaction_stage(manager: &TransactionManager) -> Option<TransactionStage> {
     let stage = match manager.state() {
         ProducerState::InTransaction => TransactionStage::Open,
         ProducerState::CommittingTransaction => TransactionStage::Commits,

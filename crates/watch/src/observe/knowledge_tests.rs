@@ -5,7 +5,7 @@ use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::session::Session;
 use crate::sim::TraceKind;
 use std::sync::Arc;
-use terrarium_model::scene::{Channel, ClientKnowledge, Held, PacketView, Scene, Signal};
+use terrarium_model::scene::{Channel, ClientKnowledge, HeldRequestKind, PacketView, Scene, Signal};
 
 /// A session that is played turn by turn, with every message that was sent after its script.
 struct Run {
@@ -105,7 +105,7 @@ run 2s
 #[test]
 fn with_acks_all_the_leader_holds_the_write_until_the_high_watermark_passes_it() {
     let mut run = Run::new(REPLICATED);
-    let (leader, held) = ((orders(0), 1), (run.host("broker 1"), run.host("shop"), Held::Produce));
+    let (leader, held) = ((orders(0), 1), (run.host("broker 1"), run.host("shop"), HeldRequestKind::Produce));
     run.command("send shop key=carol value=pie");
     assert_eq!(run.scene().keys, ["alice", "bob", "carol"].map(Arc::from));
     let outbox = &run.client("shop").outbox;
@@ -115,9 +115,9 @@ fn with_acks_all_the_leader_holds_the_write_until_the_high_watermark_passes_it()
     assert_eq!((values(&produce), &produce.parts[0].keys), (vec![("orders-0".into(), -1)], &vec![label("carol")]));
     assert_eq!(run.scene().held.get(&held), Some(&produce.arrives));
 
-    let copy = run.until_sent(Channel::Replication, Signal::Records);
+    let replicated = run.until_sent(Channel::Replication, Signal::Records);
     let knowledge = &run.scene().beliefs[&leader];
-    assert_eq!((copy.parts[0].value, copy.parts[0].records, &knowledge.followers), (2, 1, &vec![(2, 2), (3, 2)]));
+    assert_eq!((replicated.parts[0].value, replicated.parts[0].records, &knowledge.followers), (2, 1, &vec![(2, 2), (3, 2)]));
     assert_eq!(knowledge.appended.map(|it| (it.at, it.from)), Some((produce.arrives, 2)));
     assert_eq!(run.scene().beliefs[&(orders(0), 2)].follows, Some(1));
 
@@ -146,7 +146,7 @@ fn an_idle_cluster_sends_only_heartbeats_and_fetches() {
     kinds.dedup();
     assert_eq!(kinds, [(Channel::Replication, Signal::Fetch), (Channel::Controller, Signal::Heartbeat)]);
     let leader = run.host("broker 1");
-    assert!(!run.scene().held.is_empty() && run.scene().held.keys().all(|key| (key.0, key.2) == (leader, Held::Fetch)));
+    assert!(!run.scene().held.is_empty() && run.scene().held.keys().all(|key| (key.0, key.2) == (leader, HeldRequestKind::Fetch)));
 }
 
 #[test]
@@ -161,8 +161,8 @@ fn a_producer_keeps_a_dead_leader_until_new_metadata_arrives() {
     assert_eq!(cached(&run), 1);
     run.until(|run| cached(run) != 1);
     let shop = run.host("shop");
-    let news = run.sent.iter().find(|it| it.to == shop && it.signal == Signal::Leaders && it.parts[0].value == 2);
-    assert_eq!((cached(&run), news.map(|it| it.arrives)), (2, Some(run.now())));
+    let update = run.sent.iter().find(|it| it.to == shop && it.signal == Signal::Leaders && it.parts[0].value == 2);
+    assert_eq!((cached(&run), update.map(|it| it.arrives)), (2, Some(run.now())));
     run.wait(1);
     let beliefs = &run.scene().beliefs;
     assert!(beliefs[&(orders(0), 2)].switched.is_some() && beliefs[&(orders(0), 3)].switched.is_none());
@@ -184,9 +184,9 @@ fn a_truncated_record_keeps_its_key_and_value_after_a_seek() {
     run.command("start broker 1");
     assert_eq!(values(&run.until_sent(Channel::Replication, Signal::Diverged)), [("orders-0".into(), 2)]);
     run.wait(2);
-    let mut seeking = Observer::default();
-    seeking.survey(run.session.world(), run.observer.annals().clone());
-    let cut = &seeking.scene().cuts[&(orders(0), 1)];
+    let mut after_seek = Observer::default();
+    after_seek.rebuild(run.session.world(), run.observer.digest().clone());
+    let cut = &after_seek.scene().cuts[&(orders(0), 1)];
     let cells: Vec<_> = cut.cells.iter().map(|it| (it.offset, it.epoch, it.key.clone(), it.text.clone())).collect();
     assert_eq!((cut.lost, cells), (1, vec![(2, 0, label("carol"), label("pie"))]));
 }
@@ -220,8 +220,8 @@ fn an_eager_member_revokes_everything_and_the_others_only_what_moves() {
         let assignment = run.sent.iter().rfind(|it| it.to == run.host("two") && it.signal == Signal::Assignment);
         let assignment = assignment.expect("an assignment brought it");
         assert!(assignment.arrives <= at && assignment.parts.iter().map(|it| &it.partition).eq(&added), "{property}");
-        let was_told = run.sent.iter().any(|it| it.signal == Signal::Rebalancing);
-        assert_eq!(was_told, property != "group.protocol=consumer", "{property}");
+        let was_notified = run.sent.iter().any(|it| it.signal == Signal::Rebalancing);
+        assert_eq!(was_notified, property != "group.protocol=consumer", "{property}");
         run.wait(1);
         assert_eq!(run.client("one").revoked, [], "{property}");
         run.command("close two");

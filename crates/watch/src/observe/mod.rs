@@ -1,26 +1,26 @@
 //! Observes a simulation, and reports what happened and how the scene changed after each step.
 
-mod annals;
-mod beliefs;
-mod cargo;
+mod trace_digest;
+mod broker_knowledge;
+mod payload;
 mod causes;
 mod clients;
 mod clusters;
-mod data;
+mod partitions;
 mod details;
-mod fetched;
+mod recent_fetches;
 mod groups;
-mod held;
+mod held_requests;
 mod hosts;
 #[cfg(test)]
 mod knowledge_tests;
 mod parts;
-mod produced;
+mod produced_batches;
 mod programs;
 mod readouts;
-mod real;
+mod real_clients;
 mod real_events;
-mod records;
+mod metadata_records;
 mod registry;
 mod sampler;
 #[cfg(test)]
@@ -35,23 +35,23 @@ mod zookeeper;
 use crate::narrate::{mark_breach_in, mark_event};
 use crate::script::{Fault, Line, Statement};
 use crate::storage::DiskFault;
-pub use annals::TraceDigest;
-pub(crate) use cargo::{api_word, is_metadata};
-pub(crate) use details::Wanted;
+pub use trace_digest::TraceDigest;
+pub(crate) use payload::{api_label, is_metadata};
+pub(crate) use details::WantedDetails;
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
 
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
-use crate::check::LawReport;
+use crate::check::GuaranteeReport;
 use crate::machine::Fact;
 use crate::narrate::{PreviousPartitions, changed_partition, narrate};
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
-use cargo::{TopicNames, cargo};
+use payload::{TopicNames, payload_of};
 use terrarium_model::playback::{Frame, NotableEvent, Position};
-use terrarium_model::scene::{Delta, HeldKey, LawView, PacketView, Readout, ReplicaKey, Scene, is_real};
-use terrarium_model::timeline::Chapter;
+use terrarium_model::scene::{Delta, HeldRequestKey, GuaranteeView, PacketView, Readout, ReplicaKey, Scene, is_real_client};
+use terrarium_model::timeline::TimelineDelta;
 
 /// Maintains a simulation's scene and produces a frame for each step.
 ///
@@ -60,8 +60,8 @@ use terrarium_model::timeline::Chapter;
 #[derive(Clone, Debug, Default)]
 pub struct Observer {
     scene: Scene,
-    names: TopicNames,
-    annals: TraceDigest,
+    topic_names: TopicNames,
+    digest: TraceDigest,
     /// By leader, the followers that are missing some of its records.
     lagging: SortedMap<i32, SortedSet<ReplicaKey>>,
     /// By broker, the replicas whose knowledge is about to change.
@@ -81,7 +81,7 @@ struct Touched {
     brokers: SortedSet<i32>,
     partitions: SortedSet<TopicPartition>,
     clients: SortedSet<HostId>,
-    held: Vec<HeldKey>,
+    held: Vec<HeldRequestKey>,
     topics: bool,
     transactions: bool,
     groups: bool,
@@ -95,8 +95,8 @@ impl Observer {
         &self.scene
     }
 
-    pub fn annals(&self) -> &TraceDigest {
-        &self.annals
+    pub fn digest(&self) -> &TraceDigest {
+        &self.digest
     }
 
     /// Builds a frame from the events since the last one.
@@ -108,32 +108,32 @@ impl Observer {
     fn frame_touching(&mut self, world: &World, events: &[TraceEvent], mut touched: Touched) -> Frame {
         let mut delta = Delta::default();
         let mut frame = Frame { position: position(world), ..Frame::default() };
-        let stood = self.candidates();
+        let candidates_before = self.candidate_count();
         for event in events {
-            self.event(world, event, &mut touched, &mut delta);
+            self.on_event(world, event, &mut touched, &mut delta);
         }
         // A timer can expire without a trace event.
         let has_expired = |timer: Option<Countdown>| timer.is_some_and(|timer| timer.until <= world.now());
         touched.groups |= self.scene.groups.values().any(|group| has_expired(group.rebalance));
         if self.scene.brokers.values().any(|broker| has_expired(broker.session)) {
-            self.controllers(world, &mut delta);
+            self.update_controllers(world, &mut delta);
         }
         if touched.clusters {
-            self.clusters(world, &mut delta);
+            self.update_clusters(world, &mut delta);
         }
         for host in &touched.hosts {
-            self.server(world, *host, &mut delta);
+            self.update_server(world, *host, &mut delta);
         }
         for id in &touched.brokers {
-            self.broker(world, *id, &mut delta);
+            self.update_broker(world, *id, &mut delta);
         }
         if touched.zookeeper {
-            self.zookeeper(world, &mut delta);
+            self.update_zookeeper(world, &mut delta);
             // No fact reports when the controller has read a topic's config.
             touched.topics = true;
         }
         if touched.topics {
-            self.topics(world, &mut delta);
+            self.update_topics(world, &mut delta);
         }
         if world.losses() != self.scene.losses {
             // An acknowledgment can arrive after its record was truncated, which changes that truncation's count.
@@ -144,93 +144,93 @@ impl Observer {
         let mut before = PreviousPartitions::new();
         for tp in &touched.partitions {
             before.extend(self.scene.partitions.get(tp).map(|view| (tp.clone(), view.clone())));
-            self.partition(world, tp, &mut delta);
+            self.update_partition(world, tp, &mut delta);
         }
         for host in &touched.hosts {
             if let Some(id) = self.broker_id(*host) {
-                self.followers(world, id, &mut delta);
-                self.settle(world, id, &mut delta);
+                self.recheck_followers(world, id, &mut delta);
+                self.recheck_unsettled(world, id, &mut delta);
             }
         }
         for key in touched.held {
-            self.held(key, &mut delta);
+            self.update_held_request(key, &mut delta);
         }
         if touched.transactions {
-            self.transactions(world, &mut delta);
+            self.update_transactions(world, &mut delta);
         }
-        let stands = (self.candidates() > stood).then_some(NotableEvent::Candidate);
-        let ended = events.iter().any(|event| matches!(event.kind, TraceKind::Exited)).then_some(NotableEvent::Ended);
-        let answered = self.answered(world);
-        let clients_changed = self.clients(world, &mut delta) | self.real_clients(world, &mut delta);
+        let new_candidate = (self.candidate_count() > candidates_before).then_some(NotableEvent::Candidate);
+        let exited = events.iter().any(|event| matches!(event.kind, TraceKind::Exited)).then_some(NotableEvent::Ended);
+        let producer_event = self.producer_notable_event(world);
+        let clients_changed = self.update_clients(world, &mut delta) | self.update_real_clients(world, &mut delta);
         if touched.groups || clients_changed {
-            self.groups(world, &mut delta);
+            self.update_groups(world, &mut delta);
         }
-        self.client_knowledge(world, touched.clients, &mut delta);
+        self.update_client_knowledge(world, touched.clients, &mut delta);
         let tables = world.tables();
         if tables != self.scene.tables {
             self.scene.tables.clone_from(&tables);
             delta.tables = Some(tables);
         }
-        self.details(world, touched.topics || touched.clusters, &mut delta);
-        let reports = world.laws();
-        let held = |law: &&LawReport| self.scene.laws.iter().all(|known| known.name != law.name || known.holds);
-        let mut broken = Chapter::default();
-        reports.iter().filter(held).for_each(|law| mark_breach_in(&mut broken, law, world));
-        let laws: Vec<LawView> = reports.into_iter().map(law).collect();
-        if laws != self.scene.laws {
-            self.scene.laws.clone_from(&laws);
-            delta.laws = Some(laws);
+        self.update_details(world, touched.topics || touched.clusters, &mut delta);
+        let reports = world.guarantees();
+        let was_holding = |guarantee: &&GuaranteeReport| self.scene.laws.iter().all(|known| known.name != guarantee.name || known.holds);
+        let mut broken = TimelineDelta::default();
+        reports.iter().filter(was_holding).for_each(|guarantee| mark_breach_in(&mut broken, guarantee, world));
+        let guarantees: Vec<GuaranteeView> = reports.into_iter().map(guarantee_view).collect();
+        if guarantees != self.scene.laws {
+            self.scene.laws.clone_from(&guarantees);
+            delta.laws = Some(guarantees);
         }
         for event in events {
-            self.tell(event, &before, &mut frame);
+            self.add_to_frame(event, &before, &mut frame);
         }
         frame.chapter.marks.extend(broken.marks);
         frame.news =
-            NotableEvent::greatest([NotableEvent::of(&frame.chapter), answered, stands, ended].into_iter().flatten());
+            NotableEvent::greatest([NotableEvent::of(&frame.chapter), producer_event, new_candidate, exited].into_iter().flatten());
         frame.delta = delta;
         frame
     }
 
-    /// Rebuilds the whole scene, for a simulation whose steps weren't watched. `annals` must have received its full
+    /// Rebuilds the whole scene, for a simulation whose steps weren't watched. `digest` must have received its full
     /// trace.
-    pub fn survey(&mut self, world: &World, annals: TraceDigest) {
+    pub fn rebuild(&mut self, world: &World, digest: TraceDigest) {
         let mut delta = Delta::default();
-        self.annals = annals;
-        let started: Vec<HostId> = self.annals.started.keys().copied().collect();
+        self.digest = digest;
+        let started: Vec<HostId> = self.digest.host_names.keys().copied().collect();
         for host in &started {
-            self.host_started(world, *host, &mut delta);
+            self.add_host(world, *host, &mut delta);
         }
-        self.clusters(world, &mut delta);
-        self.controllers(world, &mut delta);
+        self.update_clusters(world, &mut delta);
+        self.update_controllers(world, &mut delta);
         self.zxid = None;
-        self.zookeeper(world, &mut delta);
-        world.clusters().for_each(|cluster| self.last_record(world, cluster, &mut delta));
-        self.links(world, &mut delta);
-        self.topics(world, &mut delta);
-        let all = |(name, topic): (_, &terrarium_model::scene::TopicView)| {
+        self.update_zookeeper(world, &mut delta);
+        world.clusters().for_each(|cluster| self.update_last_record(world, cluster, &mut delta));
+        self.update_links(world, &mut delta);
+        self.update_topics(world, &mut delta);
+        let partitions_of = |(name, topic): (_, &terrarium_model::scene::TopicView)| {
             let name: std::sync::Arc<str> = std::sync::Arc::clone(name);
             (0..topic.partitions).map(move |p| TopicPartition::new(name.clone(), p)).collect::<Vec<_>>()
         };
-        let all: Vec<TopicPartition> = self.scene.topics.iter().flat_map(all).collect();
-        for tp in &all {
-            self.partition(world, tp, &mut delta);
+        let partitions: Vec<TopicPartition> = self.scene.topics.iter().flat_map(partitions_of).collect();
+        for tp in &partitions {
+            self.update_partition(world, tp, &mut delta);
         }
-        self.clients(world, &mut delta);
-        self.real_clients(world, &mut delta);
-        self.groups(world, &mut delta);
-        self.client_knowledge(world, started.into_iter().collect(), &mut delta);
-        for key in self.annals.requests.keys() {
-            self.held(key, &mut delta);
+        self.update_clients(world, &mut delta);
+        self.update_real_clients(world, &mut delta);
+        self.update_groups(world, &mut delta);
+        self.update_client_knowledge(world, started.into_iter().collect(), &mut delta);
+        for key in self.digest.requests.keys() {
+            self.update_held_request(key, &mut delta);
         }
-        self.transactions(world, &mut delta);
-        self.details(world, true, &mut delta);
+        self.update_transactions(world, &mut delta);
+        self.update_details(world, true, &mut delta);
         self.scene.tables = world.tables();
-        self.scene.laws = world.laws().into_iter().map(law).collect();
+        self.scene.laws = world.guarantees().into_iter().map(guarantee_view).collect();
         self.scene.losses = world.losses().to_vec();
     }
 
-    fn event(&mut self, world: &World, event: &TraceEvent, touched: &mut Touched, delta: &mut Delta) {
-        self.annals.hear_noting(event, touched);
+    fn on_event(&mut self, world: &World, event: &TraceEvent, touched: &mut Touched, delta: &mut Delta) {
+        self.digest.on_event_tracking(event, touched);
         touched.hosts.extend(event.host);
         touched.clusters |= matches!(
             event.kind,
@@ -238,16 +238,16 @@ impl Observer {
         );
         touched.zookeeper |= matches!(event.kind, TraceKind::Started { .. } | TraceKind::Commanded { .. })
             || event.host.is_some_and(|host| world.zookeeper_server(host).is_some());
-        touched.groups |= self.concerns_groups(event);
+        touched.groups |= self.affects_groups(event);
         touched.transactions |= matches!(event.kind, TraceKind::Exited | TraceKind::Commanded { .. });
         match (&event.kind, event.host) {
             (TraceKind::Started { .. }, Some(host)) => {
-                self.host_started(world, host, delta);
+                self.add_host(world, host, delta);
                 self.touch_logs(host, touched);
             }
             (TraceKind::Exited, Some(host)) => {
                 touched.topics |= world.metadata_of(world.cluster_of(host)).is_none();
-                self.process(world, host, delta);
+                self.update_process(world, host, delta);
                 self.touch_logs(host, touched);
             }
             // A fault can change any host or link.
@@ -255,20 +255,20 @@ impl Observer {
                 // Healing a replica causes no event on its broker.
                 let unsettled = self.unsettled.keys().filter_map(|id| self.scene.brokers.get(id));
                 touched.hosts.extend(unsettled.map(|broker| HostId(broker.host)));
-                let hosts: Vec<u32> = self.scene.hosts.keys().copied().filter(|host| !is_real(*host)).collect();
+                let hosts: Vec<u32> = self.scene.hosts.keys().copied().filter(|host| !is_real_client(*host)).collect();
                 if matches!(
                     Line::parse(line),
                     Ok(Line { kind: Statement::Fault(Fault::Disk(.., DiskFault::Replace)), .. })
                 ) {
                     hosts.iter().for_each(|host| self.touch_logs(HostId(*host), touched));
                 }
-                hosts.into_iter().for_each(|host| self.process(world, HostId(host), delta));
-                self.links(world, delta);
-                self.controllers(world, delta);
+                hosts.into_iter().for_each(|host| self.update_process(world, HostId(host), delta));
+                self.update_links(world, delta);
+                self.update_controllers(world, delta);
             }
             (TraceKind::Fact(Fact::LogsRecovered { .. }), Some(host)) => self.touch_logs(host, touched),
             (TraceKind::Fact(Fact::LogDirFailed { .. }), Some(host)) => {
-                self.process(world, host, delta);
+                self.update_process(world, host, delta);
                 self.touch_logs(host, touched);
             }
             (TraceKind::Fact(fact), _) => touch(fact, touched),
@@ -279,30 +279,30 @@ impl Observer {
     /// Marks a broker's logs as changed after its process started or exited, since only what's on disk survives.
     fn touch_logs(&self, host: HostId, touched: &mut Touched) {
         let Some(id) = self.broker_id(host) else { return };
-        let held = self.scene.partitions.iter().filter(|(_, view)| view.replicas.contains(&id));
-        touched.partitions.extend(held.map(|(tp, _)| tp.clone()));
+        let hosted = self.scene.partitions.iter().filter(|(_, view)| view.replicas.contains(&id));
+        touched.partitions.extend(hosted.map(|(tp, _)| tp.clone()));
     }
 
     /// Adds an event's messages and log lines to a frame.
-    fn tell(&self, event: &TraceEvent, before: &PreviousPartitions, frame: &mut Frame) {
-        let attributed = self.attributed(event);
+    fn add_to_frame(&self, event: &TraceEvent, before: &PreviousPartitions, frame: &mut Frame) {
+        let attributed = self.attribute_to_real_client(event);
         let event = attributed.as_ref().unwrap_or(event);
         match &event.kind {
-            TraceKind::Sent { packet, message } => frame.sent.push(self.packet(event, packet, message)),
+            TraceKind::Sent { packet, message } => frame.sent.push(self.packet_view(event, packet, message)),
             TraceKind::Lost { sent } => frame.lost.push(*sent),
             TraceKind::Delayed { sent, arrives } => frame.delayed.push((*sent, *arrives)),
             _ => {}
         }
         let line = narrate(event, &self.scene, before);
         mark_event(&mut frame.chapter, event, line.as_ref(), &self.scene, before);
-        frame.lines.extend(self.focused_line(event, line));
+        frame.lines.extend(self.log_line(event, line));
     }
 
     /// Returns the messages and log lines for events that happened before the scene.
     pub fn recall<'a>(&self, events: impl IntoIterator<Item = &'a TraceEvent>) -> Frame {
         let (mut frame, mut before) = (Frame::default(), PreviousPartitions::new());
         for event in events {
-            self.tell(event, &before, &mut frame);
+            self.add_to_frame(event, &before, &mut frame);
             if let TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) = &event.kind
                 && let Some(view) = changed_partition(fact)
             {
@@ -312,20 +312,20 @@ impl Observer {
         frame
     }
 
-    fn packet(&self, event: &TraceEvent, packet: &Packet, message: &Message) -> PacketView {
+    fn packet_view(&self, event: &TraceEvent, packet: &Packet, message: &Message) -> PacketView {
         let acks = self.scene.producers.values().find(|p| p.host == packet.to.0).map_or(-1, |p| p.acks);
-        let (cargo, error) = cargo(message, &self.names, acks);
+        let (payload, error) = payload_of(message, &self.topic_names, acks);
         let api = ApiKey::try_from(packet.api).ok();
-        let decoded = signal::decoded(packet, message);
-        let (channel, signal) = signal::classify_among(&|host| self.broker_id(host).is_some(), packet, &decoded);
+        let decoded = signal::decode_frame(packet, message);
+        let (channel, signal) = signal::classify_with(&|host| self.broker_id(host).is_some(), packet, &decoded);
         let server = if packet.response { packet.from } else { packet.to };
         let second = self.scene.clusters.as_ref().filter(|clusters| clusters.second.contains(&server.0));
-        let parts = parts::parts(&decoded, signal, &self.names, second.map(|clusters| &*clusters.names[1]));
+        let parts = parts::parts(&decoded, signal, &self.topic_names, second.map(|clusters| &*clusters.names[1]));
         PacketView {
             id: event.id,
             from: packet.from.0,
             to: packet.to.0,
-            api: api_word(packet.api).or_else(|| message.http_summary()).map_or_else(|| "bytes".into(), Into::into),
+            api: api_label(packet.api).or_else(|| message.http_summary()).map_or_else(|| "bytes".into(), Into::into),
             version: packet.version,
             correlation_id: packet.correlation_id,
             response: packet.response,
@@ -333,7 +333,7 @@ impl Observer {
             arrives: packet.arrives,
             until: Some(packet.arrives),
             size: message.size() as u32,
-            cargo,
+            cargo: payload,
             error,
             metadata: is_metadata(api, message),
             replication: self.broker_id(packet.from).is_some() && self.broker_id(packet.to).is_some(),
@@ -342,6 +342,12 @@ impl Observer {
             parts,
         }
     }
+
+    #[deprecated(note = "renamed to `digest`")]
+    pub fn annals(&self) -> &TraceDigest { self.digest() }
+
+    #[deprecated(note = "renamed to `rebuild`")]
+    pub fn survey(&mut self, world: &World, digest: TraceDigest) { self.rebuild(world, digest) }
 }
 
 /// Marks what a fact may have changed.
@@ -386,8 +392,8 @@ pub fn position(world: &World) -> Position {
     Position { at: world.now(), steps: world.steps(), events: world.event_count(), hash: world.trace_hash() }
 }
 
-fn law(report: LawReport) -> LawView {
-    LawView {
+fn guarantee_view(report: GuaranteeReport) -> GuaranteeView {
+    GuaranteeView {
         name: report.name,
         title: report.title,
         holds: report.breach.is_none(),

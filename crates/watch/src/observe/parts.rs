@@ -1,6 +1,6 @@
 //! What a message says about each of its partitions.
 
-use super::cargo::{TopicNames, named};
+use super::payload::{TopicNames, topic_name};
 use super::hosts::NO_LEADER_CHANGE;
 use super::signal::metadata_records;
 use crate::base::TopicPartition;
@@ -12,76 +12,75 @@ use crate::wire::share::PartitionData;
 use crate::wire::{Message, MetadataRecord, RequestKind, ResponseKind, records};
 use bytes::Bytes;
 use std::sync::Arc;
-use terrarium_model::scene::{Part, Signal, TRAIN, is_system_topic, key_label};
+use terrarium_model::scene::{PartitionSignal, Signal, MAX_DRAWN_BATCH_RECORDS, is_system_topic, key_label};
 use uuid::Uuid;
 
-/// The most parts that a message has.
-const MOST: usize = 12;
+const MAX_PARTS: usize = 12;
 
 /// The value of a part that has no offset or leader.
-const NONE: i64 = -1;
+const NO_VALUE: i64 = -1;
 
 /// A message's parts, with user topics before internal ones. `cluster` is the prefix of the cluster that it belongs to.
-pub(super) fn parts(message: &Message, signal: Signal, names: &TopicNames, cluster: Option<&str>) -> Vec<Part> {
-    let mut found = Found { names, cluster, topic: None, user: Vec::new(), internal: Vec::new() };
+pub(super) fn parts(message: &Message, signal: Signal, names: &TopicNames, cluster: Option<&str>) -> Vec<PartitionSignal> {
+    let mut collector = PartCollector { names, cluster, topic: None, user: Vec::new(), internal: Vec::new() };
     match message {
         _ if signal == Signal::Routine => {}
-        Message::Request(request) => found.request(&request.body),
-        Message::Response(response) => found.response(&response.body, signal),
-        Message::Control(message) => found.control(&message.body),
+        Message::Request(request) => collector.add_request(&request.body),
+        Message::Response(response) => collector.add_response(&response.body, signal),
+        Message::Control(message) => collector.add_control(&message.body),
         _ => {}
     }
-    found.user.append(&mut found.internal);
-    found.user.truncate(MOST);
-    found.user
+    collector.user.append(&mut collector.internal);
+    collector.user.truncate(MAX_PARTS);
+    collector.user
 }
 
-struct Found<'a> {
+struct PartCollector<'a> {
     names: &'a TopicNames,
     cluster: Option<&'a str>,
     /// The topic whose partitions are being added, and whether it's internal.
     topic: Option<(Arc<str>, bool)>,
-    user: Vec<Part>,
-    internal: Vec<Part>,
+    user: Vec<PartitionSignal>,
+    internal: Vec<PartitionSignal>,
 }
 
-impl Found<'_> {
+impl PartCollector<'_> {
     /// Starts a topic. A message identifies it by name or by ID.
-    fn topic(&mut self, name: &str, id: Uuid) {
-        let name = if name.is_empty() { named(name, id, self.names) } else { qualified(self.cluster, name) };
+    fn start_topic(&mut self, name: &str, id: Uuid) {
+        let name = if name.is_empty() { topic_name(name, id, self.names) } else { qualified(self.cluster, name) };
         let is_internal = is_system_topic(&name);
         self.topic = Some((name, is_internal));
     }
 
     /// Adds a partition of the current topic, unless there are enough already.
-    fn add(&mut self, partition: i32, value: i64) -> Option<&mut Part> {
+    fn add(&mut self, partition: i32, value: i64) -> Option<&mut PartitionSignal> {
         let (topic, is_internal) = self.topic.as_ref()?;
         let list = if *is_internal { &mut self.internal } else { &mut self.user };
-        if list.len() == MOST {
+        if list.len() == MAX_PARTS {
             return None;
         }
         let partition = TopicPartition::new(topic.clone(), partition);
-        list.push(Part::new(partition, value));
+        list.push(PartitionSignal::new(partition, value));
         list.last_mut()
     }
 
     /// Adds a partition with its records, and returns it with the first batch's base offset as its value.
-    fn add_records(&mut self, partition: i32, bytes: Option<&Bytes>) -> Option<&mut Part> {
+    fn add_records(&mut self, partition: i32, bytes: Option<&Bytes>) -> Option<&mut PartitionSignal> {
         let bytes = bytes.filter(|bytes| !bytes.is_empty())?;
-        let part = self.add(partition, NONE)?;
+        let part = self.add(partition, NO_VALUE)?;
         for (header, batch) in records::split(bytes.clone()).unwrap_or_default() {
             if part.records == 0 {
                 part.value = header.base_offset;
                 part.sequence = (header.base_sequence >= 0).then_some((header.producer_id, header.base_sequence));
             }
-            if header.is_control() && part.keys.len() < TRAIN {
+            if header.is_control() && part.keys.len() < MAX_DRAWN_BATCH_RECORDS {
                 part.markers.extend(control::end_of_transaction(&batch).map(|commits| (part.keys.len(), commits)));
             }
             part.records += header.record_count.max(0) as u32;
-            if part.keys.len() < TRAIN {
+            if part.keys.len() < MAX_DRAWN_BATCH_RECORDS {
                 // A corrupt batch shows the keys that could be read. A transaction marker's key isn't a label.
-                let _ = records::look_at_records(&batch, |_, record| {
-                    if part.keys.len() < TRAIN {
+                let _ = records::for_each_record(&batch, |_, record| {
+                    if part.keys.len() < MAX_DRAWN_BATCH_RECORDS {
                         part.keys.push(record.key.filter(|_| !header.is_control()).map(key_label));
                     }
                 });
@@ -96,11 +95,11 @@ impl Found<'_> {
         let part = self.add(data.partition_index, ranges.first()?.first_offset)?;
         part.records = ranges.iter().map(|it| (it.last_offset - it.first_offset + 1) as u32).sum();
         for (header, batch) in records::split(data.records.clone()).ok()? {
-            if part.keys.len() == TRAIN {
+            if part.keys.len() == MAX_DRAWN_BATCH_RECORDS {
                 break;
             }
-            let _ = records::look_at_records(&batch, |offset, record| {
-                if part.keys.len() < TRAIN
+            let _ = records::for_each_record(&batch, |offset, record| {
+                if part.keys.len() < MAX_DRAWN_BATCH_RECORDS
                     && ranges.iter().any(|it| (it.first_offset..=it.last_offset).contains(&offset))
                 {
                     part.keys.push(record.key.filter(|_| !header.is_control()).map(key_label));
@@ -110,65 +109,65 @@ impl Found<'_> {
         Some(())
     }
 
-    fn request(&mut self, body: &RequestKind) {
+    fn add_request(&mut self, body: &RequestKind) {
         match body {
             RequestKind::Produce(body) => {
                 for topic in &body.topic_data {
-                    self.topic(&topic.name, topic.topic_id);
-                    for it in &topic.partition_data {
-                        if let Some(part) = self.add_records(it.index, it.records.as_ref()) {
-                            part.value = NONE;
+                    self.start_topic(&topic.name, topic.topic_id);
+                    for partition in &topic.partition_data {
+                        if let Some(part) = self.add_records(partition.index, partition.records.as_ref()) {
+                            part.value = NO_VALUE;
                         }
                     }
                 }
             }
             RequestKind::Fetch(body) => {
                 for topic in &body.topics {
-                    self.topic(&topic.topic, topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add(it.partition, it.fetch_offset);
+                    self.start_topic(&topic.topic, topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(partition.partition, partition.fetch_offset);
                     }
                 }
             }
             RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
                 for topic in &body.topics {
-                    self.topic("", topic.topic_id);
-                    for it in &topic.partitions {
-                        if let Some(batch) = it.acknowledgement_batches.first() {
-                            self.add(it.partition_index, batch.first_offset);
+                    self.start_topic("", topic.topic_id);
+                    for partition in &topic.partitions {
+                        if let Some(batch) = partition.acknowledgement_batches.first() {
+                            self.add(partition.partition_index, batch.first_offset);
                         }
                     }
                 }
             }
             RequestKind::OffsetCommit(body) => {
                 for topic in &body.topics {
-                    self.topic(&topic.name, topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, it.committed_offset);
+                    self.start_topic(&topic.name, topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, partition.committed_offset);
                     }
                 }
             }
             RequestKind::TxnOffsetCommit(body) => {
                 for topic in &body.topics {
-                    self.topic(&topic.name, Uuid::nil());
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, it.committed_offset);
+                    self.start_topic(&topic.name, Uuid::nil());
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, partition.committed_offset);
                     }
                 }
             }
             RequestKind::WriteTxnMarkers(body) => {
                 for topic in body.markers.iter().flat_map(|marker| &marker.topics) {
-                    self.topic(&topic.name, Uuid::nil());
+                    self.start_topic(&topic.name, Uuid::nil());
                     for partition in &topic.partition_indexes {
-                        self.add(*partition, NONE);
+                        self.add(*partition, NO_VALUE);
                     }
                 }
             }
             RequestKind::AlterPartition(body) => {
                 for topic in &body.topics {
-                    self.topic("", topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, NONE);
+                    self.start_topic("", topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, NO_VALUE);
                     }
                 }
             }
@@ -176,14 +175,14 @@ impl Found<'_> {
         }
     }
 
-    fn response(&mut self, body: &ResponseKind, signal: Signal) {
+    fn add_response(&mut self, body: &ResponseKind, signal: Signal) {
         match body {
             ResponseKind::Produce(body) => {
                 for topic in &body.responses {
-                    self.topic(&topic.name, topic.topic_id);
-                    for it in topic.partition_responses.iter().filter(|it| signal == Signal::Ack || it.error_code != 0)
+                    self.start_topic(&topic.name, topic.topic_id);
+                    for partition in topic.partition_responses.iter().filter(|partition| signal == Signal::Ack || partition.error_code != 0)
                     {
-                        self.add(it.index, it.base_offset);
+                        self.add(partition.index, partition.base_offset);
                     }
                 }
             }
@@ -192,20 +191,20 @@ impl Found<'_> {
                     if let MetadataRecord::PartitionChange(change) = record
                         && change.leader != NO_LEADER_CHANGE
                     {
-                        self.topic("", change.topic_id);
+                        self.start_topic("", change.topic_id);
                         self.add(change.partition_id, change.leader.into());
                     }
                 }
             }
             ResponseKind::Fetch(body) => {
                 for topic in &body.responses {
-                    self.topic(&topic.topic, topic.topic_id);
-                    for it in &topic.partitions {
-                        let (index, diverging) = (it.partition_index, &it.diverging_epoch);
+                    self.start_topic(&topic.topic, topic.topic_id);
+                    for partition in &topic.partitions {
+                        let (index, diverging) = (partition.partition_index, &partition.diverging_epoch);
                         match signal {
-                            Signal::Records => self.add_records(index, it.records.as_ref()),
+                            Signal::Records => self.add_records(index, partition.records.as_ref()),
                             Signal::Diverged if diverging.epoch >= 0 => self.add(index, diverging.end_offset),
-                            Signal::Error if it.error_code != 0 => self.add(index, NONE),
+                            Signal::Error if partition.error_code != 0 => self.add(index, NO_VALUE),
                             _ => None,
                         };
                     }
@@ -213,9 +212,9 @@ impl Found<'_> {
             }
             ResponseKind::Metadata(body) => {
                 for topic in &body.topics {
-                    self.topic(topic.name.as_ref().map_or("", |name| name), topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, it.leader_id.0.into());
+                    self.start_topic(topic.name.as_ref().map_or("", |name| name), topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, partition.leader_id.0.into());
                     }
                 }
             }
@@ -224,46 +223,46 @@ impl Found<'_> {
                 let is_consumer = body.protocol_type.as_ref().is_none_or(|it| &**it == "consumer");
                 let assignment = Assignment::decode(&body.assignment).ok().filter(|_| is_consumer);
                 for tp in assignment.into_iter().flat_map(|it| it.partitions) {
-                    self.topic(&tp.topic, Uuid::nil());
-                    self.add(tp.partition, NONE);
+                    self.start_topic(&tp.topic, Uuid::nil());
+                    self.add(tp.partition, NO_VALUE);
                 }
             }
             ResponseKind::ConsumerGroupHeartbeat(body) => {
                 for topic in body.assignment.iter().flat_map(|it| &it.topic_partitions) {
-                    self.topic("", topic.topic_id);
+                    self.start_topic("", topic.topic_id);
                     for partition in &topic.partitions {
-                        self.add(*partition, NONE);
+                        self.add(*partition, NO_VALUE);
                     }
                 }
             }
             ResponseKind::ShareGroupHeartbeat(body) => {
                 for topic in body.assignment.iter().flat_map(|it| &it.topic_partitions) {
-                    self.topic("", topic.topic_id);
+                    self.start_topic("", topic.topic_id);
                     for partition in &topic.partitions {
-                        self.add(*partition, NONE);
+                        self.add(*partition, NO_VALUE);
                     }
                 }
             }
             ResponseKind::ShareFetch(body) => {
                 for topic in &body.responses {
-                    self.topic("", topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add_acquired(it);
+                    self.start_topic("", topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add_acquired(partition);
                     }
                 }
             }
             // Version 8 moved the topics into a list of groups.
             ResponseKind::OffsetFetch(body) => {
                 for topic in &body.topics {
-                    self.topic(&topic.name, Uuid::nil());
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, it.committed_offset);
+                    self.start_topic(&topic.name, Uuid::nil());
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, partition.committed_offset);
                     }
                 }
                 for topic in body.groups.iter().flat_map(|group| &group.topics) {
-                    self.topic(&topic.name, topic.topic_id);
-                    for it in &topic.partitions {
-                        self.add(it.partition_index, it.committed_offset);
+                    self.start_topic(&topic.name, topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(partition.partition_index, partition.committed_offset);
                     }
                 }
             }
@@ -271,12 +270,12 @@ impl Found<'_> {
         }
     }
 
-    fn control(&mut self, body: &ControlBody) {
+    fn add_control(&mut self, body: &ControlBody) {
         let ControlBody::LeaderAndIsr(body) = body else { return };
         for topic in &body.topic_states {
-            self.topic(&topic.topic_name, topic.topic_id);
-            for it in &topic.partition_states {
-                self.add(it.partition_index, i64::from(it.leader).max(NONE));
+            self.start_topic(&topic.topic_name, topic.topic_id);
+            for partition in &topic.partition_states {
+                self.add(partition.partition_index, i64::from(partition.leader).max(NO_VALUE));
             }
         }
     }

@@ -2,32 +2,31 @@
 //! comes from the world.
 
 use super::Observer;
-use super::details::{Counter, Wanted};
+use super::details::{Counter, WantedDetails};
 use crate::base::{HostId, SimDuration};
 use crate::cluster::config_defs::{broker_config, topic_config};
-use crate::queries::{catalogue, setting_in_force};
+use crate::queries::{catalog, effective_setting};
 use crate::sim::{World, monitoring};
 use std::sync::Arc;
 use terrarium_clients::client::{GroupProtocol, OnFailure};
 use terrarium_model::forms::Owner;
 use terrarium_model::scene::{Readout, Role, Tone, is_system_topic};
-use terrarium_model::text::{count, long};
+use terrarium_model::text::{count, format_duration};
 use terrarium_sim::check::skipped_uncommitted;
 
-/// The maximum length of an error message.
-const LONGEST_ERROR: usize = 110;
+const MAX_ERROR_LEN: usize = 110;
 
 /// How long the `impact` keyword shows a running client's error.
-const RECENT_ERROR: SimDuration = SimDuration::from_secs(5);
+const RECENT_ERROR_WINDOW: SimDuration = SimDuration::from_secs(5);
 
 /// Returns whether a `cast` word names a config of a client, a topic, or a broker.
 pub(crate) fn is_setting(word: &str) -> bool {
-    let is_of = |owner: Owner| catalogue(&owner).configs.iter().any(|config| config.name == word);
+    let is_config_of = |owner: Owner| catalog(&owner).configs.iter().any(|config| config.name == word);
     word.contains('.')
         && (topic_config(word).is_some()
             || broker_config(word).is_some()
-            || is_of(Owner::Producer("".into()))
-            || is_of(Owner::Consumer("".into())))
+            || is_config_of(Owner::Producer("".into()))
+            || is_config_of(Owner::Consumer("".into())))
 }
 
 pub(super) fn readout(text: String, tone: Tone) -> Readout {
@@ -35,46 +34,46 @@ pub(super) fn readout(text: String, tone: Tone) -> Readout {
 }
 
 /// Returns a readout that starts with the names of its subjects.
-pub(super) fn about(subjects: &[Arc<str>], text: &str, tone: Tone) -> Readout {
+pub(super) fn readout_about(subjects: &[Arc<str>], text: &str, tone: Tone) -> Readout {
     Readout { subjects: subjects.into(), ..readout(format!("{}: {text}", subjects.join(", ")), tone) }
 }
 
 impl Observer {
-    pub(super) fn readouts(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
-        let mut all = self.settings.clone();
-        all.extend(self.causes(world, wanted));
-        all.extend(wanted.counters.iter().filter_map(|counter| self.counter(counter, world)));
+    pub(super) fn readouts(&self, world: &World, wanted: &WantedDetails) -> Vec<Readout> {
+        let mut readouts = self.settings.clone();
+        readouts.extend(self.cause_readouts(world, wanted));
+        readouts.extend(wanted.counters.iter().filter_map(|counter| self.counter_readout(counter, world)));
         for id in self.scene.groups.keys().filter(|_| wanted.has("history")) {
             let call = format!("duplicates({id})");
             if wanted.counters.iter().all(|counter| counter.call != call) {
-                all.extend(self.counted(&call, world.duplicates(id).to_string(), true));
+                readouts.extend(self.format_counter(&call, world.duplicates(id).to_string(), true));
             }
         }
         for id in
             self.scene.groups.keys().filter(|id| wanted.counters.iter().any(|it| it.call == format!("skipped({id})")))
         {
-            if let pending @ 1.. = skipped_uncommitted(world.law_state(), id) {
+            if let pending @ 1.. = skipped_uncommitted(world.guarantee_state(), id) {
                 let text = format!("{pending} skipped since the last commit");
-                all.push(Readout { is_for_verdict: true, ..readout(text, Tone::Bad) });
+                readouts.push(Readout { is_for_verdict: true, ..readout(text, Tone::Bad) });
             }
         }
         if wanted.has("impact") {
-            all.extend(self.impact(world));
+            readouts.extend(self.impact_readouts(world));
         }
-        all.extend(self.errors(world));
-        all
+        readouts.extend(self.error_readouts(world));
+        readouts
     }
 
-    fn impact(&self, world: &World) -> Vec<Readout> {
-        let mut all = Vec::new();
-        for (client, (quota, until)) in &self.annals.details.throttled {
-            if world.now() < *until + RECENT_ERROR {
-                all.push(about(std::slice::from_ref(client), &format!("throttled ({quota})"), Tone::Warn));
+    fn impact_readouts(&self, world: &World) -> Vec<Readout> {
+        let mut readouts = Vec::new();
+        for (client, (quota, until)) in &self.digest.details.throttled {
+            if world.now() < *until + RECENT_ERROR_WINDOW {
+                readouts.push(readout_about(std::slice::from_ref(client), &format!("throttled ({quota})"), Tone::Warn));
             }
         }
         for (host, producer) in world.producers() {
             if producer.pending() > 1 && monitoring::writes(world, host).latency > Some(SimDuration::from_secs(1)) {
-                all.push(about(
+                readouts.push(readout_about(
                     &[producer.name().into()],
                     &format!("{} records waiting", producer.pending()),
                     Tone::Warn,
@@ -84,27 +83,27 @@ impl Observer {
         for id in self.scene.groups.keys() {
             let totals = [("duplicates", world.duplicates(id)), ("unprocessed", monitoring::missing(world, id))];
             let totals = totals.into_iter().filter(|(_, total)| *total > 0);
-            all.extend(
+            readouts.extend(
                 totals
-                    .filter_map(|(name, total)| self.counted(&format!("{name}({id})"), total.to_string(), true))
+                    .filter_map(|(name, total)| self.format_counter(&format!("{name}({id})"), total.to_string(), true))
                     .map(|it| Readout { value: None, ..it }),
             );
         }
         for tp in self.scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic)) {
             let start = self.scene.foremost_replica(tp).map(|log| log.start).filter(|start| *start > 0);
-            all.extend(
+            readouts.extend(
                 start.map(|start| readout(format!("P{}: deleted before offset {start}", tp.partition), Tone::Warn)),
             );
         }
-        all
+        readouts
     }
 
-    fn counter(&self, counter: &Counter, world: &World) -> Option<Readout> {
+    fn counter_readout(&self, counter: &Counter, world: &World) -> Option<Readout> {
         // Most calls aren't counters, and evaluating them on every frame would be wasted.
-        self.counted(&counter.call, String::new(), false)?;
-        let value = counter.expression.tell(world).ok().filter(|value| value != "none")?;
-        let readout = self.counted(&counter.call, value.clone(), counter.is_predicted)?;
-        let readout = Readout { is_for_prediction: !counter.is_judged, ..readout };
+        self.format_counter(&counter.call, String::new(), false)?;
+        let value = counter.expression.resolve(world).ok().filter(|value| value != "none")?;
+        let readout = self.format_counter(&counter.call, value.clone(), counter.is_predicted)?;
+        let readout = Readout { is_for_prediction: !counter.is_in_challenge, ..readout };
         // A record that goes to a retry or dead-letter topic isn't dropped.
         let group = counter.call.strip_prefix("unprocessed(").and_then(|it| it.strip_suffix(')'));
         Some(match group.filter(|group| value != "0" && world.skipped(group) == 0 && forwards_failures(world, group)) {
@@ -114,7 +113,7 @@ impl Observer {
     }
 
     /// Formats a function's value. Returns `None` for a function that the rest of the picture shows.
-    fn counted(&self, call: &str, value: String, is_predicted: bool) -> Option<Readout> {
+    fn format_counter(&self, call: &str, value: String, is_predicted: bool) -> Option<Readout> {
         let (function, argument) = call.strip_suffix(')')?.split_once('(')?;
         let group = if self.scene.groups.len() > 1 { format!("{argument}: ") } else { String::new() };
         let (text, tone) = match function {
@@ -125,7 +124,7 @@ impl Observer {
             "revoked" if !group.is_empty() => (format!("{group}{value} revoked"), Tone::Warn),
             "revoked" => {
                 let names: Vec<String> =
-                    self.annals.details.revoked.iter().map(|tp| format!("P{}", tp.partition)).collect();
+                    self.digest.details.revoked.iter().map(|tp| format!("P{}", tp.partition)).collect();
                 (format!("{value} revoked: {}", names.join(" ")), Tone::Warn)
             }
             "redelivered" => (format!("{group}Redeliveries: {value}"), Tone::Warn),
@@ -138,7 +137,7 @@ impl Observer {
                 let producer = argument.strip_prefix("Produce, ")?;
                 (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)
             }
-            "lag" if self.has_one_lag(argument) => (String::new(), Tone::Quiet),
+            "lag" if self.is_lag_already_shown(argument) => (String::new(), Tone::Quiet),
             "lag" if !argument.contains(',') => (format!("{argument}: total lag {value}"), Tone::Quiet),
             "delivered" => (format!("{argument}: {value} received"), Tone::Quiet),
             "worked" => (format!("{argument}: {value} processed"), Tone::Quiet),
@@ -152,10 +151,10 @@ impl Observer {
         let client = argument.trim_start_matches("Produce, ");
         let mut hosts = self.scene.hosts.iter().filter(|(_, host)| *host.name == *client);
         let is_reset = matches!(function, "delivered" | "worked" | "acked" | "requests")
-            && hosts.any(|(id, _)| self.annals.clients.has_restarted(HostId(*id)));
+            && hosts.any(|(id, _)| self.digest.clients.has_restarted(HostId(*id)));
         let text = if is_reset { format!("{text} since last start") } else { text };
-        let is_harm = matches!(tone, Tone::Bad | Tone::Warn);
-        let text = if is_harm && value == "0" { String::new() } else { text };
+        let is_harmful = matches!(tone, Tone::Bad | Tone::Warn);
+        let text = if is_harmful && value == "0" { String::new() } else { text };
         Some(Readout {
             value: Some((call.into(), value)),
             is_for_verdict: tone == Tone::Quiet || function != "duplicates" && !is_predicted,
@@ -164,22 +163,22 @@ impl Observer {
     }
 
     fn wants(&self, word: &str) -> bool {
-        self.annals.details.wanted.as_ref().is_some_and(|wanted| wanted.has(word))
+        self.digest.details.wanted.as_ref().is_some_and(|wanted| wanted.has(word))
     }
 
     /// Returns whether a group's whole lag is already next to its only partition.
-    fn has_one_lag(&self, group: &str) -> bool {
+    fn is_lag_already_shown(&self, group: &str) -> bool {
         self.wants("commits")
             && self.scene.groups.len() == 1
             && self.scene.groups.get(group).is_some_and(|group| group.committed.len() == 1)
     }
 
     /// Returns each client's last error, and the newest tool's.
-    fn errors(&self, world: &World) -> Vec<Readout> {
+    fn error_readouts(&self, world: &World) -> Vec<Readout> {
         let newest_tool = self.scene.hosts.iter().rfind(|(_, view)| view.role == Role::Tool).map(|(host, _)| *host);
-        let mut all: Vec<(Vec<Arc<str>>, String)> = Vec::new();
-        for (host, view) in self.scene.hosts.iter().filter(|(host, _)| !terrarium_model::scene::is_real(**host)) {
-            let noted = self.annals.details.errors.iter().find(|(own, ..)| own.0 == *host).map(|(.., error)| &**error);
+        let mut clients_by_error: Vec<(Vec<Arc<str>>, String)> = Vec::new();
+        for (host, view) in self.scene.hosts.iter().filter(|(host, _)| !terrarium_model::scene::is_real_client(**host)) {
+            let recorded_error = self.digest.details.errors.iter().find(|(own, ..)| own.0 == *host).map(|(.., error)| &**error);
             let error = match view.role {
                 Role::Tool => {
                     world.tool_output(HostId(*host)).filter(|_| newest_tool == Some(*host)).and_then(|output| {
@@ -187,31 +186,31 @@ impl Observer {
                         printed.or((output.exit != 0).then(|| output.reason()))
                     })
                 }
-                _ => noted.or_else(|| world.last_error(&view.name).flatten()),
+                _ => recorded_error.or_else(|| world.last_error(&view.name).flatten()),
             };
-            let Some(error) = error.map(shortened) else { continue };
+            let Some(error) = error.map(shorten_error) else { continue };
             // A client that is still running may have recovered.
-            let is_past = noted.is_none() && view.role != Role::Tool && view.process.is_up();
+            let may_have_recovered = recorded_error.is_none() && view.role != Role::Tool && view.process.is_up();
             let is_recent = self
-                .annals
+                .digest
                 .details
                 .failed_at
                 .get(&HostId(*host))
-                .is_some_and(|at| world.now().since(*at) <= RECENT_ERROR);
-            if is_past && !is_recent && self.wants("impact") {
+                .is_some_and(|at| world.now().since(*at) <= RECENT_ERROR_WINDOW);
+            if may_have_recovered && !is_recent && self.wants("impact") {
                 continue;
             }
-            let error = if is_past { format!("{error} (last error)") } else { error };
-            match all.iter_mut().find(|(_, known)| *known == error) {
+            let error = if may_have_recovered { format!("{error} (last error)") } else { error };
+            match clients_by_error.iter_mut().find(|(_, known)| *known == error) {
                 Some((names, _)) => names.push(view.name.clone()),
-                None => all.push((vec![view.name.clone()], error)),
+                None => clients_by_error.push((vec![view.name.clone()], error)),
             }
         }
-        all.iter().map(|(names, error)| about(names, error, Tone::Bad)).collect()
+        clients_by_error.iter().map(|(names, error)| readout_about(names, error, Tone::Bad)).collect()
     }
 
     /// Returns the settings that the cast names. Owners that have the same value share a readout.
-    pub(super) fn setting_readouts(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
+    pub(super) fn setting_readouts(&self, world: &World, wanted: &WantedDetails) -> Vec<Readout> {
         let clients = self.scene.hosts.values().filter_map(|host| match host.role {
             Role::Producer => Some((host.name.clone(), Owner::Producer(host.name.clone()))),
             Role::Consumer => Some((host.name.clone(), Owner::Consumer(host.name.clone()))),
@@ -219,11 +218,11 @@ impl Observer {
         });
         let topics = self.scene.topics.keys().filter(|topic| !is_system_topic(topic));
         let owners: Vec<_> = clients.chain(topics.map(|topic| (topic.clone(), Owner::Topic(topic.clone())))).collect();
-        let mut all = Vec::new();
+        let mut readouts = Vec::new();
         for word in wanted.words.iter().filter(|word| word.contains('.') || *word == "work") {
             let text = |owner: &Owner| match owner {
                 Owner::Consumer(name) if word == "work" => {
-                    Some(format!("{} per record", long(world.consumer(name)?.config().application.work)))
+                    Some(format!("{} per record", format_duration(world.consumer(name)?.config().application.work)))
                 }
                 // With KIP-848, the coordinator assigns the partitions.
                 Owner::Consumer(name)
@@ -232,7 +231,7 @@ impl Observer {
                 {
                     Some("group.protocol=consumer".into())
                 }
-                _ => setting_in_force(world, owner, word).map(|value| setting(word, &value)),
+                _ => effective_setting(world, owner, word).map(|value| format_setting(word, &value)),
             };
             let mut values: Vec<(Vec<Arc<str>>, String)> = Vec::new();
             for (name, text) in owners.iter().filter_map(|(name, owner)| Some((name.clone(), text(owner)?))) {
@@ -247,11 +246,11 @@ impl Observer {
                 _ => None,
             };
             match shared {
-                Some(text) => all.push(readout(text, Tone::Quiet)),
-                None => all.extend(values.iter().map(|(names, text)| about(names, text, Tone::Quiet))),
+                Some(text) => readouts.push(readout(text, Tone::Quiet)),
+                None => readouts.extend(values.iter().map(|(names, text)| readout_about(names, text, Tone::Quiet))),
             }
         }
-        all
+        readouts
     }
 }
 
@@ -261,7 +260,7 @@ fn forwards_failures(world: &World, group: &str) -> bool {
 }
 
 /// Formats a config. A list of Java classes is too long for that, and its first class says enough.
-fn setting(name: &str, value: &str) -> String {
+fn format_setting(name: &str, value: &str) -> String {
     match value.split(',').next().and_then(|first| first.rsplit_once('.')) {
         Some((package, class)) if package.starts_with("org.apache.kafka.") => class.into(),
         _ => format!("{name}={value}"),
@@ -269,7 +268,7 @@ fn setting(name: &str, value: &str) -> String {
 }
 
 /// Returns an error's first sentence, without the name of its Java class.
-fn shortened(error: &str) -> String {
+fn shorten_error(error: &str) -> String {
     let message = error.rsplit("Exception: ").next().unwrap_or(error);
     let message = message.trim_start_matches("Error while executing topic command : ");
     // A `FetchPosition` is long, and only its offset matters.
@@ -278,10 +277,10 @@ fn shortened(error: &str) -> String {
         .and_then(|(before, rest)| Some([before, rest.split(',').next()?, rest.rsplit('}').next()?].concat()));
     let message = position.as_deref().unwrap_or(message);
     let sentence = message.split(". ").next().unwrap_or(message).trim_end_matches('.');
-    if sentence.chars().count() <= LONGEST_ERROR {
+    if sentence.chars().count() <= MAX_ERROR_LEN {
         return sentence.replace(" @", " at offset ");
     }
-    let start: String = sentence.chars().take(LONGEST_ERROR).collect();
-    let words = start.rsplit_once(' ').map_or(&*start, |(words, _)| words);
-    start.rsplit_once(", ").map_or_else(|| format!("{words}…"), |(clause, _)| clause.into())
+    let prefix: String = sentence.chars().take(MAX_ERROR_LEN).collect();
+    let whole_words = prefix.rsplit_once(' ').map_or(&*prefix, |(whole_words, _)| whole_words);
+    prefix.rsplit_once(", ").map_or_else(|| format!("{whole_words}…"), |(clause, _)| clause.into())
 }

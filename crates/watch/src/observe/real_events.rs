@@ -1,16 +1,16 @@
 //! Keeps real clients' messages in view. A cluster's own traffic would soon push them out of the page's lists.
 
 use super::traffic::{Traffic, first_error};
-use super::{Observer, Touched, api_word, touch};
+use super::{Observer, Touched, api_label, touch};
 use crate::base::{EventId, HostId, Vector};
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::{ApiKey, Message};
-use terrarium_model::scene::{is_real, is_system_topic};
+use terrarium_model::scene::{is_real_client, is_system_topic};
 use terrarium_model::timeline::{Line, Weight};
 
 /// How many of the latest events are always kept.
-const RETAINED: usize = 150;
+const RETAINED_EVENTS: usize = 150;
 
 /// The recent events that concern real clients, oldest first.
 #[derive(Clone, Debug, Default)]
@@ -30,9 +30,9 @@ impl RealEvents {
     pub(super) fn record(&mut self, event: &TraceEvent, traffic: &Traffic) {
         let (owner, is_routine) = match &event.kind {
             _ if traffic.outside.is_none() => return,
-            TraceKind::Sent { packet, message } if let Some(it) = traffic.connections.get(&packet.conn) => {
+            TraceKind::Sent { packet, message } if let Some(connection) = traffic.connections.get(&packet.conn) => {
                 let has_error = matches!(message, Message::Response(response) if first_error(&response.body).is_some());
-                (Some((it.client, it.slot)), !has_error)
+                (Some((connection.client, connection.slot)), !has_error)
             }
             TraceKind::Lost { sent } | TraceKind::Delayed { sent, .. } if let Some(index) = self.index_of(*sent) => {
                 self.0[index].is_routine = false;
@@ -44,10 +44,10 @@ impl RealEvents {
             }
             _ => return,
         };
-        if self.0.len() == 2 * RETAINED {
-            let notable: Vec<&Entry> = self.0.iter().take(RETAINED).filter(|entry| !entry.is_routine).collect();
-            let older = notable[notable.len().saturating_sub(RETAINED / 2)..].iter().copied();
-            self.0 = older.chain(self.0.iter().skip(RETAINED)).cloned().collect();
+        if self.0.len() == 2 * RETAINED_EVENTS {
+            let notable: Vec<&Entry> = self.0.iter().take(RETAINED_EVENTS).filter(|entry| !entry.is_routine).collect();
+            let older = notable[notable.len().saturating_sub(RETAINED_EVENTS / 2)..].iter().copied();
+            self.0 = older.chain(self.0.iter().skip(RETAINED_EVENTS)).cloned().collect();
         }
         self.0.push_back(Entry { event: event.clone(), owner, is_routine });
     }
@@ -64,17 +64,17 @@ impl RealEvents {
 impl Observer {
     /// Returns the retained events about real clients from before an event.
     pub(crate) fn real_events_before(&self, id: EventId) -> impl Iterator<Item = &TraceEvent> {
-        self.annals.real_events.0.iter().map(|entry| &entry.event).take_while(move |event| event.id < id)
+        self.digest.real_events.0.iter().map(|entry| &entry.event).take_while(move |event| event.id < id)
     }
 
     /// Returns a message event with the real client that it belongs to, in place of the host that they all share.
-    pub(super) fn attributed(&self, event: &TraceEvent) -> Option<TraceEvent> {
-        let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.annals.traffic) else { return None };
-        let open = traffic.connections.get(&packet.conn).map(|it| (it.client, it.slot));
-        let (client, slot) = open.or_else(|| self.annals.real_events.get(event.id)?.owner)?;
-        let own = slot.map(|slot| client + slot).filter(|host| self.scene.real.contains_key(host));
+    pub(super) fn attribute_to_real_client(&self, event: &TraceEvent) -> Option<TraceEvent> {
+        let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.digest.traffic) else { return None };
+        let open_owner = traffic.connections.get(&packet.conn).map(|it| (it.client, it.slot));
+        let (client, slot) = open_owner.or_else(|| self.digest.real_events.get(event.id)?.owner)?;
+        let slot_host = slot.map(|slot| client + slot).filter(|host| self.scene.real.contains_key(host));
         let id = &traffic.clients.get(&client)?.id;
-        let host = own.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
+        let host = slot_host.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
         let mut packet = packet.clone();
         *(if packet.response { &mut packet.to } else { &mut packet.from }) = HostId(host);
         let (host, kind) = (Some(packet.from), TraceKind::Sent { packet, message: message.clone() });
@@ -83,44 +83,44 @@ impl Observer {
 
     /// Returns an event's line for the event log. In a gateway's run, the log names the real clients and their
     /// requests, and leaves out the cluster's routine work.
-    pub(super) fn focused_line(&self, event: &TraceEvent, usual: Option<Line>) -> Option<Line> {
-        if self.annals.traffic.outside.is_none() {
-            return usual;
+    pub(super) fn log_line(&self, event: &TraceEvent, default_line: Option<Line>) -> Option<Line> {
+        if self.digest.traffic.outside.is_none() {
+            return default_line;
         }
         let (weight, text) = match &event.kind {
-            TraceKind::Lost { sent } if let Some(what) = self.real_message(*sent) => {
-                (Weight::Alarm, format!("{what} is lost."))
+            TraceKind::Lost { sent } if let Some(description) = self.describe_real_message(*sent) => {
+                (Weight::Alarm, format!("{description} is lost."))
             }
-            TraceKind::Delayed { sent, arrives: None } if let Some(what) = self.real_message(*sent) => {
-                (Weight::Notable, format!("{what} is stalled."))
+            TraceKind::Delayed { sent, arrives: None } if let Some(description) = self.describe_real_message(*sent) => {
+                (Weight::Notable, format!("{description} is stalled."))
             }
-            TraceKind::Sent { packet, message: Message::Response(response) } if is_real(packet.to.0) => {
-                (Weight::Notable, format!("{} has the error {}.", self.describe(packet)?, first_error(&response.body)?))
+            TraceKind::Sent { packet, message: Message::Response(response) } if is_real_client(packet.to.0) => {
+                (Weight::Notable, format!("{} has the error {}.", self.describe_packet(packet)?, first_error(&response.body)?))
             }
-            TraceKind::Sent { packet, .. } if is_real(packet.from.0) && packet.api == ApiKey::Produce as i16 => {
+            TraceKind::Sent { packet, .. } if is_real_client(packet.from.0) && packet.api == ApiKey::Produce as i16 => {
                 let [client, broker] = [packet.from, packet.to].map(|host| self.scene.host_name(host.0));
                 (Weight::Routine, format!("{client} sends records to {broker} (Produce)."))
             }
-            TraceKind::Sent { packet, .. } if is_real(packet.from.0) => return usual,
+            TraceKind::Sent { packet, .. } if is_real_client(packet.from.0) => return default_line,
             TraceKind::Fact(fact) if is_about_system_topic(fact) => return None,
-            TraceKind::Fact(Fact::Appended { .. } | Fact::OffsetsCommitted { .. }) => return usual,
-            _ => return usual.filter(|line| line.weight > Weight::Routine),
+            TraceKind::Fact(Fact::Appended { .. } | Fact::OffsetsCommitted { .. }) => return default_line,
+            _ => return default_line.filter(|line| line.weight > Weight::Routine),
         };
         Some(Line { at: event.at, weight, text })
     }
 
-    fn real_message(&self, sent: EventId) -> Option<String> {
-        match self.attributed(&self.annals.real_events.get(sent)?.event)?.kind {
-            TraceKind::Sent { packet, .. } => self.describe(&packet),
+    fn describe_real_message(&self, sent: EventId) -> Option<String> {
+        match self.attribute_to_real_client(&self.digest.real_events.get(sent)?.event)?.kind {
+            TraceKind::Sent { packet, .. } => self.describe_packet(&packet),
             _ => None,
         }
     }
 
     /// Returns words such as `The Produce response from broker 1 to shop`.
-    fn describe(&self, packet: &Packet) -> Option<String> {
+    fn describe_packet(&self, packet: &Packet) -> Option<String> {
         let [from, to] = [packet.from, packet.to].map(|host| self.scene.host_name(host.0));
         let kind = if packet.response { "response" } else { "request" };
-        Some(format!("The {} {kind} from {from} to {to}", api_word(packet.api)?))
+        Some(format!("The {} {kind} from {from} to {to}", api_label(packet.api)?))
     }
 }
 

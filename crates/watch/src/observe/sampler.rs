@@ -8,7 +8,7 @@ use terrarium_model::timeline::{Line, Weight};
 
 /// Beyond this many events per sample, facts about individual batches only mark their partitions as changed. The scene's
 /// numbers stay right, but records no longer slide into place.
-const DETAIL: usize = 300;
+const MAX_DETAILED_EVENTS: usize = 300;
 
 /// An observer that does little work per event, and whose memory doesn't grow with the length of the run.
 pub struct Sampler {
@@ -20,18 +20,18 @@ pub struct Sampler {
 impl Default for Sampler {
     fn default() -> Self {
         let mut observer = Observer::default();
-        observer.annals.is_sampled = true;
+        observer.digest.is_sampled = true;
         Self { observer, events: Vec::new(), touched: Touched::default() }
     }
 }
 
 impl Sampler {
     /// Takes in events. It must receive all of them, from the start of the trace.
-    pub fn hear(&mut self, events: &[TraceEvent]) {
+    pub fn on_events(&mut self, events: &[TraceEvent]) {
         for event in events {
-            self.observer.annals.hear_traffic(event);
+            self.observer.digest.on_traffic(event);
             match &event.kind {
-                TraceKind::Fact(fact) if self.events.len() >= DETAIL && is_per_batch(fact) => {
+                TraceKind::Fact(fact) if self.events.len() >= MAX_DETAILED_EVENTS && is_per_batch(fact) => {
                     touch(fact, &mut self.touched)
                 }
                 TraceKind::Fact(_) | TraceKind::Started { .. } | TraceKind::Exited | TraceKind::Commanded { .. } => {

@@ -8,30 +8,30 @@ use terrarium_model::scene::{Delta, Scene};
 
 /// Plays a script turn by turn. Every few turns, and on every turn soon after a command, compares the scene with a fresh survey.
 fn assert_same_scenes(script: &str) -> Scene {
-    const EVERY: u64 = 23;
-    const AFTER_COMMAND: u64 = 12;
+    const COMPARE_EVERY_TURNS: u64 = 23;
+    const TURNS_AFTER_COMMAND: u64 = 12;
     let mut session = Session::start(script, STORY_SEED).expect("a valid script");
-    let (mut playing, mut annals, mut from_deltas) = (Observer::default(), TraceDigest::default(), Scene::default());
-    let (mut turn, mut commanded, mut compared) = (0, 0, 0);
+    let (mut playing, mut digest, mut from_deltas) = (Observer::default(), TraceDigest::default(), Scene::default());
+    let (mut turn, mut last_command_turn, mut compared) = (0, 0, 0);
     while !session.is_done() {
         assert_eq!(session.stopped(), None);
         session.advance_within(SimTime::ZERO + SimDuration::from_secs(600), 1);
         let events = session.take_trace();
-        events.iter().for_each(|event| annals.hear(event));
+        events.iter().for_each(|event| digest.on_event(event));
         playing.frame(session.world(), &events).delta.apply(&mut from_deltas);
         turn += 1;
         if events.iter().any(|event| matches!(event.kind, crate::sim::TraceKind::Commanded { .. })) {
-            commanded = turn;
+            last_command_turn = turn;
         }
-        if commanded > 0 && (turn % EVERY == 0 || turn - commanded < AFTER_COMMAND) {
+        if last_command_turn > 0 && (turn % COMPARE_EVERY_TURNS == 0 || turn - last_command_turn < TURNS_AFTER_COMMAND) {
             let mut seeking = Observer::default();
-            seeking.survey(session.world(), annals.clone());
-            let (now, played, sought) = (session.world().now(), playing.scene(), seeking.scene());
+            seeking.rebuild(session.world(), digest.clone());
+            let (now, played, after_seek) = (session.world().now(), playing.scene(), seeking.scene());
             assert!(
-                played == sought,
+                played == after_seek,
                 "at {now}, playing has\n{}\nbut seeking has\n{}",
-                differences(sought, played),
-                differences(played, sought)
+                differences(after_seek, played),
+                differences(played, after_seek)
             );
             assert!(from_deltas == *played, "at {now}, the deltas miss\n{}", differences(&from_deltas, played));
             compared += 1;
@@ -45,54 +45,54 @@ fn differences(old: &Scene, new: &Scene) -> String {
     format!("{:?}", Delta::between(old, new)).replace("MapDelta { set: {}, gone: {} }", "-")
 }
 
-fn scenario(name: &str) -> Scene {
+fn check_scenario(name: &str) -> Scene {
     assert_same_scenes(Scenario::named(name).expect("a gallery scenario").script)
 }
 
 #[test]
 fn a_failover() {
-    scenario("leader-crash");
+    check_scenario("leader-crash");
 }
 
 #[test]
 fn a_controlled_shutdown() {
-    scenario("controlled-shutdown");
+    check_scenario("controlled-shutdown");
 }
 
 #[test]
 fn a_cut_link() {
-    scenario("follower-cut-off");
+    check_scenario("follower-cut-off");
 }
 
 #[test]
 fn a_lost_write() {
-    let scene = scenario("leader-pause");
+    let scene = check_scenario("leader-pause");
     assert!(scene.cuts.values().any(|cut| cut.lost > 0 && !cut.cells.is_empty()), "{:?}", scene.cuts);
 }
 
 #[test]
 fn a_controller_failover() {
-    scenario("controller-crash");
+    check_scenario("controller-crash");
 }
 
 #[test]
 fn a_rebalance() {
-    scenario("group-cooperative");
+    check_scenario("group-cooperative");
 }
 
 #[test]
 fn duplicate_processing() {
-    scenario("crash-before-commit");
+    check_scenario("crash-before-commit");
 }
 
 #[test]
 fn two_clusters() {
-    scenario("cluster-failover");
+    check_scenario("cluster-failover");
 }
 
 #[test]
 fn zookeeper() {
-    scenario("zookeeper-controller-crash");
+    check_scenario("zookeeper-controller-crash");
 }
 
 #[test]

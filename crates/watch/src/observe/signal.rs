@@ -1,6 +1,6 @@
 //! What a message means: its [`Signal`], and the [`Channel`] that it travels on.
 
-use super::cargo::is_metadata;
+use super::payload::is_metadata;
 use crate::base::HostId;
 use crate::sim::{Packet, World};
 use crate::wire::controller_requests::ControlBody;
@@ -16,11 +16,11 @@ use terrarium_model::scene::{Channel, Signal};
 /// A message's channel and signal. It decodes no records, except for those of the metadata log.
 pub(crate) fn classify(world: &World, packet: &Packet, message: &Message) -> (Channel, Signal) {
     let is_broker = |host: HostId| world.brokers().any(|(id, _)| id == host);
-    classify_among(&is_broker, packet, &decoded(packet, message))
+    classify_with(&is_broker, packet, &decode_frame(packet, message))
 }
 
 /// Decodes a real client's request, which travels as bytes.
-pub(super) fn decoded<'a>(packet: &Packet, message: &'a Message) -> Cow<'a, Message> {
+pub(super) fn decode_frame<'a>(packet: &Packet, message: &'a Message) -> Cow<'a, Message> {
     match message {
         Message::Frame(frame) if !packet.response => {
             Request::decode(frame).map_or(Cow::Borrowed(message), |it| Cow::Owned(Message::Request(Arc::new(it))))
@@ -30,7 +30,7 @@ pub(super) fn decoded<'a>(packet: &Packet, message: &'a Message) -> Cow<'a, Mess
 }
 
 /// [`classify`] without a world. `is_broker` is also true for a node that is both a broker and a controller.
-pub(super) fn classify_among(
+pub(super) fn classify_with(
     is_broker: &dyn Fn(HostId) -> bool,
     packet: &Packet,
     message: &Message,
@@ -41,19 +41,19 @@ pub(super) fn classify_among(
             channel @ (Channel::Controller | Channel::Quorum) if request.api == ApiKey::Fetch => {
                 (channel, Signal::Routine)
             }
-            channel => (channel, of_request(request.api, &request.body)),
+            channel => (channel, request_signal(request.api, &request.body)),
         },
         Message::Response(response) => match (channel(response.api, message, &from_broker), &response.body) {
-            (Channel::Controller, ResponseKind::Fetch(body)) => (Channel::Controller, of_metadata_log(body)),
+            (Channel::Controller, ResponseKind::Fetch(body)) => (Channel::Controller, metadata_log_signal(body)),
             (Channel::Quorum, ResponseKind::Fetch(_)) => (Channel::Quorum, Signal::Routine),
-            (channel, body) => (channel, of_response(response.api, body)),
+            (channel, body) => (channel, response_signal(response.api, body)),
         },
         Message::ZooKeeper(message) => match &**message {
-            ZkMessage::Peer(peer) => (Channel::Quorum, of_peer(peer)),
-            _ if is_broker(packet.from) || is_broker(packet.to) => (Channel::Controller, of_zookeeper(message)),
-            _ => (Channel::Other, of_zookeeper(message)),
+            ZkMessage::Peer(peer) => (Channel::Quorum, zookeeper_peer_signal(peer)),
+            _ if is_broker(packet.from) || is_broker(packet.to) => (Channel::Controller, zookeeper_signal(message)),
+            _ => (Channel::Other, zookeeper_signal(message)),
         },
-        Message::Control(message) => (Channel::Controller, of_controller(&message.body)),
+        Message::Control(message) => (Channel::Controller, control_signal(&message.body)),
         Message::HttpResponse(response) if response.status >= 400 => (Channel::Other, Signal::Error),
         Message::HttpRequest(_) | Message::HttpResponse(_) => (Channel::Other, Signal::Call),
         Message::Frame(_) => (Channel::Other, Signal::Routine),
@@ -117,16 +117,16 @@ fn is_routine(api: ApiKey) -> bool {
     )
 }
 
-fn of_request(api: ApiKey, body: &RequestKind) -> Signal {
+fn request_signal(api: ApiKey, body: &RequestKind) -> Signal {
     match body {
         RequestKind::Produce(_) => Signal::Records,
         RequestKind::Fetch(_) => Signal::Fetch,
         RequestKind::Metadata(_) => Signal::Question,
         RequestKind::Heartbeat(_) | RequestKind::BrokerHeartbeat(_) => Signal::Heartbeat,
-        RequestKind::ConsumerGroupHeartbeat(body) => of_heartbeat(body.member_epoch),
-        RequestKind::ShareGroupHeartbeat(body) => of_heartbeat(body.member_epoch),
-        RequestKind::ShareFetch(body) => of_acknowledgments(body).unwrap_or(Signal::Fetch),
-        RequestKind::ShareAcknowledge(body) => of_acknowledgments(body).unwrap_or(Signal::Routine),
+        RequestKind::ConsumerGroupHeartbeat(body) => heartbeat_signal(body.member_epoch),
+        RequestKind::ShareGroupHeartbeat(body) => heartbeat_signal(body.member_epoch),
+        RequestKind::ShareFetch(body) => acknowledgment_signal(body).unwrap_or(Signal::Fetch),
+        RequestKind::ShareAcknowledge(body) => acknowledgment_signal(body).unwrap_or(Signal::Routine),
         RequestKind::JoinGroup(_) => Signal::Join,
         RequestKind::SyncGroup(_) => Signal::Sync,
         RequestKind::LeaveGroup(_) => Signal::Leave,
@@ -141,7 +141,7 @@ fn of_request(api: ApiKey, body: &RequestKind) -> Signal {
     }
 }
 
-fn of_heartbeat(member_epoch: i32) -> Signal {
+fn heartbeat_signal(member_epoch: i32) -> Signal {
     match member_epoch {
         0 => Signal::Join,
         ..0 => Signal::Leave,
@@ -150,7 +150,7 @@ fn of_heartbeat(member_epoch: i32) -> Signal {
 }
 
 /// The signal of a request's most unusual acknowledgment, if it has any.
-fn of_acknowledgments(body: &ShareFetchRequest) -> Option<Signal> {
+fn acknowledgment_signal(body: &ShareFetchRequest) -> Option<Signal> {
     let batches = body.topics.iter().flat_map(|it| &it.partitions).flat_map(|it| &it.acknowledgement_batches);
     let signal = |code: &i8| match AcknowledgeType::from_code(*code) {
         Some(AcknowledgeType::Renew) => Signal::Renew,
@@ -168,66 +168,66 @@ pub(super) fn share_error(body: &ShareFetchResponse) -> i16 {
     codes.chain([body.error_code]).find(|code| *code != 0).unwrap_or(0)
 }
 
-fn of_response(api: ApiKey, body: &ResponseKind) -> Signal {
-    let unless = |failed: bool, signal| if failed { Signal::Error } else { signal };
-    let in_group = |code: i16, signal| match ErrorCode(code) {
+fn response_signal(api: ApiKey, body: &ResponseKind) -> Signal {
+    let error_or = |failed: bool, signal| if failed { Signal::Error } else { signal };
+    let group_signal = |code: i16, signal| match ErrorCode(code) {
         ErrorCode::REBALANCE_IN_PROGRESS => Signal::Rebalancing,
         ErrorCode::MEMBER_ID_REQUIRED => Signal::Routine,
-        _ => unless(code != 0, signal),
+        _ => error_or(code != 0, signal),
     };
     match body {
         ResponseKind::Produce(body) => {
-            let mut all = body.responses.iter().flat_map(|topic| &topic.partition_responses);
-            unless(all.any(|it| it.error_code != 0), Signal::Ack)
+            let mut partitions = body.responses.iter().flat_map(|topic| &topic.partition_responses);
+            error_or(partitions.any(|it| it.error_code != 0), Signal::Ack)
         }
-        ResponseKind::Fetch(body) => of_fetched(body),
+        ResponseKind::Fetch(body) => fetch_response_signal(body),
         ResponseKind::Metadata(body) => {
-            unless(!body.topics.is_empty() && body.topics.iter().all(|it| it.error_code != 0), Signal::Leaders)
+            error_or(!body.topics.is_empty() && body.topics.iter().all(|it| it.error_code != 0), Signal::Leaders)
         }
-        ResponseKind::Heartbeat(body) => in_group(body.error_code, Signal::Routine),
-        ResponseKind::JoinGroup(body) => in_group(body.error_code, Signal::Join),
-        ResponseKind::SyncGroup(body) => in_group(body.error_code, Signal::Assignment),
+        ResponseKind::Heartbeat(body) => group_signal(body.error_code, Signal::Routine),
+        ResponseKind::JoinGroup(body) => group_signal(body.error_code, Signal::Join),
+        ResponseKind::SyncGroup(body) => group_signal(body.error_code, Signal::Assignment),
         ResponseKind::ConsumerGroupHeartbeat(body) => {
-            unless(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
+            error_or(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
         }
         ResponseKind::ShareGroupHeartbeat(body) => {
-            unless(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
+            error_or(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
         }
         ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body) => {
             match body.responses.iter().flat_map(|it| &it.partitions).any(|it| !it.acquired_records.is_empty()) {
                 true => Signal::Records,
-                false => unless(share_error(body) != 0, Signal::Routine),
+                false => error_or(share_error(body) != 0, Signal::Routine),
             }
         }
         ResponseKind::OffsetCommit(body) => {
-            unless(body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.error_code != 0), Signal::Routine)
+            error_or(body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.error_code != 0), Signal::Routine)
         }
         ResponseKind::TxnOffsetCommit(body) => {
-            unless(body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.error_code != 0), Signal::Routine)
+            error_or(body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.error_code != 0), Signal::Routine)
         }
         ResponseKind::OffsetFetch(body) => {
-            unless(body.error_code != 0 || body.groups.iter().any(|it| it.error_code != 0), Signal::Offsets)
+            error_or(body.error_code != 0 || body.groups.iter().any(|it| it.error_code != 0), Signal::Offsets)
         }
         ResponseKind::Vote(body) if body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.vote_granted) => {
             Signal::Granted
         }
-        ResponseKind::CreateTopics(body) => unless(body.topics.iter().any(|it| it.error_code != 0), Signal::Call),
+        ResponseKind::CreateTopics(body) => error_or(body.topics.iter().any(|it| it.error_code != 0), Signal::Call),
         // A cluster's first lookup always finds no coordinator, because that's what creates its topic.
         ResponseKind::FindCoordinator(body) => {
             let mut codes = body.coordinators.iter().map(|it| it.error_code).chain([body.error_code]);
-            unless(
+            error_or(
                 codes.any(|code| code != 0 && ErrorCode(code) != ErrorCode::COORDINATOR_NOT_AVAILABLE),
                 Signal::Routine,
             )
         }
-        ResponseKind::EndTxn(body) => unless(body.error_code != 0, Signal::Call),
-        ResponseKind::LeaveGroup(body) => unless(body.error_code != 0, Signal::Routine),
-        ResponseKind::AddOffsetsToTxn(body) => unless(body.error_code != 0, Signal::Routine),
-        ResponseKind::BrokerHeartbeat(body) => unless(body.error_code != 0, Signal::Routine),
-        ResponseKind::BrokerRegistration(body) => unless(body.error_code != 0, Signal::Routine),
+        ResponseKind::EndTxn(body) => error_or(body.error_code != 0, Signal::Call),
+        ResponseKind::LeaveGroup(body) => error_or(body.error_code != 0, Signal::Routine),
+        ResponseKind::AddOffsetsToTxn(body) => error_or(body.error_code != 0, Signal::Routine),
+        ResponseKind::BrokerHeartbeat(body) => error_or(body.error_code != 0, Signal::Routine),
+        ResponseKind::BrokerRegistration(body) => error_or(body.error_code != 0, Signal::Routine),
         ResponseKind::AlterPartition(body) => {
-            let mut all = body.topics.iter().flat_map(|it| &it.partitions);
-            unless(body.error_code != 0 || all.any(|it| it.error_code != 0), Signal::Routine)
+            let mut partitions = body.topics.iter().flat_map(|it| &it.partitions);
+            error_or(body.error_code != 0 || partitions.any(|it| it.error_code != 0), Signal::Routine)
         }
         ResponseKind::Vote(_)
         | ResponseKind::BeginQuorumEpoch(_)
@@ -239,20 +239,20 @@ fn of_response(api: ApiKey, body: &ResponseKind) -> Signal {
     }
 }
 
-fn of_fetched(body: &FetchResponse) -> Signal {
-    let all = || body.responses.iter().flat_map(|topic| &topic.partitions);
-    if all().any(|it| it.diverging_epoch.epoch >= 0) {
+fn fetch_response_signal(body: &FetchResponse) -> Signal {
+    let partitions = || body.responses.iter().flat_map(|topic| &topic.partitions);
+    if partitions().any(|it| it.diverging_epoch.epoch >= 0) {
         Signal::Diverged
-    } else if all().any(|it| it.records.as_ref().is_some_and(|records| !records.is_empty())) {
+    } else if partitions().any(|it| it.records.as_ref().is_some_and(|records| !records.is_empty())) {
         Signal::Records
-    } else if body.error_code != 0 || all().any(|it| it.error_code != 0) {
+    } else if body.error_code != 0 || partitions().any(|it| it.error_code != 0) {
         Signal::Error
     } else {
         Signal::Routine
     }
 }
 
-fn of_metadata_log(body: &FetchResponse) -> Signal {
+fn metadata_log_signal(body: &FetchResponse) -> Signal {
     let mut signal = Signal::Routine;
     for record in metadata_records(body) {
         match record {
@@ -269,12 +269,12 @@ fn of_metadata_log(body: &FetchResponse) -> Signal {
 pub(super) fn metadata_records(body: &FetchResponse) -> impl Iterator<Item = MetadataRecord> {
     let fetched = body.responses.iter().flat_map(|topic| &topic.partitions).filter_map(|it| it.records.clone());
     let batches = fetched.flat_map(|bytes| records::split(bytes).unwrap_or_default());
-    let data = batches.filter(|(header, _)| !header.is_control());
-    let all = data.flat_map(|(_, batch)| records::decode(&batch).unwrap_or_default());
-    all.filter_map(|(_, record)| Some(VersionedRecord::decode(&record.value?).ok()?.record))
+    let data_batches = batches.filter(|(header, _)| !header.is_control());
+    let decoded = data_batches.flat_map(|(_, batch)| records::decode(&batch).unwrap_or_default());
+    decoded.filter_map(|(_, record)| Some(VersionedRecord::decode(&record.value?).ok()?.record))
 }
 
-fn of_peer(peer: &Peer) -> Signal {
+fn zookeeper_peer_signal(peer: &Peer) -> Signal {
     match peer {
         Peer::Notification(_, ZkElectionState::Looking(..)) => Signal::Vote,
         // A follower confirms its vote by accepting the new leader's epoch.
@@ -283,7 +283,7 @@ fn of_peer(peer: &Peer) -> Signal {
     }
 }
 
-fn of_zookeeper(message: &ZkMessage) -> Signal {
+fn zookeeper_signal(message: &ZkMessage) -> Signal {
     match message {
         ZkMessage::Request { call: Call::Ping, .. } => Signal::Heartbeat,
         ZkMessage::Request { call: Call::Close, .. } | ZkMessage::Event(_) => Signal::Call,
@@ -299,16 +299,16 @@ fn of_zookeeper(message: &ZkMessage) -> Signal {
     }
 }
 
-fn of_controller(body: &ControlBody) -> Signal {
+fn control_signal(body: &ControlBody) -> Signal {
     let error = match body {
         ControlBody::LeaderAndIsr(_) => return Signal::Leaders,
         ControlBody::UpdateMetadata(_) | ControlBody::StopReplica(_) | ControlBody::ControlledShutdown(_) => {
             return Signal::Call;
         }
-        ControlBody::LeaderAndIsrResponse(it) => it.error_code,
-        ControlBody::UpdateMetadataResponse(it) => it.error_code,
-        ControlBody::StopReplicaResponse(it) => it.error_code,
-        ControlBody::ControlledShutdownResponse(it) => it.error_code,
+        ControlBody::LeaderAndIsrResponse(response) => response.error_code,
+        ControlBody::UpdateMetadataResponse(response) => response.error_code,
+        ControlBody::StopReplicaResponse(response) => response.error_code,
+        ControlBody::ControlledShutdownResponse(response) => response.error_code,
     };
     if error == 0 { Signal::Routine } else { Signal::Error }
 }

@@ -1,7 +1,7 @@
 //! Works out who the real clients are from their requests and responses. In the simulation, they are all one host.
 //!
 //! Connections with the same `client.id` belong to one [`Client`]. Libraries have default IDs, so one client can play
-//! several [`Part`]s: producers, a consumer without a group, and any number of group members.
+//! several [`ClientInstance`]s: producers, a consumer without a group, and any number of group members.
 
 use crate::base::{ConnId, EventId, HostId, OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Fact;
@@ -11,19 +11,19 @@ use crate::wire::messages::{FetchResponse, ProduceRequest};
 use crate::wire::{ErrorCode, Message, Request, RequestKind, Response, ResponseKind, records};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use terrarium_model::scene::{FIRST_REAL_HOST, Handled, OUTSIDE, RATE_SECONDS};
+use terrarium_model::scene::{FIRST_REAL_HOST, ConsumedRecord, OUTSIDE, RATE_WINDOW_SECONDS};
 use uuid::Uuid;
 
-/// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER` on, and further producers from
-/// `MORE_PRODUCERS` on.
-pub(super) const PRODUCER: u32 = 0;
-pub(super) const STANDALONE: u32 = 1;
-const FIRST_MEMBER: u32 = 2;
-const MORE_PRODUCERS: u32 = 1_000;
-const SLOTS: u32 = 1_024;
+/// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER_SLOT` on, and further producers from
+/// `FIRST_EXTRA_PRODUCER_SLOT` on.
+pub(super) const PRODUCER_SLOT: u32 = 0;
+pub(super) const STANDALONE_SLOT: u32 = 1;
+const FIRST_MEMBER_SLOT: u32 = 2;
+const FIRST_EXTRA_PRODUCER_SLOT: u32 = 1_000;
+const SLOTS_PER_CLIENT: u32 = 1_024;
 
 pub(super) fn is_producer(slot: u32) -> bool {
-    slot == PRODUCER || slot >= MORE_PRODUCERS
+    slot == PRODUCER_SLOT || slot >= FIRST_EXTRA_PRODUCER_SLOT
 }
 
 /// The number of records for each partition in a Produce request.
@@ -33,7 +33,7 @@ type RecordCounts = Vec<(TopicPartition, i64)>;
 const MAX_CLIENTS: usize = 256;
 
 /// How many of its last records a part keeps.
-const RECENT: usize = 3;
+const MAX_RECENT_RECORDS: usize = 3;
 
 /// Cheap to clone, and bounded by the open connections and [`MAX_CLIENTS`].
 #[derive(Clone, Debug, Default)]
@@ -65,19 +65,19 @@ pub(super) struct Client {
     pub(super) id: Arc<str>,
     pub(super) library: String,
     /// When it last sent a request or lost a connection.
-    pub(super) seen: SimTime,
+    pub(super) last_seen: SimTime,
     /// The last version and the number of requests, by API.
     pub(super) requests: SortedMap<i16, (i16, u64)>,
     /// The last error on a connection that no part has used.
     pub(super) error: Option<(SimTime, ErrorCode)>,
-    pub(super) parts: SortedMap<u32, Part>,
+    pub(super) instances: SortedMap<u32, ClientInstance>,
     /// The last member that left its group, with its slot.
-    pub(super) former: Option<(u32, Part)>,
+    pub(super) former_member: Option<(u32, ClientInstance)>,
     has_joined: bool,
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Part {
+pub(super) struct ClientInstance {
     /// Its group and member ID.
     pub(super) member: Option<(Arc<str>, Arc<str>)>,
     /// The partitions that a member was last assigned, or last reported owning.
@@ -87,13 +87,13 @@ pub(super) struct Part {
     /// Whether it's a member of a share group, which has no positions.
     pub(super) is_share: bool,
     /// The longest normal gap between a member's heartbeats.
-    pub(super) heartbeat: SimDuration,
+    pub(super) heartbeat_interval: SimDuration,
     pub(super) flows: SortedMap<TopicPartition, Flow>,
     /// The last records that it wrote or fetched, oldest first.
-    pub(super) recent: VecDeque<Handled>,
-    pub(super) total: u64,
+    pub(super) recent: VecDeque<ConsumedRecord>,
+    pub(super) total_records: u64,
     /// The records in each of the last few seconds that had any.
-    seconds: VecDeque<(u64, u64)>,
+    records_by_second: VecDeque<(u64, u64)>,
     pub(super) acks: i16,
     /// Set if the producer is idempotent.
     pub(super) producer_id: Option<i64>,
@@ -111,38 +111,38 @@ pub(super) struct Flow {
     pub(super) offsets: (i64, i64),
 }
 
-impl Part {
-    /// Returns the number of records in the last [`RATE_SECONDS`] whole seconds.
-    pub(super) fn recent_records(&self, now: SimTime) -> u64 {
+impl ClientInstance {
+    /// Returns the number of records in the last [`RATE_WINDOW_SECONDS`] whole seconds.
+    pub(super) fn recent_record_count(&self, now: SimTime) -> u64 {
         let second = now.0 / 1_000_000;
-        let window = second.saturating_sub(RATE_SECONDS)..second;
-        self.seconds.iter().filter(|(at, _)| window.contains(at)).map(|(_, count)| count).sum()
+        let window = second.saturating_sub(RATE_WINDOW_SECONDS)..second;
+        self.records_by_second.iter().filter(|(at, _)| window.contains(at)).map(|(_, count)| count).sum()
     }
 
     /// Notes that a broker served a partition, with `count` records that end before the offset `end`.
-    fn served(&mut self, tp: TopicPartition, broker: HostId, (count, end): (i64, i64), at: SimTime) {
+    fn record_served(&mut self, tp: TopicPartition, broker: HostId, (count, end): (i64, i64), at: SimTime) {
         let flow = self.flows.entry(tp.clone()).or_insert(Flow { broker, offsets: (end - count, end) });
         flow.broker = broker;
         if count <= 0 {
             return;
         }
         flow.offsets.1 = end;
-        self.total += count as u64;
+        self.total_records += count as u64;
         let second = at.0 / 1_000_000;
-        match self.seconds.back_mut() {
+        match self.records_by_second.back_mut() {
             Some((last, sum)) if *last == second => *sum += count as u64,
-            _ => self.seconds.push_back((second, count as u64)),
+            _ => self.records_by_second.push_back((second, count as u64)),
         }
-        self.seconds.pop_front_if(|(oldest, _)| *oldest + RATE_SECONDS < second);
-        let offsets = (end - count.min(RECENT as i64)).max(0)..end;
-        self.recent.extend(offsets.map(|offset| Handled {
+        self.records_by_second.pop_front_if(|(oldest, _)| *oldest + RATE_WINDOW_SECONDS < second);
+        let offsets = (end - count.min(MAX_RECENT_RECORDS as i64)).max(0)..end;
+        self.recent.extend(offsets.map(|offset| ConsumedRecord {
             partition: tp.clone(),
             offset,
             at,
             restarts: 0,
             group: None,
         }));
-        self.recent.drain(..self.recent.len().saturating_sub(RECENT));
+        self.recent.drain(..self.recent.len().saturating_sub(MAX_RECENT_RECORDS));
     }
 
     fn assign(&mut self, mut partitions: Vec<TopicPartition>) {
@@ -154,8 +154,8 @@ impl Part {
 
 impl Client {
     fn slot_of(&self, group: &str, member: &str) -> Option<u32> {
-        let is_it = |part: &Part| part.member.as_ref().is_some_and(|it| (&*it.0, &*it.1) == (group, member));
-        self.parts.iter().find(|(_, part)| is_it(part)).map(|(slot, _)| *slot)
+        let is_member = |instance: &ClientInstance| instance.member.as_ref().is_some_and(|it| (&*it.0, &*it.1) == (group, member));
+        self.instances.iter().find(|(_, instance)| is_member(instance)).map(|(slot, _)| *slot)
     }
 
     /// Returns a member's slot, and gives it one if it's new.
@@ -165,9 +165,9 @@ impl Client {
             return None;
         }
         self.slot_of(group, member).or_else(|| {
-            let slot = (FIRST_MEMBER..MORE_PRODUCERS).find(|slot| !self.parts.contains_key(slot))?;
-            let part = Part { member: Some((group.into(), member.into())), is_joining: true, ..Part::default() };
-            self.parts.insert(slot, part);
+            let slot = (FIRST_MEMBER_SLOT..FIRST_EXTRA_PRODUCER_SLOT).find(|slot| !self.instances.contains_key(slot))?;
+            let instance = ClientInstance { member: Some((group.into(), member.into())), is_joining: true, ..ClientInstance::default() };
+            self.instances.insert(slot, instance);
             Some(slot)
         })
     }
@@ -175,20 +175,20 @@ impl Client {
 
 impl Traffic {
     /// Takes in an event. If it's a real client's Produce request, returns it.
-    pub(super) fn hear(&mut self, event: &TraceEvent) -> Option<ProduceRequest> {
+    pub(super) fn on_event(&mut self, event: &TraceEvent) -> Option<ProduceRequest> {
         match &event.kind {
             TraceKind::Started { name } if name == OUTSIDE => self.outside = event.host,
             TraceKind::Fact(Fact::TopicCreated { topic, id }) => drop(self.topics.insert(*id, topic.clone())),
             TraceKind::Fact(Fact::TopicDeleted { topic }) => {
                 self.topics.retain(|_, name| name != topic);
                 for (_, client) in self.clients.iter_mut() {
-                    let parts = Arc::make_mut(client).parts.values_mut();
-                    parts.for_each(|part| part.flows.retain(|tp, _| tp.topic != *topic));
+                    let instances = Arc::make_mut(client).instances.values_mut();
+                    instances.for_each(|instance| instance.flows.retain(|tp, _| tp.topic != *topic));
                 }
             }
             _ if self.outside.is_none() => {}
             TraceKind::Sent { packet, message: Message::Frame(frame) } if event.host == self.outside => {
-                return self.request(packet, Request::decode(frame).ok()?, event.at);
+                return self.handle_request(packet, Request::decode(frame).ok()?, event.at);
             }
             TraceKind::Sent { packet, message: Message::Response(response) } if Some(packet.to) == self.outside => {
                 let produced = std::mem::take(&mut self.connections.get_mut(&packet.conn)?.produced);
@@ -196,14 +196,14 @@ impl Traffic {
             }
             TraceKind::Received { sent } if event.host == self.outside => {
                 let (conn, response, produced) = self.responses.remove(sent)?;
-                self.response(conn, &response.body, &produced, event.at);
+                self.handle_response(conn, &response.body, &produced, event.at);
             }
             TraceKind::Lost { sent } => {
                 self.responses.remove(sent);
             }
             TraceKind::Disconnected { conn } if event.host == self.outside => {
                 let connection = self.connections.remove(conn)?;
-                Arc::make_mut(self.clients.get_mut(&connection.client)?).seen = event.at;
+                Arc::make_mut(self.clients.get_mut(&connection.client)?).last_seen = event.at;
             }
             TraceKind::Fact(
                 Fact::MemberRemoved { group, member, .. }
@@ -220,10 +220,10 @@ impl Traffic {
 
     fn remove_member(&mut self, client: u32, slot: u32) {
         if let Some(client) = self.clients.get_mut(&client).map(Arc::make_mut) {
-            let left = |part| {
-                (slot, Part { member: None, assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..part })
+            let as_former_member = |instance| {
+                (slot, ClientInstance { member: None, assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..instance })
             };
-            client.former = client.parts.remove(&slot).map(left);
+            client.former_member = client.instances.remove(&slot).map(as_former_member);
         }
         for (_, connection) in self.connections.iter_mut().filter(|(_, it)| it.client == client) {
             connection.slot.take_if(|own| *own == slot);
@@ -231,55 +231,55 @@ impl Traffic {
     }
 
     /// Returns the key of the client with this `client.id`, and adds the client if it's new.
-    fn client_named(&mut self, id: &str) -> u32 {
+    fn get_or_add_client(&mut self, id: &str) -> u32 {
         if let Some((key, _)) = self.clients.iter().find(|(_, client)| &*client.id == id) {
             return *key;
         }
         let is_idle = |key: &u32| self.connections.values().all(|connection| connection.client != *key);
         let replaced = (self.clients.len() >= MAX_CLIENTS).then(|| self.clients.iter().filter(|(key, _)| is_idle(key)));
-        let replaced = replaced.and_then(|idle| idle.min_by_key(|(_, client)| client.seen)).map(|(key, _)| *key);
-        let key = replaced.unwrap_or(FIRST_REAL_HOST + self.clients.len() as u32 * SLOTS);
+        let replaced = replaced.and_then(|idle| idle.min_by_key(|(_, client)| client.last_seen)).map(|(key, _)| *key);
+        let key = replaced.unwrap_or(FIRST_REAL_HOST + self.clients.len() as u32 * SLOTS_PER_CLIENT);
         self.clients.insert(key, Arc::new(Client { id: id.into(), ..Client::default() }));
         key
     }
 
-    fn request(&mut self, packet: &Packet, request: Request, at: SimTime) -> Option<ProduceRequest> {
+    fn handle_request(&mut self, packet: &Packet, request: Request, at: SimTime) -> Option<ProduceRequest> {
         if !self.connections.contains_key(&packet.conn) {
-            let (client, broker) = (self.client_named(&request.client_id), packet.to);
-            let new =
+            let (client, broker) = (self.get_or_add_client(&request.client_id), packet.to);
+            let connection =
                 Connection { client, broker, slot: None, group: None, produced: Vec::new(), read_committed: false };
-            self.connections.insert(packet.conn, new);
+            self.connections.insert(packet.conn, connection);
         }
         if let RequestKind::Produce(body) = &request.body {
-            self.connections.get_mut(&packet.conn)?.slot = self.writer_of(packet.conn, body);
+            self.connections.get_mut(&packet.conn)?.slot = self.producer_slot(packet.conn, body);
         }
         let connection = self.connections.get_mut(&packet.conn)?;
         let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
-        client.seen = at;
-        let counted = client.requests.entry(packet.api).or_default();
-        *counted = (packet.version, counted.1 + 1);
+        client.last_seen = at;
+        let api_stats = client.requests.entry(packet.api).or_default();
+        *api_stats = (packet.version, api_stats.1 + 1);
         match request.body {
             RequestKind::ApiVersions(body) if !body.client_software_name.is_empty() => {
                 client.library = format!("{} {}", &*body.client_software_name, &*body.client_software_version);
             }
             RequestKind::Produce(body) => {
-                let part = client.parts.entry(*connection.slot.get_or_insert(PRODUCER)).or_default();
-                part.acks = body.acks;
+                let instance = client.instances.entry(*connection.slot.get_or_insert(PRODUCER_SLOT)).or_default();
+                instance.acks = body.acks;
                 connection.produced.clear();
                 for topic in &body.topic_data {
                     let Some(name) = topic_name(&self.topics, &topic.name, topic.topic_id) else { continue };
-                    for it in &topic.partition_data {
-                        let Some(Ok(header)) = it.records.as_deref().map(records::header) else { continue };
-                        part.producer_id = Some(header.producer_id).filter(|id| *id >= 0);
-                        part.is_transactional = header.is_transactional();
+                    for partition in &topic.partition_data {
+                        let Some(Ok(header)) = partition.records.as_deref().map(records::header) else { continue };
+                        instance.producer_id = Some(header.producer_id).filter(|id| *id >= 0);
+                        instance.is_transactional = header.is_transactional();
                         connection
                             .produced
-                            .push((TopicPartition::new(name.clone(), it.index), header.record_count.into()));
+                            .push((TopicPartition::new(name.clone(), partition.index), header.record_count.into()));
                     }
                 }
                 if body.acks == 0 {
                     // No response will say where the records went.
-                    connection.produced.drain(..).for_each(|(tp, count)| part.served(tp, packet.to, (count, 0), at));
+                    connection.produced.drain(..).for_each(|(tp, count)| instance.record_served(tp, packet.to, (count, 0), at));
                 }
                 return Some(body);
             }
@@ -289,27 +289,27 @@ impl Traffic {
                 connection.slot = client.join(&body.group_id, &body.member_id);
                 // An eager member has revoked everything by now, and a cooperative one lists what it kept.
                 let subscription = body.protocols.first().and_then(|it| Subscription::decode(&it.metadata).ok());
-                let part = client.parts.get_mut(&connection.slot?)?;
-                part.is_joining = true;
+                let instance = client.instances.get_mut(&connection.slot?)?;
+                instance.is_joining = true;
                 // Brokers aren't told `heartbeat.interval.ms`. Kafka recommends at most a third of the session timeout.
-                part.heartbeat = SimDuration::from_millis(body.session_timeout_ms.max(0) as u64 / 3);
-                part.assign(subscription.map(|it| it.owned_partitions).unwrap_or_default());
+                instance.heartbeat_interval = SimDuration::from_millis(body.session_timeout_ms.max(0) as u64 / 3);
+                instance.assign(subscription.map(|it| it.owned_partitions).unwrap_or_default());
             }
             RequestKind::Heartbeat(body) => connection.slot = client.slot_of(&body.group_id, &body.member_id),
             RequestKind::ConsumerGroupHeartbeat(body) if body.member_epoch >= 0 => {
                 connection.group = Some(body.group_id.as_str().into());
                 connection.slot = client.join(&body.group_id, &body.member_id);
-                let part = client.parts.get_mut(&connection.slot?)?;
+                let instance = client.instances.get_mut(&connection.slot?)?;
                 let owned = body.topic_partitions.as_ref()?.iter().filter_map(|topic| {
                     let name = self.topics.get(&topic.topic_id)?;
                     Some(topic.partitions.iter().map(|partition| TopicPartition::new(name.clone(), *partition)))
                 });
-                part.assign(owned.flatten().collect());
+                instance.assign(owned.flatten().collect());
             }
             RequestKind::ShareGroupHeartbeat(body) => {
                 let slot = client.join(&body.group_id, &body.member_id)?;
                 (connection.slot, connection.group) = (Some(slot), Some(body.group_id.as_str().into()));
-                client.parts.get_mut(&slot)?.is_share = true;
+                client.instances.get_mut(&slot)?.is_share = true;
                 if body.member_epoch < 0 {
                     let client = connection.client;
                     self.remove_member(client, slot);
@@ -323,61 +323,61 @@ impl Traffic {
         None
     }
 
-    fn response(&mut self, conn: ConnId, body: &ResponseKind, produced: &RecordCounts, at: SimTime) -> Option<()> {
+    fn handle_response(&mut self, conn: ConnId, body: &ResponseKind, produced: &RecordCounts, at: SimTime) -> Option<()> {
         if let ResponseKind::Fetch(body) = body {
-            self.fetched(conn, body, at);
+            self.handle_fetch_response(conn, body, at);
         }
         let connection = self.connections.get_mut(&conn)?;
         let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
         let error = first_error(body);
         match (body, error) {
             (ResponseKind::Produce(body), _) => {
-                let part =
-                    client.parts.get_mut(&connection.slot.filter(|slot| is_producer(*slot)).unwrap_or(PRODUCER))?;
+                let instance =
+                    client.instances.get_mut(&connection.slot.filter(|slot| is_producer(*slot)).unwrap_or(PRODUCER_SLOT))?;
                 for topic in &body.responses {
                     let name = topic_name(&self.topics, &topic.name, topic.topic_id);
-                    for it in topic.partition_responses.iter().filter(|it| it.error_code == 0) {
-                        let is_it = |tp: &TopicPartition| tp.partition == it.index && Some(&tp.topic) == name.as_ref();
-                        if let Some((tp, count)) = produced.iter().find(|(tp, _)| is_it(tp)) {
-                            part.served(tp.clone(), connection.broker, (*count, it.base_offset + count), at);
+                    for partition in topic.partition_responses.iter().filter(|partition| partition.error_code == 0) {
+                        let is_same_partition = |tp: &TopicPartition| tp.partition == partition.index && Some(&tp.topic) == name.as_ref();
+                        if let Some((tp, count)) = produced.iter().find(|(tp, _)| is_same_partition(tp)) {
+                            instance.record_served(tp.clone(), connection.broker, (*count, partition.base_offset + count), at);
                         }
                     }
                 }
             }
             (ResponseKind::JoinGroup(body), None) if body.error_code == 0 => {
                 connection.slot = client.join(connection.group.as_ref()?, &body.member_id);
-                client.parts.get_mut(&connection.slot?)?.generation = body.generation_id;
+                client.instances.get_mut(&connection.slot?)?.generation = body.generation_id;
             }
             (ResponseKind::SyncGroup(body), None) => {
-                let part = client.parts.get_mut(&connection.slot?)?;
-                part.is_joining = false;
-                part.assign(Assignment::decode(&body.assignment).map(|it| it.partitions).unwrap_or_default());
+                let instance = client.instances.get_mut(&connection.slot?)?;
+                instance.is_joining = false;
+                instance.assign(Assignment::decode(&body.assignment).map(|it| it.partitions).unwrap_or_default());
             }
             (ResponseKind::ConsumerGroupHeartbeat(body), None) if body.member_epoch > 0 => {
                 connection.slot = client.join(connection.group.as_ref()?, body.member_id.as_ref()?);
-                let part = client.parts.get_mut(&connection.slot?)?;
-                (part.generation, part.is_joining) = (body.member_epoch, false);
-                part.heartbeat = SimDuration::from_millis(body.heartbeat_interval_ms.max(0) as u64);
+                let instance = client.instances.get_mut(&connection.slot?)?;
+                (instance.generation, instance.is_joining) = (body.member_epoch, false);
+                instance.heartbeat_interval = SimDuration::from_millis(body.heartbeat_interval_ms.max(0) as u64);
             }
             (ResponseKind::ShareGroupHeartbeat(body), None) => {
-                let part = client.parts.get_mut(&connection.slot?)?;
-                (part.generation, part.is_joining) = (body.member_epoch, false);
+                let instance = client.instances.get_mut(&connection.slot?)?;
+                (instance.generation, instance.is_joining) = (body.member_epoch, false);
                 let mut assigned = Vec::new();
                 for topic in &body.assignment.as_ref()?.topic_partitions {
                     let name = self.topics.get(&topic.topic_id)?;
                     assigned.extend(topic.partitions.iter().map(|it| TopicPartition::new(name.clone(), *it)));
                 }
-                part.assign(assigned);
+                instance.assign(assigned);
             }
             (ResponseKind::ShareFetch(body), _) => {
-                let part = client.parts.get_mut(&connection.slot?)?;
+                let instance = client.instances.get_mut(&connection.slot?)?;
                 for topic in &body.responses {
                     let name = self.topics.get(&topic.topic_id)?;
-                    for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
-                        let count = it.acquired_records.iter().map(|run| run.last_offset - run.first_offset + 1).sum();
-                        let end = it.acquired_records.last().map_or(0, |run| run.last_offset + 1);
-                        part.served(
-                            TopicPartition::new(name.clone(), it.partition_index),
+                    for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                        let count = partition.acquired_records.iter().map(|run| run.last_offset - run.first_offset + 1).sum();
+                        let end = partition.acquired_records.last().map_or(0, |run| run.last_offset + 1);
+                        instance.record_served(
+                            TopicPartition::new(name.clone(), partition.partition_index),
                             connection.broker,
                             (count, end),
                             at,
@@ -388,24 +388,24 @@ impl Traffic {
             _ => {}
         }
         let (error, slot) = (error?, connection.slot);
-        match slot.and_then(|slot| client.parts.get_mut(&slot)) {
-            Some(part) if part.member.is_some() && error == ErrorCode::UNKNOWN_MEMBER_ID => {
+        match slot.and_then(|slot| client.instances.get_mut(&slot)) {
+            Some(instance) if instance.member.is_some() && error == ErrorCode::UNKNOWN_MEMBER_ID => {
                 client.error = Some((at, error));
                 let client = connection.client;
                 self.remove_member(client, slot?);
             }
-            Some(part) => part.error = Some((at, error)),
+            Some(instance) => instance.error = Some((at, error)),
             None => client.error = Some((at, error)),
         }
         Some(())
     }
 
-    fn fetched(&mut self, conn: ConnId, body: &FetchResponse, at: SimTime) -> Option<()> {
+    fn handle_fetch_response(&mut self, conn: ConnId, body: &FetchResponse, at: SimTime) -> Option<()> {
         let mut served = Vec::new();
         for topic in &body.responses {
             let Some(name) = topic_name(&self.topics, &topic.topic, topic.topic_id) else { continue };
-            for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
-                let (mut rest, mut count, mut end) = (it.records.as_deref().unwrap_or_default(), 0, it.high_watermark);
+            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                let (mut rest, mut count, mut end) = (partition.records.as_deref().unwrap_or_default(), 0, partition.high_watermark);
                 // The last batch may be truncated.
                 while let Some(header) = records::header(rest).ok().filter(|header| header.size <= rest.len()) {
                     if !header.is_control() {
@@ -413,52 +413,52 @@ impl Traffic {
                     }
                     rest = &rest[header.size..];
                 }
-                served.push((TopicPartition::new(name.clone(), it.partition_index), (count, end)));
+                served.push((TopicPartition::new(name.clone(), partition.partition_index), (count, end)));
             }
         }
-        let slot = self.reader_of(conn, &served.first()?.0)?;
+        let slot = self.consumer_slot(conn, &served.first()?.0)?;
         let connection = self.connections.get_mut(&conn)?;
-        let part = Arc::make_mut(self.clients.get_mut(&connection.client)?).parts.entry(slot).or_default();
-        (connection.slot, part.read_committed) = (Some(slot), connection.read_committed);
-        served.into_iter().for_each(|(tp, records)| part.served(tp, connection.broker, records, at));
+        let instance = Arc::make_mut(self.clients.get_mut(&connection.client)?).instances.entry(slot).or_default();
+        (connection.slot, instance.read_committed) = (Some(slot), connection.read_committed);
+        served.into_iter().for_each(|(tp, records)| instance.record_served(tp, connection.broker, records, at));
         Some(())
     }
 
     /// Returns the producer that is writing on a connection. Those with the same `client.id` differ by their producer
     /// ID. Without one, they only differ by having their own connections to the same broker.
-    fn writer_of(&self, conn: ConnId, request: &ProduceRequest) -> Option<u32> {
-        let own = self.connections.get(&conn)?;
-        if own.slot.is_some_and(is_producer) {
-            return own.slot;
+    fn producer_slot(&self, conn: ConnId, request: &ProduceRequest) -> Option<u32> {
+        let connection = self.connections.get(&conn)?;
+        if connection.slot.is_some_and(is_producer) {
+            return connection.slot;
         }
-        let parts = &self.clients.get(&own.client)?.parts;
+        let instances = &self.clients.get(&connection.client)?.instances;
         let batch = request.topic_data.first()?.partition_data.first()?.records.as_deref()?;
         let producer_id = Some(records::header(batch).ok()?.producer_id).filter(|id| *id >= 0);
-        if let Some((slot, _)) = parts.iter().find(|(_, part)| producer_id.is_some() && part.producer_id == producer_id)
+        if let Some((slot, _)) = instances.iter().find(|(_, instance)| producer_id.is_some() && instance.producer_id == producer_id)
         {
             return Some(*slot);
         }
         let is_taken = |slot: u32| {
-            let differs = parts.get(&slot).is_some_and(|part| part.producer_id != producer_id);
-            let mut used = self.connections.values().filter(|it| it.client == own.client && it.slot == Some(slot));
+            let differs = instances.get(&slot).is_some_and(|instance| instance.producer_id != producer_id);
+            let mut used = self.connections.values().filter(|it| it.client == connection.client && it.slot == Some(slot));
             // A connection that's waiting for a response may be the one that this producer has given up on.
-            used.any(|it| differs || it.broker == own.broker && it.produced.is_empty())
+            used.any(|it| differs || it.broker == connection.broker && it.produced.is_empty())
         };
-        [PRODUCER].into_iter().chain(MORE_PRODUCERS..SLOTS).find(|slot| !is_taken(*slot))
+        [PRODUCER_SLOT].into_iter().chain(FIRST_EXTRA_PRODUCER_SLOT..SLOTS_PER_CLIENT).find(|slot| !is_taken(*slot))
     }
 
     /// Returns the part that is fetching a partition on a connection. A Fetch request doesn't name its member, so this
     /// goes by the assignments. Members of different groups can own the same partition, but they don't share connections.
-    fn reader_of(&self, conn: ConnId, tp: &TopicPartition) -> Option<u32> {
-        let own = self.connections.get(&conn)?;
-        let client = self.clients.get(&own.client)?;
-        let owners = || client.parts.iter().filter(|(_, part)| part.assigned.binary_search(tp).is_ok()).map(|it| *it.0);
-        let uses = |slot: &u32| {
-            let others = self.connections.values().filter(|it| (it.client, it.broker) == (own.client, own.broker));
+    fn consumer_slot(&self, conn: ConnId, tp: &TopicPartition) -> Option<u32> {
+        let connection = self.connections.get(&conn)?;
+        let client = self.clients.get(&connection.client)?;
+        let owners = || client.instances.iter().filter(|(_, instance)| instance.assigned.binary_search(tp).is_ok()).map(|it| *it.0);
+        let connection_count = |slot: &u32| {
+            let others = self.connections.values().filter(|it| (it.client, it.broker) == (connection.client, connection.broker));
             others.filter(|it| it.slot == Some(*slot) && it.group.is_none()).count()
         };
-        let owner = owners().find(|slot| own.slot == Some(*slot)).or_else(|| owners().min_by_key(uses));
-        owner.or((!client.has_joined).then_some(STANDALONE))
+        let owner = owners().find(|slot| connection.slot == Some(*slot)).or_else(|| owners().min_by_key(connection_count));
+        owner.or((!client.has_joined).then_some(STANDALONE_SLOT))
     }
 }
 
@@ -469,37 +469,37 @@ fn topic_name(topics: &OrdMap<Uuid, Arc<str>>, name: &str, id: Uuid) -> Option<A
 
 /// Returns the first error in a response that producers and consumers get. MEMBER_ID_REQUIRED is a normal part of joining.
 pub(super) fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
-    fn first(mut codes: impl Iterator<Item = i16>) -> i16 {
+    fn first_nonzero(mut codes: impl Iterator<Item = i16>) -> i16 {
         codes.find(|code| *code != 0).unwrap_or(0)
     }
     let code = match body {
-        ResponseKind::Produce(it) => {
-            first(it.responses.iter().flat_map(|it| &it.partition_responses).map(|it| it.error_code))
+        ResponseKind::Produce(response) => {
+            first_nonzero(response.responses.iter().flat_map(|it| &it.partition_responses).map(|it| it.error_code))
         }
-        ResponseKind::Fetch(it) if it.error_code != 0 => it.error_code,
-        ResponseKind::Fetch(it) => first(it.responses.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
-        ResponseKind::ListOffsets(it) => first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
-        ResponseKind::OffsetCommit(it) => first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
-        ResponseKind::TxnOffsetCommit(it) => {
-            first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code))
+        ResponseKind::Fetch(response) if response.error_code != 0 => response.error_code,
+        ResponseKind::Fetch(response) => first_nonzero(response.responses.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
+        ResponseKind::ListOffsets(response) => first_nonzero(response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
+        ResponseKind::OffsetCommit(response) => first_nonzero(response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
+        ResponseKind::TxnOffsetCommit(response) => {
+            first_nonzero(response.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code))
         }
-        ResponseKind::OffsetFetch(it) => first(it.groups.iter().map(|it| it.error_code).chain([it.error_code])),
-        ResponseKind::FindCoordinator(it) => {
-            first(it.coordinators.iter().map(|it| it.error_code).chain([it.error_code]))
+        ResponseKind::OffsetFetch(response) => first_nonzero(response.groups.iter().map(|response| response.error_code).chain([response.error_code])),
+        ResponseKind::FindCoordinator(response) => {
+            first_nonzero(response.coordinators.iter().map(|it| it.error_code).chain([response.error_code]))
         }
-        ResponseKind::Metadata(it) => first(it.topics.iter().map(|it| it.error_code)),
-        ResponseKind::CreateTopics(it) => first(it.topics.iter().map(|it| it.error_code)),
-        ResponseKind::JoinGroup(it) => it.error_code,
-        ResponseKind::SyncGroup(it) => it.error_code,
-        ResponseKind::Heartbeat(it) => it.error_code,
-        ResponseKind::ConsumerGroupHeartbeat(it) => it.error_code,
-        ResponseKind::ShareGroupHeartbeat(it) => it.error_code,
-        ResponseKind::ShareFetch(it) | ResponseKind::ShareAcknowledge(it) => super::signal::share_error(it),
-        ResponseKind::InitProducerId(it) => it.error_code,
-        ResponseKind::AddOffsetsToTxn(it) => it.error_code,
-        ResponseKind::EndTxn(it) => it.error_code,
-        ResponseKind::SaslHandshake(it) => it.error_code,
-        ResponseKind::SaslAuthenticate(it) => it.error_code,
+        ResponseKind::Metadata(response) => first_nonzero(response.topics.iter().map(|response| response.error_code)),
+        ResponseKind::CreateTopics(response) => first_nonzero(response.topics.iter().map(|response| response.error_code)),
+        ResponseKind::JoinGroup(response) => response.error_code,
+        ResponseKind::SyncGroup(response) => response.error_code,
+        ResponseKind::Heartbeat(response) => response.error_code,
+        ResponseKind::ConsumerGroupHeartbeat(response) => response.error_code,
+        ResponseKind::ShareGroupHeartbeat(response) => response.error_code,
+        ResponseKind::ShareFetch(response) | ResponseKind::ShareAcknowledge(response) => super::signal::share_error(response),
+        ResponseKind::InitProducerId(response) => response.error_code,
+        ResponseKind::AddOffsetsToTxn(response) => response.error_code,
+        ResponseKind::EndTxn(response) => response.error_code,
+        ResponseKind::SaslHandshake(response) => response.error_code,
+        ResponseKind::SaslAuthenticate(response) => response.error_code,
         _ => 0,
     };
     Some(ErrorCode(code)).filter(|error| ![ErrorCode::NONE, ErrorCode::MEMBER_ID_REQUIRED].contains(error))

@@ -11,26 +11,25 @@ use terrarium_model::scene::{
     ZooKeeperRole, ZooKeeperView,
 };
 
-/// The number of recent writes to retain.
-const WRITES: usize = 6;
+const MAX_RECENT_WRITES: usize = 6;
 
 const EPOCH_ZNODE: &str = "/controller_epoch";
 
 /// What the trace records about ZooKeeper but its state doesn't.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ZooKeeperNotes {
+pub(super) struct ZooKeeperHistory {
     /// The most recently elected server, and when it stopped leading.
     leader: Option<(HostId, Option<SimTime>)>,
     race: Option<Race>,
     writes: Vec<ZnodeWrite>,
 }
 
-impl ZooKeeperNotes {
+impl ZooKeeperHistory {
     /// Records a fact from a server.
-    pub(super) fn hear(&mut self, fact: &ZooKeeperFact, host: HostId, at: SimTime) {
+    pub(super) fn on_fact(&mut self, fact: &ZooKeeperFact, host: HostId, at: SimTime) {
         match fact {
             ZooKeeperFact::Elected { .. } => self.leader = Some((host, None)),
-            ZooKeeperFact::Looking { .. } => self.ended(host, at),
+            ZooKeeperFact::Looking { .. } => self.end_leadership(host, at),
             ZooKeeperFact::Written { session, created, .. } if created.iter().any(|path| path == CONTROLLER_ZNODE) => {
                 self.race = broker_of(session).map(|winner| Race { at, winner, refused: Vec::new() });
             }
@@ -47,18 +46,18 @@ impl ZooKeeperNotes {
         }
         let changes: Vec<_> = crate::narrate::znode_changes(fact).map(|(change, path)| (change, path.into())).collect();
         if !changes.is_empty() {
-            self.writes.drain(..(self.writes.len() + 1).saturating_sub(WRITES));
+            self.writes.drain(..(self.writes.len() + 1).saturating_sub(MAX_RECENT_WRITES));
             self.writes.push(ZnodeWrite { at, changes });
         }
     }
 
     /// Returns whether the simulation has a ZooKeeper ensemble that has started serving.
-    pub(super) fn has_heard(&self) -> bool {
+    pub(super) fn has_started(&self) -> bool {
         self.leader.is_some()
     }
 
     /// Records that a host stopped leading, if it was the leader.
-    pub(super) fn ended(&mut self, host: HostId, at: SimTime) {
+    pub(super) fn end_leadership(&mut self, host: HostId, at: SimTime) {
         if self.leader == Some((host, None)) {
             self.leader = Some((host, Some(at)));
         }
@@ -71,24 +70,24 @@ fn broker_of(session: &SessionName) -> Option<i32> {
 
 impl Observer {
     /// Updates everything about ZooKeeper, if the simulation has it.
-    pub(super) fn zookeeper(&mut self, world: &World, delta: &mut Delta) {
+    pub(super) fn update_zookeeper(&mut self, world: &World, delta: &mut Delta) {
         let Some(tree) = world.znodes() else { return };
         if self.zxid.replace(tree.zxid()) != Some(tree.zxid()) {
-            self.znodes(world, tree, delta);
+            self.update_znodes(world, tree, delta);
         }
-        let runs = |host: HostId| super::hosts::process(world, host) == Process::Running;
-        let leader = world.zookeeper_leader().filter(|(host, _)| runs(*host));
-        let notes = &self.annals.zookeeper;
-        let since = notes.leader.map(|(host, ended)| ended.unwrap_or(world.host_since(host)));
+        let is_running = |host: HostId| super::hosts::process_state(world, host) == Process::Running;
+        let leader = world.zookeeper_leader().filter(|(host, _)| is_running(*host));
+        let history = &self.digest.zookeeper;
+        let since = history.leader.map(|(host, ended)| ended.unwrap_or(world.host_since(host)));
         let owner = self.scene.znodes.get(CONTROLLER_ZNODE).and_then(|znode| znode.owner);
         let view = EnsembleView {
-            servers: world.zookeeper_servers().map(|(host, it)| (it.id(), server(host, it))).collect(),
+            servers: world.zookeeper_servers().map(|(host, it)| (it.id(), server_view(host, it))).collect(),
             leader: leader.map(|(_, server)| server.id()),
             leaderless_since: since.filter(|_| leader.is_none()),
             controller: owner.and_then(|host| self.broker_id(HostId(host))),
             controller_epoch: tree.get(EPOCH_ZNODE).and_then(|it| it.data.as_deref()?.parse().ok()).unwrap_or(0),
-            race: notes.race.clone(),
-            writes: notes.writes.clone(),
+            race: history.race.clone(),
+            writes: history.writes.clone(),
             watches: watches(world),
         };
         if self.scene.ensemble.as_ref() != Some(&view) {
@@ -96,28 +95,28 @@ impl Observer {
             delta.ensemble = Some(Some(view));
         }
         let sessions = leader.map(|(_, server)| server.sessions()).unwrap_or_default();
-        for (id, known) in self.scene.brokers.clone() {
-            let view = self.registered(tree, &sessions, id, known);
+        for (id, previous) in self.scene.brokers.clone() {
+            let view = self.with_registration(tree, &sessions, id, previous);
             delta.brokers.put(&mut self.scene.brokers, id, view);
         }
     }
 
     /// Returns a broker's view, updated from its znode and its session.
-    fn registered(&self, tree: &Tree, sessions: &[SessionInfo], id: i32, known: BrokerView) -> BrokerView {
+    fn with_registration(&self, tree: &Tree, sessions: &[SessionInfo], id: i32, previous: BrokerView) -> BrokerView {
         let stat = tree.get(&format!("{BROKERS_ZNODE}/{id}")).map(|znode| znode.stat);
         let session = stat.and_then(|stat| sessions.iter().find(|it| it.id == stat.ephemeral_owner));
         BrokerView {
             epoch: stat.map(|stat| stat.czxid),
             fenced: stat.is_none(),
-            fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
+            fenced_since: self.digest.fenced_since.get(&id).copied().unwrap_or_default(),
             session: session.and_then(|it| it.countdown),
             // A follower reports pings to the leader twice per tick.
             heartbeat: session.map_or(SimDuration::ZERO, |it| SimDuration(it.timeout.0 / 3 + TICK.0 / 2)),
-            ..known
+            ..previous
         }
     }
 
-    fn znodes(&mut self, world: &World, tree: &Tree, delta: &mut Delta) {
+    fn update_znodes(&mut self, world: &World, tree: &Tree, delta: &mut Delta) {
         for (path, znode) in tree.znodes() {
             if self.scene.znodes.get(path).is_none_or(|known| known.zxid != znode.stat.mzxid) {
                 let view = ZnodeView {
@@ -134,7 +133,7 @@ impl Observer {
     }
 }
 
-fn server(host: HostId, server: &ZooKeeperServer) -> ZooKeeperView {
+fn server_view(host: HostId, server: &ZooKeeperServer) -> ZooKeeperView {
     let role = match server.role() {
         Role::Leader => ZooKeeperRole::Leader,
         Role::Standalone => ZooKeeperRole::Standalone,
@@ -146,13 +145,13 @@ fn server(host: HostId, server: &ZooKeeperServer) -> ZooKeeperView {
 
 /// Returns the hosts watching each path. Each server only knows about its own clients' watches.
 fn watches(world: &World) -> SortedMap<Arc<str>, Vec<u32>> {
-    let mut all: SortedMap<Arc<str>, Vec<u32>> = SortedMap::new();
+    let mut hosts_by_path: SortedMap<Arc<str>, Vec<u32>> = SortedMap::new();
     for watch in world.zookeeper_servers().flat_map(|(_, server)| server.watches()) {
-        all.entry(watch.path.into()).or_default().extend(world.zookeeper_client(watch.session).map(|host| host.0));
+        hosts_by_path.entry(watch.path.into()).or_default().extend(world.zookeeper_client(watch.session).map(|host| host.0));
     }
-    for hosts in all.values_mut() {
+    for hosts in hosts_by_path.values_mut() {
         hosts.order();
         hosts.dedup();
     }
-    all
+    hosts_by_path
 }

@@ -15,7 +15,7 @@ use terrarium_model::forms::KnownConfig;
 type SettingDoc = (&'static str, &'static str, &'static str);
 
 /// The settings of a producer's application.
-const PRODUCER_APPLICATION: &[SettingDoc] = &[
+const PRODUCER_APPLICATION_DOCS: &[SettingDoc] = &[
     ("--topic", "Application setting", "The topic to send records to."),
     ("--rate", "Application setting", "How many records to send, at a steady rate, such as 5/s."),
     ("--burst", "Application setting", "How many records to send in a burst, and how often, such as 100/5s."),
@@ -24,7 +24,7 @@ const PRODUCER_APPLICATION: &[SettingDoc] = &[
 ];
 
 /// The settings of a consumer's application.
-const CONSUMER_APPLICATION: &[SettingDoc] = &[
+const CONSUMER_APPLICATION_DOCS: &[SettingDoc] = &[
     ("--topic", "Application setting", "The topics to read."),
     ("--include", "Application setting", "A pattern that matches the topics to subscribe to."),
     ("--assign", "Application setting", "The partitions to read."),
@@ -46,7 +46,7 @@ const CONSUMER_APPLICATION: &[SettingDoc] = &[
 ];
 
 /// The configs that producers and consumers share.
-const COMMON: &[SettingDoc] = &[
+const COMMON_DOCS: &[SettingDoc] = &[
     ("bootstrap.servers", "List", "The brokers to contact first to discover the cluster. If unset, all brokers."),
     ("client.id", "String", "The name that the client reports to brokers. If unset, the client’s name."),
     ("metadata.max.age.ms", "Long", "The client refreshes metadata that’s older than this."),
@@ -66,7 +66,7 @@ const COMMON: &[SettingDoc] = &[
     ("security.protocol", "String", "SASL_PLAINTEXT to authenticate, otherwise PLAINTEXT."),
 ];
 
-const PRODUCER: &[SettingDoc] = &[
+const PRODUCER_DOCS: &[SettingDoc] = &[
     (
         "acks",
         "String",
@@ -119,7 +119,7 @@ const PRODUCER: &[SettingDoc] = &[
     ("transactional.id", "String", "Enables transactions. Only one producer at a time can use this ID."),
 ];
 
-const CONSUMER: &[SettingDoc] = &[
+const CONSUMER_DOCS: &[SettingDoc] = &[
     ("allow.auto.create.topics", "Boolean", "Creates a missing topic on first use, if the brokers allow it."),
     ("auto.commit.interval.ms", "Int", "How often to commit offsets automatically."),
     ("auto.offset.reset", "String", "Where to start reading when there’s no committed offset."),
@@ -159,56 +159,56 @@ const CONSUMER: &[SettingDoc] = &[
 ];
 
 /// Returns every setting of a producer or a consumer.
-pub(super) fn known(of_producer: bool) -> Vec<KnownConfig> {
-    let (tables, mut defaults) = if of_producer {
-        ([PRODUCER_APPLICATION, COMMON, PRODUCER], producer_configs(&ProducerConfig::default()))
+pub(super) fn known_configs(is_producer: bool) -> Vec<KnownConfig> {
+    let (tables, mut defaults) = if is_producer {
+        ([PRODUCER_APPLICATION_DOCS, COMMON_DOCS, PRODUCER_DOCS], producer_configs(&ProducerConfig::default()))
     } else {
         // Show the defaults for a consumer in a group, since most consumers are in one.
         let config = ConsumerConfig { group_id: Some(String::new()), ..ConsumerConfig::default() };
         let mut defaults = consumer_configs(&config);
         defaults.retain(|(name, _)| *name != "group.id");
-        ([CONSUMER_APPLICATION, COMMON, CONSUMER], defaults)
+        ([CONSUMER_APPLICATION_DOCS, COMMON_DOCS, CONSUMER_DOCS], defaults)
     };
     defaults.extend([("--keys", "none".into()), ("--value-size", size_text(Workload::VALUE_SIZE))]);
     defaults.extend([("--work", SimDuration::ZERO.to_string()), ("--commit", commits_text(Commits::Never).into())]);
     defaults
         .extend([("share.acknowledgement.mode", "implicit".into()), ("share.acquire.mode", "batch_optimized".into())]);
     defaults.extend([("--on-close", "finish".into()), ("--on-failure", "retry".into())]);
-    let default = |of: &str| defaults.iter().find(|(name, _)| *name == of).map(|(_, value)| value.clone());
-    let known = |(name, kind, meaning): &SettingDoc| KnownConfig {
+    let default = |wanted: &str| defaults.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value.clone());
+    let to_known_config = |(name, kind, meaning): &SettingDoc| KnownConfig {
         name: (*name).into(),
         kind: (*kind).into(),
         default: default(name),
         meaning: Some((*meaning).into()),
         fixed: None,
     };
-    tables.into_iter().flatten().map(known).collect()
+    tables.into_iter().flatten().map(to_known_config).collect()
 }
 
 /// Returns a producer's effective settings.
-pub(crate) fn producer(of: &Producer) -> Vec<(&'static str, String)> {
-    let mut all = producer_configs(of.config());
-    all.push(("--topic", of.topic().into()));
-    if let Some(Workload { interval, burst, keys, value_size }) = of.workload() {
-        all.extend(interval.map(|interval| ("--rate", rate_text(interval))));
-        all.extend(burst.map(|burst| ("--burst", format!("{}/{}", burst.records, burst.interval))));
-        all.extend([("--keys", keys_text(keys)), ("--value-size", size_text(*value_size))]);
+pub(crate) fn producer_settings(producer: &Producer) -> Vec<(&'static str, String)> {
+    let mut settings = producer_configs(producer.config());
+    settings.push(("--topic", producer.topic().into()));
+    if let Some(Workload { interval, burst, keys, value_size }) = producer.workload() {
+        settings.extend(interval.map(|interval| ("--rate", rate_text(interval))));
+        settings.extend(burst.map(|burst| ("--burst", format!("{}/{}", burst.records, burst.interval))));
+        settings.extend([("--keys", keys_text(keys)), ("--value-size", size_text(*value_size))]);
     }
-    all
+    settings
 }
 
 /// Formats a rate per second, minute, or hour, whichever first gives a whole number.
 fn rate_text(interval: SimDuration) -> String {
     let units = [("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000_u64)];
-    let even = units.into_iter().find_map(|(unit, us)| {
+    let whole_rate = units.into_iter().find_map(|(unit, us)| {
         let count = (us + interval.0 / 2) / interval.0;
         (count > 0 && us / count == interval.0).then(|| format!("{count}/{unit}"))
     });
-    even.unwrap_or_else(|| format!("{}/h", decimal(3_600_000_000_000 / interval.0)))
+    whole_rate.unwrap_or_else(|| format!("{}/h", format_thousandths(3_600_000_000_000 / interval.0)))
 }
 
 /// Formats thousandths as a decimal number.
-fn decimal(thousandths: u64) -> String {
+fn format_thousandths(thousandths: u64) -> String {
     let text = format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
@@ -217,35 +217,35 @@ fn keys_text(keys: &Keys) -> String {
     match *keys {
         Keys::None => "none".into(),
         Keys::Uniform(keys) => format!("uniform:{keys}"),
-        Keys::Zipf { keys, exponent_thousandths } => format!("zipf:{keys},{}", decimal(exponent_thousandths.into())),
-        Keys::Hot { keys, share_thousandths } => format!("hot:{keys},{}", decimal(share_thousandths.into())),
+        Keys::Zipf { keys, exponent_thousandths } => format!("zipf:{keys},{}", format_thousandths(exponent_thousandths.into())),
+        Keys::Hot { keys, share_thousandths } => format!("hot:{keys},{}", format_thousandths(share_thousandths.into())),
     }
 }
 
-fn size_text((least, most): (usize, usize)) -> String {
-    if least == most { least.to_string() } else { format!("{least}-{most}") }
+fn size_text((min, max): (usize, usize)) -> String {
+    if min == max { min.to_string() } else { format!("{min}-{max}") }
 }
 
 /// Returns a consumer's effective settings.
-pub(crate) fn consumer(of: &Consumer) -> Vec<(&'static str, String)> {
-    let mut all = consumer_configs(of.config());
-    let application = &of.config().application;
-    all.push(match of.reads() {
+pub(crate) fn consumer_settings(consumer: &Consumer) -> Vec<(&'static str, String)> {
+    let mut settings = consumer_configs(consumer.config());
+    let application = &consumer.config().application;
+    settings.push(match consumer.reads() {
         Reads::All(topics) | Reads::Topics(topics) => ("--topic", topics.join(",")),
         Reads::Pattern(pattern) | Reads::BrokerPattern(pattern) => ("--include", pattern.clone()),
-        Reads::Partitions(all) => ("--assign", all.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
+        Reads::Partitions(partitions) => ("--assign", partitions.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
     });
-    all.extend([("--work", application.work.to_string()), ("--commit", commits_text(application.commits).into())]);
-    all.push(("--on-close", if application.on_close == OnClose::Drop { "drop" } else { "finish" }.into()));
-    all.push(("--on-failure", failure_text(&application.on_failure)));
-    all.extend(of.config().share.renew.map(|interval| ("--renew", interval.to_string())));
-    all.extend(application.poison.clone().map(|value| ("--poison", value)));
-    all.extend(
+    settings.extend([("--work", application.work.to_string()), ("--commit", commits_text(application.commits).into())]);
+    settings.push(("--on-close", if application.on_close == OnClose::Drop { "drop" } else { "finish" }.into()));
+    settings.push(("--on-failure", failure_text(&application.on_failure)));
+    settings.extend(consumer.config().share.renew.map(|interval| ("--renew", interval.to_string())));
+    settings.extend(application.poison.clone().map(|value| ("--poison", value)));
+    settings.extend(
         application.dies.map(|death| {
             ("--dies", format!("{}-commit:{}", if death.before { "before" } else { "after" }, death.record))
         }),
     );
-    all
+    settings
 }
 
 fn failure_text(choice: &OnFailure) -> String {
@@ -272,15 +272,15 @@ fn commits_text(commits: Commits) -> &'static str {
 /// Returns the effective value of every simulated producer config, by its Kafka name.
 pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> {
     let acks = if config.acks == -1 { "all".into() } else { config.acks.to_string() };
-    let mut all = vec![
+    let mut configs = vec![
         ("acks", acks),
         ("enable.idempotence", config.is_idempotent().to_string()),
-        ("linger.ms", ms(config.linger)),
+        ("linger.ms", millis_text(config.linger)),
         ("batch.size", config.batch_size.to_string()),
         ("buffer.memory", config.buffer_memory.to_string()),
-        ("max.block.ms", ms(config.max_block)),
+        ("max.block.ms", millis_text(config.max_block)),
         ("max.request.size", config.max_request_size.to_string()),
-        ("delivery.timeout.ms", ms(config.delivery_timeout())),
+        ("delivery.timeout.ms", millis_text(config.delivery_timeout())),
         ("retries", config.retries.to_string()),
         ("max.in.flight.requests.per.connection", config.max_in_flight.to_string()),
         ("compression.type", config.compression.name().into()),
@@ -288,95 +288,95 @@ pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> 
         ("compression.lz4.level", config.lz4_level.to_string()),
         ("compression.zstd.level", config.zstd_level.to_string()),
         ("partitioner.adaptive.partitioning.enable", config.adaptive_partitioning.to_string()),
-        ("partitioner.availability.timeout.ms", ms(config.availability_timeout)),
+        ("partitioner.availability.timeout.ms", millis_text(config.availability_timeout)),
         ("partitioner.ignore.keys", config.ignore_keys.to_string()),
-        ("metadata.max.idle.ms", ms(config.metadata_max_idle)),
+        ("metadata.max.idle.ms", millis_text(config.metadata_max_idle)),
         ("transaction.timeout.ms", config.transaction_timeout_ms.to_string()),
     ];
-    all.extend(config.transactional_id.clone().map(|id| ("transactional.id", id)));
-    all.extend(config.librdkafka_partitioner.clone().map(|name| ("partitioner", name)));
+    configs.extend(config.transactional_id.clone().map(|id| ("transactional.id", id)));
+    configs.extend(config.librdkafka_partitioner.clone().map(|name| ("partitioner", name)));
     if config.round_robin_partitioner {
-        all.push(("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner".into()));
+        configs.push(("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner".into()));
     }
-    all.extend(common(&config.common));
-    all
+    configs.extend(common_configs(&config.common));
+    configs
 }
 
-fn ms(span: SimDuration) -> String {
-    (span.0 / 1_000).to_string()
+fn millis_text(duration: SimDuration) -> String {
+    (duration.0 / 1_000).to_string()
 }
 
 /// Returns the effective configs that producers and consumers share.
-fn common(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
+fn common_configs(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
     let recovery = if config.rebootstrap { "rebootstrap" } else { "none" };
-    let mut all = vec![
-        ("request.timeout.ms", ms(config.request_timeout)),
-        ("retry.backoff.ms", ms(config.retry_backoff)),
-        ("retry.backoff.max.ms", ms(config.retry_backoff_max)),
-        ("reconnect.backoff.ms", ms(config.reconnect_backoff)),
-        ("reconnect.backoff.max.ms", ms(config.reconnect_backoff_max())),
-        ("metadata.max.age.ms", ms(config.metadata_max_age)),
+    let mut configs = vec![
+        ("request.timeout.ms", millis_text(config.request_timeout)),
+        ("retry.backoff.ms", millis_text(config.retry_backoff)),
+        ("retry.backoff.max.ms", millis_text(config.retry_backoff_max)),
+        ("reconnect.backoff.ms", millis_text(config.reconnect_backoff)),
+        ("reconnect.backoff.max.ms", millis_text(config.reconnect_backoff_max())),
+        ("metadata.max.age.ms", millis_text(config.metadata_max_age)),
         ("metadata.recovery.strategy", recovery.into()),
-        ("metadata.recovery.rebootstrap.trigger.ms", ms(config.rebootstrap_trigger)),
+        ("metadata.recovery.rebootstrap.trigger.ms", millis_text(config.rebootstrap_trigger)),
     ];
-    all.extend(config.client_id.clone().map(|id| ("client.id", id)));
-    all.extend(config.uses_sasl.then(|| ("security.protocol", "SASL_PLAINTEXT".into())));
-    all.extend(config.sasl_mechanism.clone().map(|name| ("sasl.mechanism", name)));
-    all.extend(config.sasl_jaas_config.clone().map(|text| ("sasl.jaas.config", text)));
+    configs.extend(config.client_id.clone().map(|id| ("client.id", id)));
+    configs.extend(config.uses_sasl.then(|| ("security.protocol", "SASL_PLAINTEXT".into())));
+    configs.extend(config.sasl_mechanism.clone().map(|name| ("sasl.mechanism", name)));
+    configs.extend(config.sasl_jaas_config.clone().map(|text| ("sasl.jaas.config", text)));
     if !config.bootstrap.is_empty() {
         let servers: Vec<String> = config.bootstrap.iter().map(ToString::to_string).collect();
-        all.push(("bootstrap.servers", servers.join(",")));
+        configs.push(("bootstrap.servers", servers.join(",")));
     }
-    all
+    configs
 }
 
 /// Returns the effective value of every simulated consumer config that has one, by its Kafka name.
 pub fn consumer_configs(config: &ConsumerConfig) -> Vec<(&'static str, String)> {
     let classes: Vec<&str> = config.assignors().into_iter().map(Assignor::class_name).collect();
     let isolation = if config.read_committed { "read_committed" } else { "read_uncommitted" };
-    let mut all = match config.group_protocol {
+    let mut configs = match config.group_protocol {
         GroupProtocol::Classic => vec![
             ("group.protocol", "classic".into()),
-            ("session.timeout.ms", ms(config.session_timeout)),
-            ("heartbeat.interval.ms", ms(config.heartbeat_interval)),
+            ("session.timeout.ms", millis_text(config.session_timeout)),
+            ("heartbeat.interval.ms", millis_text(config.heartbeat_interval)),
             ("partition.assignment.strategy", classes.join(",")),
         ],
         GroupProtocol::Consumer => vec![("group.protocol", "consumer".into())],
     };
-    all.extend([
-        ("max.poll.interval.ms", ms(config.max_poll_interval)),
-        ("enable.auto.commit", config.commits_by_itself().to_string()),
-        ("auto.commit.interval.ms", ms(config.auto_commit_interval)),
+    configs.extend([
+        ("max.poll.interval.ms", millis_text(config.max_poll_interval)),
+        ("enable.auto.commit", config.is_auto_commit_enabled().to_string()),
+        ("auto.commit.interval.ms", millis_text(config.auto_commit_interval)),
         ("auto.offset.reset", reset_text(config.auto_offset_reset)),
         ("isolation.level", isolation.into()),
         ("fetch.min.bytes", config.fetch_min_bytes.to_string()),
         ("fetch.max.bytes", config.fetch_max_bytes.to_string()),
         ("max.partition.fetch.bytes", config.max_partition_fetch_bytes.to_string()),
-        ("fetch.max.wait.ms", ms(config.fetch_max_wait)),
+        ("fetch.max.wait.ms", millis_text(config.fetch_max_wait)),
         ("max.poll.records", config.max_poll_records.to_string()),
         ("check.crcs", config.check_crcs.to_string()),
         ("exclude.internal.topics", config.exclude_internal_topics.to_string()),
         ("allow.auto.create.topics", config.allow_auto_create_topics.to_string()),
         ("client.rack", config.client_rack.clone()),
-        ("default.api.timeout.ms", ms(config.default_api_timeout)),
+        ("default.api.timeout.ms", millis_text(config.default_api_timeout)),
     ]);
-    all.extend(common(&config.common));
-    let own = [
+    configs.extend(common_configs(&config.common));
+    let optional = [
         ("group.remote.assignor", &config.group_remote_assignor),
         ("group.instance.id", &config.group_instance_id),
         ("group.id", &config.group_id),
     ];
-    for (name, value) in own.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {
-        all.insert(0, (name, value));
+    for (name, value) in optional.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {
+        configs.insert(0, (name, value));
     }
     if config.share.enabled {
         let is_unused = |name: &str| matches!(name, "auto.commit.interval.ms" | "exclude.internal.topics");
-        all.retain(|(name, _)| !ShareConfig::NOT_ALLOWED.contains(name) && !is_unused(name));
+        configs.retain(|(name, _)| !ShareConfig::NOT_ALLOWED.contains(name) && !is_unused(name));
         let acknowledgment = if config.acknowledges_explicitly() { "explicit" } else { "implicit" };
         let acquire = if config.share.record_limit { "record_limit" } else { "batch_optimized" };
-        all.extend([("share.acknowledgement.mode", acknowledgment.into()), ("share.acquire.mode", acquire.into())]);
+        configs.extend([("share.acknowledgement.mode", acknowledgment.into()), ("share.acquire.mode", acquire.into())]);
     }
-    all
+    configs
 }
 
 /// Formats `auto.offset.reset` in Kafka's syntax, with a duration in seconds.
@@ -385,8 +385,8 @@ fn reset_text(reset: OffsetReset) -> String {
         OffsetReset::Earliest => "earliest".into(),
         OffsetReset::Latest => "latest".into(),
         OffsetReset::None => "none".into(),
-        OffsetReset::ByDuration(span) => {
-            let (seconds, micros) = (span.0 / 1_000_000, span.0 % 1_000_000);
+        OffsetReset::ByDuration(duration) => {
+            let (seconds, micros) = (duration.0 / 1_000_000, duration.0 % 1_000_000);
             let fraction = if micros == 0 { String::new() } else { format!(".{micros:06}") };
             format!("by_duration:PT{seconds}{fraction}S")
         }
@@ -404,10 +404,10 @@ mod tests {
             config.set(name, value).expect("the value is valid");
         }
         for config in [config, ProducerConfig::default()] {
-            let (values, mut again) = (producer_configs(&config), ProducerConfig::default());
-            values.iter().for_each(|(name, value)| again.set(name, value).expect("the value is valid"));
-            assert_eq!(producer_configs(&again), values);
-            assert_eq!(again.validate(), Ok(()));
+            let (values, mut restored) = (producer_configs(&config), ProducerConfig::default());
+            values.iter().for_each(|(name, value)| restored.set(name, value).expect("the value is valid"));
+            assert_eq!(producer_configs(&restored), values);
+            assert_eq!(restored.validate(), Ok(()));
         }
     }
 
@@ -419,35 +419,35 @@ mod tests {
             config.set(name, value).expect("the value is valid");
         }
         for config in [config, ConsumerConfig::default()] {
-            let (values, mut again) = (consumer_configs(&config), ConsumerConfig::default());
-            values.iter().for_each(|(name, value)| again.set(name, value).expect("the value is valid"));
-            assert_eq!(consumer_configs(&again), values);
-            assert_eq!(again.validate(), Ok(()));
+            let (values, mut restored) = (consumer_configs(&config), ConsumerConfig::default());
+            values.iter().for_each(|(name, value)| restored.set(name, value).expect("the value is valid"));
+            assert_eq!(consumer_configs(&restored), values);
+            assert_eq!(restored.validate(), Ok(()));
         }
     }
 
     #[test]
     fn every_effective_config_is_in_the_catalog() {
-        let names = |of_producer| known(of_producer).into_iter().map(|config| config.name).collect::<Vec<_>>();
+        let names = |is_producer| known_configs(is_producer).into_iter().map(|config| config.name).collect::<Vec<_>>();
         let (producers, consumers) = (names(true), names(false));
         let mut config = ProducerConfig { round_robin_partitioner: true, ..ProducerConfig::default() };
         config.set("bootstrap.servers", "localhost:9092").expect("the value is valid");
-        let all = producer_configs(&config);
-        assert!(all.iter().all(|(name, _)| producers.iter().any(|known| known == name)), "{all:?}");
+        let configs = producer_configs(&config);
+        assert!(configs.iter().all(|(name, _)| producers.iter().any(|known| known == name)), "{configs:?}");
         let mut config = ConsumerConfig::default();
-        let wish = [("group.protocol", "consumer"), ("group.remote.assignor", "uniform")];
-        for (name, value) in [("group.id", "g"), ("group.instance.id", "i"), ("client.id", "c")].into_iter().chain(wish)
+        let protocol_configs = [("group.protocol", "consumer"), ("group.remote.assignor", "uniform")];
+        for (name, value) in [("group.id", "g"), ("group.instance.id", "i"), ("client.id", "c")].into_iter().chain(protocol_configs)
         {
             config.set(name, value).expect("the value is valid");
         }
-        let all = consumer_configs(&config);
-        assert!(all.iter().all(|(name, _)| consumers.iter().any(|known| known == name)), "{all:?}");
+        let configs = consumer_configs(&config);
+        assert!(configs.iter().all(|(name, _)| consumers.iter().any(|known| known == name)), "{configs:?}");
     }
 
     #[test]
     fn rates_are_formatted_in_script_syntax() {
         let text = |us| rate_text(SimDuration(us));
         assert_eq!([text(200_000), text(333_333), text(2_000_000), text(1)], ["5/s", "3/s", "30/m", "1000000/s"]);
-        assert_eq!((decimal(900), decimal(1_000), decimal(1_050)), ("0.9".into(), "1".into(), "1.05".into()));
+        assert_eq!((format_thousandths(900), format_thousandths(1_000), format_thousandths(1_050)), ("0.9".into(), "1".into(), "1.05".into()));
     }
 }

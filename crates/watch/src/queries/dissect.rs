@@ -6,64 +6,63 @@ use crate::wire::inspect::{Field, Value};
 use crate::wire::{ErrorCode, Message, inspect, records};
 use std::ops::Range;
 use terrarium_model::inspector::{Dissection, Row};
-use terrarium_model::text::text;
+use terrarium_model::text::printable_text;
 
-/// The maximum number of bytes shown for a message.
-const SHOWN: usize = 4_096;
+const MAX_SHOWN_BYTES: usize = 4_096;
 
 /// The maximum number of rows shown for a message.
-const ROWS: usize = 600;
+const MAX_ROWS: usize = 600;
 
 /// The length of a frame's size prefix.
-const PREFIX: usize = 4;
+const SIZE_PREFIX_LEN: usize = 4;
 
-struct Rows<'a> {
+struct RowBuilder<'a> {
     rows: Vec<Row>,
     frame: &'a [u8],
 }
 
-impl Rows<'_> {
+impl RowBuilder<'_> {
     fn add(&mut self, depth: u8, name: &str, value: String, range: Range<usize>) {
-        if self.rows.len() < ROWS {
+        if self.rows.len() < MAX_ROWS {
             self.rows.push(Row { depth, name: name.into(), value, from: range.start as u32, to: range.end as u32 });
         }
     }
 
-    fn fields(&mut self, depth: u8, fields: &[Field]) {
+    fn add_fields(&mut self, depth: u8, fields: &[Field]) {
         for field in fields {
-            self.field(depth, field.name, field);
+            self.add_field(depth, field.name, field);
         }
     }
 
-    fn field(&mut self, depth: u8, name: &str, field: &Field) {
-        let range = field.range.start + PREFIX..field.range.end + PREFIX;
+    fn add_field(&mut self, depth: u8, name: &str, field: &Field) {
+        let range = field.range.start + SIZE_PREFIX_LEN..field.range.end + SIZE_PREFIX_LEN;
         match &field.value {
             Value::Array(elements) => {
-                self.add(depth, name, count(elements.len()), range);
+                self.add(depth, name, element_count_text(elements.len()), range);
                 for (n, element) in elements.iter().enumerate() {
-                    self.field(depth + 1, &format!("{name}[{n}]"), element);
+                    self.add_field(depth + 1, &format!("{name}[{n}]"), element);
                 }
             }
             Value::Struct(fields) => {
                 self.add(depth, name, String::new(), range);
-                self.fields(depth + 1, fields);
+                self.add_fields(depth + 1, fields);
             }
-            Value::Records(place) => {
-                let bytes = place.start + PREFIX..place.end + PREFIX;
+            Value::Records(byte_range) => {
+                let bytes = byte_range.start + SIZE_PREFIX_LEN..byte_range.end + SIZE_PREFIX_LEN;
                 self.add(depth, name, format!("{} bytes", bytes.len()), range);
-                self.batches(depth + 1, bytes);
+                self.add_batches(depth + 1, bytes);
             }
-            value => self.add(depth, name, plain(name, value), range),
+            value => self.add(depth, name, format_value(name, value), range),
         }
     }
 
     /// Adds rows for consecutive record batches.
-    fn batches(&mut self, depth: u8, bytes: Range<usize>) {
+    fn add_batches(&mut self, depth: u8, bytes: Range<usize>) {
         let mut at = bytes.start;
         while let Ok(header) = records::header(&self.frame[at..bytes.end]) {
             let end = (at + header.size).min(bytes.end);
             self.add(depth, "RecordBatch", String::new(), at..end);
-            self.batch(depth + 1, at..end);
+            self.add_batch(depth + 1, at..end);
             if end <= at {
                 return;
             }
@@ -71,59 +70,59 @@ impl Rows<'_> {
         }
     }
 
-    fn batch(&mut self, depth: u8, batch: Range<usize>) {
+    fn add_batch(&mut self, depth: u8, batch: Range<usize>) {
         let frame = self.frame;
-        let whole = |at: usize, width: usize| {
+        let read_int = |at: usize, width: usize| {
             let bytes = &frame[batch.start + at..batch.start + at + width];
             let sign = if bytes[0] & 0x80 == 0 { 0 } else { -1 };
             bytes.iter().fold(sign, |value: i64, byte| value << 8 | i64::from(*byte))
         };
-        for (name, at, width) in HEADER {
+        for (name, at, width) in BATCH_HEADER_FIELDS {
             let value =
-                if name == "crc" { format!("0x{:08x}", whole(at, width) as u32) } else { whole(at, width).to_string() };
+                if name == "crc" { format!("0x{:08x}", read_int(at, width) as u32) } else { read_int(at, width).to_string() };
             self.add(depth, name, value, batch.start + at..batch.start + at + width);
         }
-        let first = batch.start + HEADER_LENGTH;
-        let compression = whole(21, 2) & 7;
+        let records_start = batch.start + BATCH_HEADER_LEN;
+        let compression = read_int(21, 2) & 7;
         if compression != 0 {
             let name = ["none", "gzip", "snappy", "lz4", "zstd"].get(compression as usize).unwrap_or(&"unknown");
-            return self.add(depth, "records", format!("compressed: {name}"), first..batch.end);
+            return self.add(depth, "records", format!("compressed: {name}"), records_start..batch.end);
         }
-        let mut at = first;
-        let mut nth = 0;
+        let mut at = records_start;
+        let mut index = 0;
         while at < batch.end {
-            let Some(end) = self.record(depth, nth, at, batch.end) else { return };
-            (at, nth) = (end, nth + 1);
+            let Some(end) = self.add_record(depth, index, at, batch.end) else { return };
+            (at, index) = (end, index + 1);
         }
     }
 
     /// Adds rows for one record of an uncompressed batch, and returns where the record ends.
-    fn record(&mut self, depth: u8, nth: usize, start: usize, limit: usize) -> Option<usize> {
-        let mut cursor = Cursor { bytes: &self.frame[..limit], at: start };
-        let length = cursor.varint()?;
-        let end = cursor.at.checked_add(usize::try_from(length).ok()?).filter(|end| *end <= limit)?;
+    fn add_record(&mut self, depth: u8, index: usize, start: usize, limit: usize) -> Option<usize> {
+        let mut cursor = Cursor { bytes: &self.frame[..limit], position: start };
+        let length = cursor.read_varint()?;
+        let end = cursor.position.checked_add(usize::try_from(length).ok()?).filter(|end| *end <= limit)?;
         let mut parts: Vec<(String, String, Range<usize>)> = Vec::new();
-        parts.push(("length".into(), length.to_string(), start..cursor.at));
-        cursor.at += 1;
+        parts.push(("length".into(), length.to_string(), start..cursor.position));
+        cursor.position += 1;
         for name in ["timestampDelta", "offsetDelta"] {
-            let from = cursor.at;
-            parts.push((name.into(), cursor.varint()?.to_string(), from..cursor.at));
+            let from = cursor.position;
+            parts.push((name.into(), cursor.read_varint()?.to_string(), from..cursor.position));
         }
         for name in ["key", "value"] {
-            let from = cursor.at;
-            let bytes = cursor.bytes()?;
-            parts.push((name.into(), bytes.map_or("null".into(), text), from..cursor.at));
+            let from = cursor.position;
+            let bytes = cursor.read_bytes()?;
+            parts.push((name.into(), bytes.map_or("null".into(), printable_text), from..cursor.position));
         }
-        let from = cursor.at;
-        let headers = cursor.varint()?;
-        parts.push(("headers".into(), count(headers.max(0) as usize), from..cursor.at));
+        let from = cursor.position;
+        let headers = cursor.read_varint()?;
+        parts.push(("headers".into(), element_count_text(headers.max(0) as usize), from..cursor.position));
         for _ in 0..headers.max(0) {
-            let from = cursor.at;
-            let name = cursor.bytes()?.map(text).unwrap_or_default();
-            let value = cursor.bytes()?.map_or("null".into(), text);
-            parts.push((format!("header {name}"), value, from..cursor.at));
+            let from = cursor.position;
+            let name = cursor.read_bytes()?.map(printable_text).unwrap_or_default();
+            let value = cursor.read_bytes()?.map_or("null".into(), printable_text);
+            parts.push((format!("header {name}"), value, from..cursor.position));
         }
-        self.add(depth, &format!("record[{nth}]"), String::new(), start..end);
+        self.add(depth, &format!("record[{index}]"), String::new(), start..end);
         for (name, value, range) in parts {
             self.add(depth + 1, &name, value, range);
         }
@@ -132,7 +131,7 @@ impl Rows<'_> {
 }
 
 /// The name, position, and width of each field in a record batch header (message format v2).
-const HEADER: [(&str, usize, usize); 13] = [
+const BATCH_HEADER_FIELDS: [(&str, usize, usize); 13] = [
     ("baseOffset", 0, 8),
     ("batchLength", 8, 4),
     ("partitionLeaderEpoch", 12, 4),
@@ -148,20 +147,20 @@ const HEADER: [(&str, usize, usize); 13] = [
     ("recordsCount", 57, 4),
 ];
 
-const HEADER_LENGTH: usize = 61;
+const BATCH_HEADER_LEN: usize = 61;
 
 struct Cursor<'a> {
     bytes: &'a [u8],
-    at: usize,
+    position: usize,
 }
 
 impl<'a> Cursor<'a> {
     /// Reads a zigzag-encoded varint.
-    fn varint(&mut self) -> Option<i64> {
+    fn read_varint(&mut self) -> Option<i64> {
         let mut value = 0u64;
         for shift in (0..70).step_by(7) {
-            let byte = *self.bytes.get(self.at)?;
-            self.at += 1;
+            let byte = *self.bytes.get(self.position)?;
+            self.position += 1;
             value |= u64::from(byte & 0x7f).wrapping_shl(shift);
             if byte & 0x80 == 0 {
                 return Some((value >> 1) as i64 ^ -((value & 1) as i64));
@@ -171,19 +170,19 @@ impl<'a> Cursor<'a> {
     }
 
     /// Reads length-prefixed bytes. The inner `None` means null.
-    fn bytes(&mut self) -> Option<Option<&'a [u8]>> {
-        let Ok(length) = usize::try_from(self.varint()?) else { return Some(None) };
-        let bytes = self.bytes.get(self.at..self.at.checked_add(length)?)?;
-        self.at += length;
+    fn read_bytes(&mut self) -> Option<Option<&'a [u8]>> {
+        let Ok(length) = usize::try_from(self.read_varint()?) else { return Some(None) };
+        let bytes = self.bytes.get(self.position..self.position.checked_add(length)?)?;
+        self.position += length;
         Some(Some(bytes))
     }
 }
 
-fn count(n: usize) -> String {
+fn element_count_text(n: usize) -> String {
     if n == 1 { "1 element".into() } else { format!("{n} elements") }
 }
 
-fn plain(name: &str, value: &Value) -> String {
+fn format_value(name: &str, value: &Value) -> String {
     match value {
         Value::Null => "null".into(),
         Value::Bool(value) => value.to_string(),
@@ -196,7 +195,7 @@ fn plain(name: &str, value: &Value) -> String {
         Value::Float(number) => number.to_string(),
         Value::Text(text) => format!("{text:?}"),
         Value::Uuid(id) => id.to_string(),
-        Value::Bytes(place) => format!("{} bytes", place.len()),
+        Value::Bytes(byte_range) => format!("{} bytes", byte_range.len()),
         Value::Records(_) | Value::Array(_) | Value::Struct(_) => String::new(),
     }
 }
@@ -204,65 +203,65 @@ fn plain(name: &str, value: &Value) -> String {
 /// Dissects the message that an event sent, and searches `events` for the matching request or response.
 pub fn dissect<'a>(event: &TraceEvent, events: impl IntoIterator<Item = &'a TraceEvent>) -> Option<Dissection> {
     let TraceKind::Sent { packet, message } = &event.kind else { return None };
-    let half = |other: &&TraceEvent| {
+    let is_counterpart = |other: &&TraceEvent| {
         matches!(&other.kind, TraceKind::Sent { packet: p, .. } if p.conn == packet.conn
             && p.correlation_id == packet.correlation_id && p.response != packet.response && p.from == packet.to)
     };
     // HTTP has no correlation IDs, so a response belongs to the latest request before it.
-    let halves = events.into_iter().filter(half).map(|other| other.id);
+    let counterparts = events.into_iter().filter(is_counterpart).map(|other| other.id);
     let other = match packet.response {
-        true => halves.filter(|id| *id < event.id).max(),
-        false => halves.filter(|id| *id > event.id).min(),
+        true => counterparts.filter(|id| *id < event.id).max(),
+        false => counterparts.filter(|id| *id > event.id).min(),
     };
-    Some(Dissection { id: event.id.0, other, ..of_message(message) })
+    Some(Dissection { id: event.id.0, other, ..dissect_message(message) })
 }
 
-fn of_message(message: &Message) -> Dissection {
+fn dissect_message(message: &Message) -> Dissection {
     let (frame, parts) = match message {
         Message::Request(request) => {
             let frame = request.frame();
-            let parts = inspect::request(&frame[PREFIX..]);
+            let parts = inspect::request(&frame[SIZE_PREFIX_LEN..]);
             (frame, parts)
         }
         Message::Response(response) => {
             let frame = response.frame();
-            let parts = inspect::response(&frame[PREFIX..], response.api, response.version);
+            let parts = inspect::response(&frame[SIZE_PREFIX_LEN..], response.api, response.version);
             (frame, parts)
         }
         Message::Frame(bytes) => {
-            let whole = [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat();
+            let frame = [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat();
             let parts = inspect::request(bytes);
-            (whole.into(), parts)
+            (frame.into(), parts)
         }
         Message::Control(message) => {
             let frame = message.frame();
-            let parts = inspect::control(&frame[PREFIX..], message);
+            let parts = inspect::control(&frame[SIZE_PREFIX_LEN..], message);
             (frame, parts)
         }
-        Message::ZooKeeper(message) => return of_zookeeper(&message.frame(), message.summary()),
-        Message::HttpRequest(request) => return of_http(&request.bytes(), request.body.len()),
-        Message::HttpResponse(response) => return of_http(&response.bytes(), response.body.len()),
+        Message::ZooKeeper(message) => return dissect_zookeeper(&message.frame(), message.summary()),
+        Message::HttpRequest(request) => return dissect_http(&request.bytes(), request.body.len()),
+        Message::HttpResponse(response) => return dissect_http(&response.bytes(), response.body.len()),
     };
-    let mut rows = Rows { rows: Vec::new(), frame: &frame };
-    rows.add(0, "Size", (frame.len() - PREFIX).to_string(), 0..PREFIX);
-    let mut trouble = None;
+    let mut rows = RowBuilder { rows: Vec::new(), frame: &frame };
+    rows.add(0, "Size", (frame.len() - SIZE_PREFIX_LEN).to_string(), 0..SIZE_PREFIX_LEN);
+    let mut decode_error = None;
     match parts {
         Ok((header, body)) => {
-            let end = |fields: &[Field], start: usize| fields.last().map_or(start, |f| f.range.end + PREFIX);
-            let middle = end(&header, PREFIX);
-            rows.add(0, "Header", String::new(), PREFIX..middle);
-            rows.fields(1, &header);
-            rows.add(0, "Body", String::new(), middle..frame.len());
-            rows.fields(1, &body);
+            let end = |fields: &[Field], start: usize| fields.last().map_or(start, |f| f.range.end + SIZE_PREFIX_LEN);
+            let header_end = end(&header, SIZE_PREFIX_LEN);
+            rows.add(0, "Header", String::new(), SIZE_PREFIX_LEN..header_end);
+            rows.add_fields(1, &header);
+            rows.add(0, "Body", String::new(), header_end..frame.len());
+            rows.add_fields(1, &body);
         }
-        Err(error) => trouble = Some(error.to_string()),
+        Err(error) => decode_error = Some(error.to_string()),
     }
     let rows = rows.rows;
     Dissection {
         rows,
-        trouble,
+        trouble: decode_error,
         size: frame.len() as u32,
-        bytes: frame[..frame.len().min(SHOWN)].to_vec(),
+        bytes: frame[..frame.len().min(MAX_SHOWN_BYTES)].to_vec(),
         ..Dissection::default()
     }
 }
@@ -270,7 +269,7 @@ fn of_message(message: &Message) -> Dissection {
 /// Decodes a dissection's Avro keys and values, if their bytes are among those shown.
 pub(crate) fn with_avro(mut dissection: Dissection, world: &World) -> Dissection {
     for row in dissection.rows.iter_mut().filter(|row| row.name == "key" || row.name == "value") {
-        let bytes = Cursor { bytes: &dissection.bytes, at: row.from as usize }.bytes().flatten();
+        let bytes = Cursor { bytes: &dissection.bytes, position: row.from as usize }.read_bytes().flatten();
         if let Some((id, json)) = bytes.and_then(|bytes| world.decoded(bytes)) {
             row.value = format!("{json} (Avro, ID {id})");
         }
@@ -279,27 +278,27 @@ pub(crate) fn with_avro(mut dissection: Dissection, world: &World) -> Dissection
 }
 
 /// Shows a ZooKeeper message as a single field.
-fn of_zookeeper(frame: &[u8], summary: String) -> Dissection {
-    let mut rows = Rows { rows: Vec::new(), frame };
-    rows.add(0, "Size", (frame.len() - PREFIX).to_string(), 0..PREFIX);
-    rows.add(0, "Message", summary, PREFIX..frame.len());
-    let bytes = frame[..frame.len().min(SHOWN)].to_vec();
+fn dissect_zookeeper(frame: &[u8], summary: String) -> Dissection {
+    let mut rows = RowBuilder { rows: Vec::new(), frame };
+    rows.add(0, "Size", (frame.len() - SIZE_PREFIX_LEN).to_string(), 0..SIZE_PREFIX_LEN);
+    rows.add(0, "Message", summary, SIZE_PREFIX_LEN..frame.len());
+    let bytes = frame[..frame.len().min(MAX_SHOWN_BYTES)].to_vec();
     Dissection { rows: rows.rows, size: frame.len() as u32, bytes, ..Dissection::default() }
 }
 
 /// Dissects an HTTP message whose last `body` bytes are its body.
-fn of_http(frame: &[u8], body: usize) -> Dissection {
+fn dissect_http(frame: &[u8], body: usize) -> Dissection {
     let (head, body) = frame.split_at(frame.len() - body);
-    let (mut rows, mut at) = (Rows { rows: Vec::new(), frame }, 0);
+    let (mut rows, mut at) = (RowBuilder { rows: Vec::new(), frame }, 0);
     for line in String::from_utf8_lossy(head).split_terminator("\r\n").filter(|line| !line.is_empty()) {
         let (name, value) = line.split_once(": ").filter(|_| at > 0).unwrap_or(("Start line", line));
         rows.add(0, name, value.to_owned(), at..at + line.len());
         at += line.len() + 2;
     }
     if !body.is_empty() {
-        rows.add(0, "Body", String::from_utf8_lossy(&body[..body.len().min(SHOWN)]).into(), head.len()..frame.len());
+        rows.add(0, "Body", String::from_utf8_lossy(&body[..body.len().min(MAX_SHOWN_BYTES)]).into(), head.len()..frame.len());
     }
-    let bytes = frame[..frame.len().min(SHOWN)].to_vec();
+    let bytes = frame[..frame.len().min(MAX_SHOWN_BYTES)].to_vec();
     Dissection { rows: rows.rows, size: frame.len() as u32, bytes, ..Dissection::default() }
 }
 
@@ -312,7 +311,7 @@ mod tests {
     use crate::wire::{Request, RequestKind, StrBytes, TopicName};
     use std::sync::Arc;
 
-    fn produce() -> Dissection {
+    fn dissect_produce() -> Dissection {
         let record = |key: &'static str| Record {
             timestamp_ms: 1_000,
             key: Some(key.as_bytes().into()),
@@ -332,35 +331,35 @@ mod tests {
             client_id: StrBytes::from_static_str("checkout"),
             body: RequestKind::Produce(body),
         };
-        of_message(&Message::Request(Arc::new(request)))
+        dissect_message(&Message::Request(Arc::new(request)))
     }
 
     #[test]
     fn a_produce_request_is_dissected_down_to_its_records() {
-        let it = produce();
-        assert_eq!(it.trouble, None);
-        let value = |name: &str| it.rows.iter().find(|row| row.name == name).map(|row| row.value.as_str());
+        let dissection = dissect_produce();
+        assert_eq!(dissection.trouble, None);
+        let value = |name: &str| dissection.rows.iter().find(|row| row.name == name).map(|row| row.value.as_str());
         assert_eq!(value("RequestApiKey"), Some("0 Produce"));
         assert_eq!((value("Acks"), value("CorrelationId")), (Some("-1 all"), Some("211")));
         assert_eq!((value("recordsCount"), value("magic")), (Some("2"), Some("2")));
-        let keys: Vec<&str> = it.rows.iter().filter(|row| row.name == "key").map(|row| row.value.as_str()).collect();
+        let keys: Vec<&str> = dissection.rows.iter().filter(|row| row.name == "key").map(|row| row.value.as_str()).collect();
         assert_eq!(keys, ["\"cart-04\"", "\"cart-05\""]);
         assert_eq!(value("header \"trace\""), Some("0x0001"));
     }
 
     #[test]
     fn fields_nest_inside_their_parents_and_bytes_map_to_fields() {
-        let it = produce();
-        for (n, row) in it.rows.iter().enumerate() {
-            let holder = it.rows[..n].iter().rev().find(|other| other.depth < row.depth);
-            if let Some(holder) = holder {
-                assert!(holder.from <= row.from && row.to <= holder.to, "{row:?} in {holder:?}");
+        let dissection = dissect_produce();
+        for (n, row) in dissection.rows.iter().enumerate() {
+            let parent = dissection.rows[..n].iter().rev().find(|other| other.depth < row.depth);
+            if let Some(parent) = parent {
+                assert!(parent.from <= row.from && row.to <= parent.to, "{row:?} in {parent:?}");
             }
-            assert!(row.to <= it.size);
+            assert!(row.to <= dissection.size);
         }
-        let key = it.rows.iter().position(|row| row.name == "key").expect("a key");
-        assert_eq!(it.row_at(it.rows[key].from + 2), Some(key));
-        let bytes = &it.bytes[it.rows[key].from as usize + 1..it.rows[key].to as usize];
+        let key = dissection.rows.iter().position(|row| row.name == "key").expect("a key");
+        assert_eq!(dissection.row_at(dissection.rows[key].from + 2), Some(key));
+        let bytes = &dissection.bytes[dissection.rows[key].from as usize + 1..dissection.rows[key].to as usize];
         assert_eq!(bytes, b"cart-04");
     }
 }

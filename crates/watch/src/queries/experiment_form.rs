@@ -8,14 +8,14 @@ use terrarium_model::experiment::{Field, FormCheck};
 use terrarium_sim::explore::experiment::{plan, read};
 
 pub(super) fn check(draft: &Experiment) -> FormCheck {
-    if let Ok(experiment) = plan(&draft.written()) {
+    if let Ok(experiment) = plan(&draft.to_script()) {
         return FormCheck { experiment, errors: Vec::new() };
     }
     let original = match read(&draft.script) {
         Ok(original) => original,
         Err(error) => return FormCheck { experiment: draft.clone(), errors: vec![(Field::Script, error.message)] },
     };
-    let changed = (0..draft.parameters.len()).filter(|nth| original.parameters.get(*nth) != draft.parameters.get(*nth));
+    let changed = (0..draft.parameters.len()).filter(|index| original.parameters.get(*index) != draft.parameters.get(*index));
     let mut rejected: Vec<Field> =
         changed.map(Field::Parameter).chain((0..draft.vary.len()).map(Field::Varied)).chain([Field::Seeds]).collect();
     let mut valid = original.clone();
@@ -24,7 +24,7 @@ pub(super) fn check(draft: &Experiment) -> FormCheck {
         let (tried, mut errors) = (rejected.clone(), Vec::new());
         for field in &tried {
             let others: Vec<Field> = rejected.iter().copied().filter(|other| other != field).collect();
-            match plan(&without(draft, &others, &original).written()) {
+            match plan(&without_fields(draft, &others, &original).to_script()) {
                 Ok(experiment) => {
                     valid = experiment;
                     rejected = others;
@@ -33,19 +33,19 @@ pub(super) fn check(draft: &Experiment) -> FormCheck {
             }
         }
         if rejected == tried {
-            return FormCheck { experiment: read(&draft.written()).unwrap_or(valid), errors };
+            return FormCheck { experiment: read(&draft.to_script()).unwrap_or(valid), errors };
         }
     }
 }
 
 /// Returns the draft without the user's values for these fields, which are in the form's order.
-fn without(draft: &Experiment, fields: &[Field], original: &Experiment) -> Experiment {
+fn without_fields(draft: &Experiment, fields: &[Field], original: &Experiment) -> Experiment {
     let mut draft = draft.clone();
     for field in fields.iter().rev() {
         match *field {
-            Field::Parameter(nth) => draft.parameters[nth].clone_from(&original.parameters[nth]),
-            Field::Varied(nth) => {
-                draft.vary.remove(nth);
+            Field::Parameter(index) => draft.parameters[index].clone_from(&original.parameters[index]),
+            Field::Varied(index) => {
+                draft.vary.remove(index);
             }
             Field::Seeds => draft.seeds = 1,
             Field::Script => {}

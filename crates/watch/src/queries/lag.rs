@@ -12,9 +12,9 @@ pub fn lag_history(watch: &Watch, group: &str, partitions: &[TopicPartition]) ->
         let shares = world.share_progress(group);
         history.points.extend(partitions.iter().filter_map(|tp| {
             let end = world.replica(world.acting_leader(tp)?, tp)?.high_watermark();
-            let committed = match shares.iter().find(|(of, _)| *of == tp) {
+            let committed = match shares.iter().find(|(partition, _)| *partition == tp) {
                 Some((_, progress)) => end - world.share_lag(tp, progress)? as i64,
-                None => offsets.iter().find(|(of, _)| of == tp)?.1,
+                None => offsets.iter().find(|(partition, _)| partition == tp)?.1,
             };
             Some((tp.clone(), world.now(), end, committed))
         }));

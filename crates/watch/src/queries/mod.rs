@@ -1,7 +1,7 @@
 //! Answers the page's questions: about one moment of a world, or about text that the user enters.
 
 mod browse;
-mod catalogue;
+mod catalog;
 mod client_configs;
 mod dissect;
 mod experiment_form;
@@ -12,21 +12,21 @@ mod programs;
 mod rebalances;
 mod segments;
 mod settings;
-mod stored;
+mod record_view;
 mod vocabulary;
 
 pub(crate) use browse::browse;
-pub use catalogue::{catalogue, check_line, check_value};
-pub(crate) use client_configs::{consumer, producer};
+pub use catalog::{catalog, check_line, check_value};
+pub(crate) use client_configs::{consumer_settings, producer_settings};
 pub use client_configs::{consumer_configs, producer_configs};
 pub use dissect::dissect;
 pub(crate) use dissect::with_avro;
 pub use lag::lag_history;
 pub use logs::log_page;
-pub(crate) use logs::log_page_of;
+pub(crate) use logs::log_page_from_worlds;
 pub use parsing::{check_draft, cluster_numbers, parse};
 pub use programs::instances;
-pub(crate) use rebalances::GroupNotes;
-pub use settings::{setting_in_force, settings};
-pub(crate) use stored::record_view;
+pub(crate) use rebalances::RebalanceLog;
+pub use settings::{effective_setting, settings};
+pub(crate) use record_view::record_view;
 pub use vocabulary::{complete, help, vocabulary};

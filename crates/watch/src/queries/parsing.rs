@@ -19,10 +19,10 @@ pub fn parse(request: &Parse) -> Parsed {
         Parse::Script(text) => {
             Parsed::Script(Script::parse(text).map(|script| script.title).map_err(|error| (error.line, error.message)))
         }
-        Parse::Config { name, text, cluster } => Parsed::Config(config(name, text, cluster.as_deref())),
-        Parse::Described { name, text, racks, outage } => described(name, text, racks, outage.as_ref()),
+        Parse::Config { name, text, cluster } => Parsed::Config(parse_config(name, text, cluster.as_deref())),
+        Parse::Described { name, text, racks, outage } => parse_describe_output(name, text, racks, outage.as_ref()),
         Parse::Lesson(bytes) => Parsed::Lesson(lesson_of_file(bytes)),
-        Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs(text)),
+        Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs_error(text)),
         Parse::Cluster(text) => Parsed::Cluster(cluster_numbers(text)),
         Parse::ExperimentForm(draft) => Parsed::ExperimentForm(Box::new(experiment_form::check(draft))),
         Parse::Experiment(text) => {
@@ -34,22 +34,22 @@ pub fn parse(request: &Parse) -> Parsed {
 
 /// Returns a form's first invalid field and the reason. Unlike [`Draft::mistake`], this also checks topic configs.
 pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
-    draft.mistake().or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs(text)?))))
+    draft.mistake().or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs_error(text)?))))
 }
 
-fn config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
+fn parse_config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
     if FileKind::of(name, text) == FileKind::Client {
         let spec = cluster.and_then(|script| Script::parse(script).ok()).map(|script| script.spec);
         let report = spec.map(|spec| check_client(text, &spec)).unwrap_or_default();
-        return Ok(plain("Client properties, checked against the current cluster’s setup.".into(), report, None));
+        return Ok(config_report("Client properties, checked against the current cluster’s setup.".into(), report, None));
     }
     let imported = Imported::read(name, text, &|_| None);
     let imported = imported.map_err(|error| (error.line, error.message))?;
     let script = imported.script();
-    Ok(plain(imported.summary, imported.report, Some(script)))
+    Ok(config_report(imported.summary, imported.report, Some(script)))
 }
 
-fn described(name: &str, text: &str, racks: &str, outage: Option<&Outage>) -> Parsed {
+fn parse_describe_output(name: &str, text: &str, racks: &str, outage: Option<&Outage>) -> Parsed {
     let (racks, rack_error) = Racks::parse(racks).map_or_else(|error| (Racks::default(), Some(error)), |it| (it, None));
     let risk = Risk::assess(text, &racks).ok().map(|risk| risk.summary());
     // The racks' field is part of the assessment, so without one, they're left over from another text.
@@ -59,7 +59,7 @@ fn described(name: &str, text: &str, racks: &str, outage: Option<&Outage>) -> Pa
             .map(|script| ConfigReport { script: Some(script), ..ConfigReport::default() }),
         None => describe::import_with_racks(name, text, &racks).map(|imported| {
             let script = imported.script();
-            plain(imported.summary, imported.report, Some(script))
+            config_report(imported.summary, imported.report, Some(script))
         }),
     };
     Parsed::Described { report: report.map_err(|error| (error.line, error.message)), risk, rack_error }
@@ -79,7 +79,7 @@ pub fn cluster_numbers(text: &str) -> Result<ClusterNumbers, String> {
     Ok(ClusterNumbers { topic: name, other_topics, values, group_partitions: lag.partitions, has_share_group })
 }
 
-fn plain(summary: String, report: Report, script: Option<String>) -> ConfigReport {
+fn config_report(summary: String, report: Report, script: Option<String>) -> ConfigReport {
     let finding = |Warning { line, also, message, reason, lesson }| ConfigFinding {
         line,
         also,
@@ -87,11 +87,11 @@ fn plain(summary: String, report: Report, script: Option<String>) -> ConfigRepor
         reason,
         lesson: lesson.map(str::to_owned),
     };
-    let [warnings, notes] = [report.warnings, report.notes].map(|all| all.into_iter().map(finding).collect());
+    let [warnings, notes] = [report.warnings, report.notes].map(|findings| findings.into_iter().map(finding).collect());
     ConfigReport { summary, warnings, notes, script }
 }
 
-fn topic_configs(text: &str) -> Option<String> {
+fn topic_configs_error(text: &str) -> Option<String> {
     text.split_whitespace().find_map(|word| {
         let Some((name, value)) = word.split_once('=') else {
             return Some(format!("Expected name=value, found {word}."));

@@ -5,7 +5,7 @@ use crate::sim::World;
 use crate::sim::program::{ConsoleLine, Program, Stream};
 use terrarium_model::inspector::{ConsoleEntry, Instance};
 
-fn entry((line, number): (&ConsoleLine, u64)) -> ConsoleEntry {
+fn console_entry((line, number): (&ConsoleLine, u64)) -> ConsoleEntry {
     let stream = match line.stream {
         Stream::Out => "out",
         Stream::Error => "error",
@@ -31,12 +31,12 @@ fn instance(world: &World, host: HostId, program: &Program) -> Instance {
     Instance {
         host: host.0,
         name: program.name().into(),
-        program: program.of().into(),
+        program: program.program_name().into(),
         source: program.source().to_string(),
         state: state.into(),
         exit_code: program.exit_code(),
         producer_line: clients.producer.as_ref().map(|it| it.line),
         consumer_line: clients.consumer.as_ref().map(|it| it.line),
-        console: lines.iter().zip(first..).map(entry).collect(),
+        console: lines.iter().zip(first..).map(console_entry).collect(),
     }
 }

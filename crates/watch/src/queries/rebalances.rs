@@ -9,16 +9,15 @@ use std::sync::Arc;
 use terrarium_model::inspector::{Note, Rebalances, Round};
 
 /// How many of a group's most recent rebalances are reported.
-const ROUNDS: usize = 24;
+const MAX_REPORTED_REBALANCES: usize = 24;
 
-/// The maximum number of notes kept per group.
-const NOTES: usize = 4_000;
+const MAX_EVENTS_PER_GROUP: usize = 4_000;
 
 /// The rebalance events of every group. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct GroupNotes {
+pub(crate) struct RebalanceLog {
     /// The group of each in-flight request.
-    asked: OrdMap<(ConnId, i32), Arc<str>>,
+    in_flight: OrdMap<(ConnId, i32), Arc<str>>,
     groups: OrdMap<Arc<str>, Vector<RebalanceEvent>>,
     ownership: OrdMap<Arc<str>, Vector<OwnershipChange>>,
 }
@@ -30,19 +29,19 @@ type OwnershipChange = (SimTime, HostId, Arc<Fact>);
 struct RebalanceEvent {
     id: EventId,
     at: SimTime,
-    what: RebalanceEventKind,
+    kind: RebalanceEventKind,
 }
 
 #[derive(Clone, Debug)]
 enum RebalanceEventKind {
-    Message { from: HostId, to: HostId, api: i16, response: bool, error: Option<Arc<str>>, is_last_word: bool },
+    Message { from: HostId, to: HostId, api: i16, response: bool, error: Option<Arc<str>>, is_trailing: bool },
     Fact(HostId, Arc<Fact>),
 }
 
-impl GroupNotes {
-    pub(crate) fn hear(&mut self, event: &TraceEvent) {
+impl RebalanceLog {
+    pub(crate) fn on_event(&mut self, event: &TraceEvent) {
         match (&event.kind, event.host) {
-            (TraceKind::Sent { packet, message }, _) => self.sent(event, packet, message),
+            (TraceKind::Sent { packet, message }, _) => self.on_message_sent(event, packet, message),
             (TraceKind::Fact(fact), Some(host)) => {
                 if let Fact::PartitionsAssigned { group, .. }
                 | Fact::PartitionsRevoked { group, .. }
@@ -50,12 +49,12 @@ impl GroupNotes {
                 | Fact::ShareAssigned { group, .. } = fact
                 {
                     let changes = self.ownership.entry(group.clone()).or_default();
-                    if changes.len() == NOTES {
+                    if changes.len() == MAX_EVENTS_PER_GROUP {
                         changes.pop_front();
                     }
                     changes.push_back((event.at, host, Arc::new(fact.clone())));
                 } else if let Some(group) = group_of(fact) {
-                    self.keep(group.clone(), event, RebalanceEventKind::Fact(host, Arc::new(fact.clone())));
+                    self.push_event(group.clone(), event, RebalanceEventKind::Fact(host, Arc::new(fact.clone())));
                 }
             }
             _ => {}
@@ -63,23 +62,23 @@ impl GroupNotes {
     }
 
     /// Returns when a group's consumers got and lost partitions, oldest first.
-    pub(crate) fn ownership(&self, group: &str) -> impl Iterator<Item = &OwnershipChange> {
+    pub(crate) fn ownership_changes(&self, group: &str) -> impl Iterator<Item = &OwnershipChange> {
         self.ownership.get(group).into_iter().flatten()
     }
 
-    /// Whether [`Self::ownership`] still has every change after `at`.
+    /// Whether [`Self::ownership_changes`] still has every change after `at`.
     pub(crate) fn knows_ownership_since(&self, group: &str, at: SimTime) -> bool {
-        self.ownership.get(group).is_none_or(|all| all.len() < NOTES || all.iter().any(|change| change.0 <= at))
+        self.ownership.get(group).is_none_or(|changes| changes.len() < MAX_EVENTS_PER_GROUP || changes.iter().any(|change| change.0 <= at))
     }
 
-    fn sent(&mut self, event: &TraceEvent, packet: &Packet, message: &Message) {
+    fn on_message_sent(&mut self, event: &TraceEvent, packet: &Packet, message: &Message) {
         let key = (packet.conn, packet.correlation_id);
         let (from, to, api, response) = (packet.from, packet.to, packet.api, packet.response);
-        let mut is_last_word = response && [ApiKey::SyncGroup as i16, ApiKey::LeaveGroup as i16].contains(&api);
+        let mut is_trailing = response && [ApiKey::SyncGroup as i16, ApiKey::LeaveGroup as i16].contains(&api);
         let (group, error) = match message {
             Message::Request(request) => {
-                let Some(group) = asked(&request.body) else { return };
-                self.asked.insert(key, group.clone());
+                let Some(group) = request_group(&request.body) else { return };
+                self.in_flight.insert(key, group.clone());
                 // Skip heartbeats that carry no news, which is most of them.
                 match &request.body {
                     RequestKind::Heartbeat(_) => return,
@@ -87,15 +86,15 @@ impl GroupNotes {
                         if body.topic_partitions.is_none() {
                             return;
                         }
-                        is_last_word = true;
+                        is_trailing = true;
                     }
                     _ => {}
                 }
                 (group, None)
             }
             Message::Response(response) => {
-                let Some(code) = answered(&response.body) else { return };
-                let Some(group) = self.asked.remove(&key) else { return };
+                let Some(code) = response_error_code(&response.body) else { return };
+                let Some(group) = self.in_flight.remove(&key) else { return };
                 let error = ErrorCode(code).name();
                 match &response.body {
                     ResponseKind::Heartbeat(_) if code == 0 => return,
@@ -103,7 +102,7 @@ impl GroupNotes {
                         if body.assignment.is_none() {
                             return;
                         }
-                        is_last_word = true;
+                        is_trailing = true;
                     }
                     _ => {}
                 }
@@ -111,65 +110,65 @@ impl GroupNotes {
             }
             _ => return,
         };
-        self.keep(group, event, RebalanceEventKind::Message { from, to, api, response, error, is_last_word });
+        self.push_event(group, event, RebalanceEventKind::Message { from, to, api, response, error, is_trailing });
     }
 
-    fn keep(&mut self, group: Arc<str>, event: &TraceEvent, what: RebalanceEventKind) {
-        let notes = self.groups.entry(group).or_default();
-        if notes.len() == NOTES {
-            notes.pop_front();
+    fn push_event(&mut self, group: Arc<str>, event: &TraceEvent, kind: RebalanceEventKind) {
+        let events = self.groups.entry(group).or_default();
+        if events.len() == MAX_EVENTS_PER_GROUP {
+            events.pop_front();
         }
-        notes.push_back(RebalanceEvent { id: event.id, at: event.at, what });
+        events.push_back(RebalanceEvent { id: event.id, at: event.at, kind });
     }
 
-    /// Returns a group's rebalances. `name` looks up host names.
-    pub(crate) fn of(&self, group: &str, name: impl Fn(HostId) -> String) -> Rebalances {
+    /// Returns a group's rebalances. `host_name` looks up host names.
+    pub(crate) fn rebalances(&self, group: &str, host_name: impl Fn(HostId) -> String) -> Rebalances {
         let mut rounds: Vec<Round> = Vec::new();
-        let mut open = false;
-        for kept in self.groups.get(group).into_iter().flatten() {
+        let mut is_open = false;
+        for event in self.groups.get(group).into_iter().flatten() {
             // Responses to SyncGroup, or to the last member's LeaveGroup, arrive after the rebalance has ended.
-            let belongs = open || kept.is_last_word() && !rounds.is_empty();
-            if !belongs {
-                rounds.push(Round { from: kept.at, ..Round::default() });
-                open = true;
+            let is_in_last_round = is_open || event.is_trailing() && !rounds.is_empty();
+            if !is_in_last_round {
+                rounds.push(Round { from: event.at, ..Round::default() });
+                is_open = true;
             }
             let round = rounds.last_mut().expect("a round has been started");
-            round.notes.extend(kept.note(&name));
-            match &kept.what {
-                RebalanceEventKind::Fact(_, fact) => open = !add_fact(round, fact, kept.at),
+            round.notes.extend(event.to_note(&host_name));
+            match &event.kind {
+                RebalanceEventKind::Fact(_, fact) => is_open = !add_fact(round, fact, event.at),
                 // With the consumer protocol, members catch up one at a time.
-                RebalanceEventKind::Message { .. } if round.is_of_consumers && !open => round.to = Some(kept.at),
+                RebalanceEventKind::Message { .. } if round.is_of_consumers && !is_open => round.to = Some(event.at),
                 RebalanceEventKind::Message { .. } => {}
             }
         }
-        let skipped = rounds.len().saturating_sub(ROUNDS);
+        let skipped = rounds.len().saturating_sub(MAX_REPORTED_REBALANCES);
         Rebalances { group: group.into(), rounds: rounds.split_off(skipped) }
     }
 }
 
 impl RebalanceEvent {
-    fn is_last_word(&self) -> bool {
-        matches!(&self.what, RebalanceEventKind::Message { is_last_word: true, .. })
+    fn is_trailing(&self) -> bool {
+        matches!(&self.kind, RebalanceEventKind::Message { is_trailing: true, .. })
     }
 
-    fn note(&self, name: impl Fn(HostId) -> String) -> Option<Note> {
-        let text = match &self.what {
+    fn to_note(&self, host_name: impl Fn(HostId) -> String) -> Option<Note> {
+        let text = match &self.kind {
             RebalanceEventKind::Message { from, to, api, response, error, .. } => {
                 let api = api_key_name(*api).unwrap_or_else(|| "bytes".into());
-                let (from, to) = (name(*from), name(*to));
+                let (from, to) = (host_name(*from), host_name(*to));
                 match (response, error) {
                     (false, _) => format!("{from} sends {api} to {to}."),
                     (true, None) => format!("{from} responds to {to}’s {api}."),
                     (true, Some(error)) => format!("{from} responds to {to}’s {api} with {error}."),
                 }
             }
-            RebalanceEventKind::Fact(host, fact) => group_text(fact, &name(*host))?.1,
+            RebalanceEventKind::Fact(host, fact) => group_text(fact, &host_name(*host))?.1,
         };
         Some(Note {
             id: self.id,
             at: self.at,
             text,
-            is_message: matches!(self.what, RebalanceEventKind::Message { .. }),
+            is_message: matches!(self.kind, RebalanceEventKind::Message { .. }),
         })
     }
 }
@@ -190,7 +189,7 @@ fn group_of(fact: &Fact) -> Option<&Arc<str>> {
 }
 
 /// Returns the group of a membership request.
-fn asked(body: &RequestKind) -> Option<Arc<str>> {
+fn request_group(body: &RequestKind) -> Option<Arc<str>> {
     let group = match body {
         RequestKind::JoinGroup(body) => &body.group_id,
         RequestKind::SyncGroup(body) => &body.group_id,
@@ -203,7 +202,7 @@ fn asked(body: &RequestKind) -> Option<Arc<str>> {
 }
 
 /// Returns the error code of a membership response.
-fn answered(body: &ResponseKind) -> Option<i16> {
+fn response_error_code(body: &ResponseKind) -> Option<i16> {
     Some(match body {
         ResponseKind::JoinGroup(body) => body.error_code,
         ResponseKind::SyncGroup(body) => body.error_code,
@@ -249,20 +248,20 @@ mod tests {
             close c1\nrun 10s\nclose c2\nrun 5s\n";
         let mut session = Session::start(script, 3).expect("the script is valid");
         session.advance_to(SimTime(60_000_000));
-        let mut notes = GroupNotes::default();
-        session.take_trace().iter().for_each(|event| notes.hear(event));
-        let told = notes.of("g", |host| session.world().host_name(host).to_owned());
-        let generations: Vec<Option<i32>> = told.rounds.iter().map(|round| round.generation).collect();
-        assert_eq!(generations, [Some(1), Some(2), Some(3), None], "{:#?}", told.rounds);
-        assert!(told.rounds.iter().all(|round| round.to.is_some_and(|to| to >= round.from)));
-        let joins = &told.rounds[1];
-        let has = |text: &str| joins.notes.iter().any(|note| note.text.contains(text));
+        let mut log = RebalanceLog::default();
+        session.take_trace().iter().for_each(|event| log.on_event(event));
+        let rebalances = log.rebalances("g", |host| session.world().host_name(host).to_owned());
+        let generations: Vec<Option<i32>> = rebalances.rounds.iter().map(|round| round.generation).collect();
+        assert_eq!(generations, [Some(1), Some(2), Some(3), None], "{:#?}", rebalances.rounds);
+        assert!(rebalances.rounds.iter().all(|round| round.to.is_some_and(|to| to >= round.from)));
+        let join_round = &rebalances.rounds[1];
+        let has = |text: &str| join_round.notes.iter().any(|note| note.text.contains(text));
         for text in ["consumer c2 sends", "JoinGroup", "REBALANCE_IN_PROGRESS", "SyncGroup", "starts generation 2"] {
-            assert!(has(text), "{text} in {:#?}", joins.notes);
+            assert!(has(text), "{text} in {:#?}", join_round.notes);
         }
-        assert!(joins.notes.windows(2).all(|pair| pair[0].id < pair[1].id));
-        assert!(told.rounds[2].notes.iter().any(|note| note.text.contains("LeaveGroup")));
-        assert_eq!(notes.of("other", |_| String::new()).rounds, []);
+        assert!(join_round.notes.windows(2).all(|pair| pair[0].id < pair[1].id));
+        assert!(rebalances.rounds[2].notes.iter().any(|note| note.text.contains("LeaveGroup")));
+        assert_eq!(log.rebalances("other", |_| String::new()).rounds, []);
     }
 
     #[test]
@@ -272,12 +271,12 @@ mod tests {
             consumer c2 --topic t --group g --consumer-property group.protocol=consumer\nrun 15s\nclose c1\nrun 10s\n";
         let mut session = Session::start(script, 3).expect("the script is valid");
         session.advance_to(SimTime(60_000_000));
-        let mut notes = GroupNotes::default();
-        session.take_trace().iter().for_each(|event| notes.hear(event));
-        let told = notes.of("g", |host| session.world().host_name(host).to_owned());
-        let epochs: Vec<Option<i32>> = told.rounds.iter().map(|round| round.generation).collect();
-        assert_eq!(epochs, [Some(1), Some(2), Some(3)], "{:#?}", told.rounds);
-        let joins = &told.rounds[1];
-        assert!(joins.to.is_some_and(|to| to.since(joins.from).0 > 1_000_000), "c1 finds out later: {joins:#?}");
+        let mut log = RebalanceLog::default();
+        session.take_trace().iter().for_each(|event| log.on_event(event));
+        let rebalances = log.rebalances("g", |host| session.world().host_name(host).to_owned());
+        let epochs: Vec<Option<i32>> = rebalances.rounds.iter().map(|round| round.generation).collect();
+        assert_eq!(epochs, [Some(1), Some(2), Some(3)], "{:#?}", rebalances.rounds);
+        let join_round = &rebalances.rounds[1];
+        assert!(join_round.to.is_some_and(|to| to.since(join_round.from).0 > 1_000_000), "c1 finds out later: {join_round:#?}");
     }
 }

@@ -47,24 +47,24 @@ fn a_form_becomes_a_line() {
 #[test]
 fn a_form_reports_its_invalid_field() {
     let scene = fixture::scene(&[("orders", 1)], &["p1"], &["c1"]);
-    let wrong = |addition, field: usize, value: &str| {
+    let error_for = |addition, field: usize, value: &str| {
         let mut draft = Draft::new(addition, &scene, None).expect("there is a topic");
         assert_eq!(crate::queries::check_draft(&draft), None, "the defaults are valid");
         draft.fields[field].value = value.into();
         crate::queries::check_draft(&draft).map(|(at, text)| (at == field).then_some(text).expect("that field"))
     };
     for value in ["-5", "0", "many", "1.5", "10001", "99999999999999999999999"] {
-        assert!(wrong(Addition::Topic, 1, value).is_some_and(|text| text.contains("from 1 to 10000")), "{value}");
-        assert!(wrong(Addition::Topic, 2, value).is_some_and(|text| text.contains("number of brokers")), "{value}");
+        assert!(error_for(Addition::Topic, 1, value).is_some_and(|text| text.contains("from 1 to 10000")), "{value}");
+        assert!(error_for(Addition::Topic, 2, value).is_some_and(|text| text.contains("number of brokers")), "{value}");
     }
-    assert_eq!(wrong(Addition::Topic, 1, " 12 "), None);
-    assert_eq!(wrong(Addition::Topic, 1, ""), None, "Kafka has a default");
-    assert_eq!(wrong(Addition::Topic, 0, "orders").as_deref(), Some("orders already exists."));
-    assert!(wrong(Addition::Topic, 0, "my orders").is_some_and(|text| text.contains("ASCII alphanumerics")));
-    assert!(wrong(Addition::Topic, 3, "retention.ms=1000 segment.bytes=x").is_some());
-    assert!(wrong(Addition::Topic, 3, "colour=red").is_some());
-    assert_eq!(wrong(Addition::Topic, 3, "retention.ms=1000"), None);
-    assert!(wrong(Addition::Producer, 0, "c1").is_some() && wrong(Addition::Consumer, 0, "").is_some());
-    let there = scene.brokers.keys().next().expect("a broker").to_string();
-    assert!(wrong(Addition::Broker, 0, &there).is_some());
+    assert_eq!(error_for(Addition::Topic, 1, " 12 "), None);
+    assert_eq!(error_for(Addition::Topic, 1, ""), None, "Kafka has a default");
+    assert_eq!(error_for(Addition::Topic, 0, "orders").as_deref(), Some("orders already exists."));
+    assert!(error_for(Addition::Topic, 0, "my orders").is_some_and(|text| text.contains("ASCII alphanumerics")));
+    assert!(error_for(Addition::Topic, 3, "retention.ms=1000 segment.bytes=x").is_some());
+    assert!(error_for(Addition::Topic, 3, "colour=red").is_some());
+    assert_eq!(error_for(Addition::Topic, 3, "retention.ms=1000"), None);
+    assert!(error_for(Addition::Producer, 0, "c1").is_some() && error_for(Addition::Consumer, 0, "").is_some());
+    let existing_id = scene.brokers.keys().next().expect("a broker").to_string();
+    assert!(error_for(Addition::Broker, 0, &existing_id).is_some());
 }

@@ -9,15 +9,16 @@ use crate::session::Session;
 use std::fmt::Write;
 use terrarium_model::caption::{Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, caption, pieces};
 use terrarium_model::playback::{Goal, Player};
-use terrarium_model::presentation::{Hall, HallLane, Subject};
+use terrarium_legacy::hall::{Hall, HallLane};
+use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, fixture, waits};
-use terrarium_model::timeline::{Chronicle, beginning};
+use terrarium_model::timeline::{TimelineLog, beginning};
 
-const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/captions.txt");
+const GOLDEN_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/captions.txt");
 
 /// A cluster where `checkout` writes to `orders-0` on brokers 2, 3, and 1.
-const ORDERS: &str = "\
+const ORDERS_SETUP: &str = "\
 cluster --brokers 3 --controllers 3 --network teaching --set replica.lag.time.max.ms=10000
 kafka-topics.sh --create --topic orders --replica-assignment 2:3:1 --config min.insync.replicas=2
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -25,7 +26,7 @@ run 6s
 ";
 
 /// A cluster that needs only one in-sync replica and allows unclean elections.
-const UNCLEAN: &str = "\
+const UNCLEAN_SETUP: &str = "\
 cluster --brokers 2 --controllers 1 --network teaching
 kafka-topics.sh --create --topic orders --replica-assignment 1:2 --config unclean.leader.election.enable=true
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -33,7 +34,7 @@ run 6s
 ";
 
 /// `orders-0` on brokers 1 and 2, with a reassignment plan that replaces broker 1 with broker 3.
-const MOVING: &str = "\
+const REASSIGNMENT_SETUP: &str = "\
 cluster --brokers 3 --controllers 1 --network teaching
 kafka-topics.sh --create --topic orders --replica-assignment 1:2
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -42,7 +43,7 @@ run 6s
 ";
 
 /// Two partitions, and the group `billing` with two members.
-const BILLING: &str = "\
+const GROUP_SETUP: &str = "\
 cluster --brokers 3 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3
 producer checkout --topic orders --rate 4/s --keys uniform:7
@@ -52,7 +53,7 @@ run 15s
 ";
 
 /// A share group with a dead-letter queue, and one member that takes two seconds for a record.
-const SHARING: &str = "\
+const SHARE_GROUP_SETUP: &str = "\
 cluster --brokers 1 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic orders
 kafka-topics.sh --create --topic dlq.orders --config errors.deadletterqueue.group.enable=true
@@ -66,29 +67,29 @@ run 20s
 /// A scenario's name, setup script, and commands, each with the simulated seconds to play after it.
 type CaptionScenario = (&'static str, &'static str, &'static [(&'static str, u64)]);
 
-const STORIES: &[CaptionScenario] = &[
-    ("A leader crashes and comes back", ORDERS, &[("crash leader(orders-0)", 18), ("start broker 2", 15)]),
-    ("A follower crashes", ORDERS, &[("crash broker 1", 18)]),
-    ("A leader shuts down gracefully", ORDERS, &[("stop broker 2", 18)]),
-    ("A leader is paused", ORDERS, &[("pause broker 2", 16), ("resume broker 2", 10)]),
-    ("A partition moves", MOVING, &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)]),
-    ("A follower is cut off", ORDERS, &[("cut broker 2 broker 3", 20), ("heal", 10)]),
+const CAPTION_SCENARIOS: &[CaptionScenario] = &[
+    ("A leader crashes and comes back", ORDERS_SETUP, &[("crash leader(orders-0)", 18), ("start broker 2", 15)]),
+    ("A follower crashes", ORDERS_SETUP, &[("crash broker 1", 18)]),
+    ("A leader shuts down gracefully", ORDERS_SETUP, &[("stop broker 2", 18)]),
+    ("A leader is paused", ORDERS_SETUP, &[("pause broker 2", 16), ("resume broker 2", 10)]),
+    ("A partition moves", REASSIGNMENT_SETUP, &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)]),
+    ("A follower is cut off", ORDERS_SETUP, &[("cut broker 2 broker 3", 20), ("heal", 10)]),
     (
         "A leader is cut off from the controllers",
-        ORDERS,
+        ORDERS_SETUP,
         &[("cut broker 2 controller 101", 0), ("cut broker 2 controller 102", 0), ("cut broker 2 controller 103", 16)],
     ),
-    ("Two of three controllers crash", ORDERS, &[("crash controller 101", 0), ("crash controller 103", 12)]),
-    ("The controller crashes", ORDERS, &[("crash controller()", 12)]),
-    ("Two of three brokers crash", ORDERS, &[("crash broker 3", 0), ("crash broker 1", 60)]),
+    ("Two of three controllers crash", ORDERS_SETUP, &[("crash controller 101", 0), ("crash controller 103", 12)]),
+    ("The controller crashes", ORDERS_SETUP, &[("crash controller()", 12)]),
+    ("Two of three brokers crash", ORDERS_SETUP, &[("crash broker 3", 0), ("crash broker 1", 60)]),
     (
         "All brokers lose power",
-        ORDERS,
+        ORDERS_SETUP,
         &[("power-loss broker 1", 0), ("power-loss broker 3", 0), ("power-loss broker 2", 14), ("start broker 2", 12)],
     ),
     (
         "A record with acks=1 is lost",
-        ORDERS,
+        ORDERS_SETUP,
         &[
             ("producer kiosk --topic orders --producer-property acks=1", 2),
             ("cut broker 2 broker 3", 0),
@@ -99,13 +100,13 @@ const STORIES: &[CaptionScenario] = &[
             ("start broker 2", 10),
         ],
     ),
-    ("An unclean election", UNCLEAN, &[("crash broker 2", 13), ("crash broker 1", 13), ("start broker 2", 12)]),
-    ("A consumer dies", BILLING, &[("crash consumer c2", 20)]),
-    ("A consumer is closed", BILLING, &[("close c2", 10)]),
-    ("A consumer joins", BILLING, &[("consumer c3 --topic orders --group billing", 10)]),
+    ("An unclean election", UNCLEAN_SETUP, &[("crash broker 2", 13), ("crash broker 1", 13), ("start broker 2", 12)]),
+    ("A consumer dies", GROUP_SETUP, &[("crash consumer c2", 20)]),
+    ("A consumer is closed", GROUP_SETUP, &[("close c2", 10)]),
+    ("A consumer joins", GROUP_SETUP, &[("consumer c3 --topic orders --group billing", 10)]),
     (
         "A consumer does not poll in time",
-        BILLING,
+        GROUP_SETUP,
         &[
             ("close c2", 8),
             (
@@ -114,18 +115,18 @@ const STORIES: &[CaptionScenario] = &[
             ),
         ],
     ),
-    ("A share group's lock expires", SHARING, &[("send checkout value=tea", 2), ("pause consumer c1", 20)]),
-    ("A share group runs out of deliveries", SHARING, &[("send checkout value=bad", 14)]),
-    ("A share consumer joins", SHARING, &[("consumer c2 --topic orders --group parcels --share", 10)]),
+    ("A share group's lock expires", SHARE_GROUP_SETUP, &[("send checkout value=tea", 2), ("pause consumer c1", 20)]),
+    ("A share group runs out of deliveries", SHARE_GROUP_SETUP, &[("send checkout value=bad", 14)]),
+    ("A share consumer joins", SHARE_GROUP_SETUP, &[("consumer c2 --topic orders --group parcels --share", 10)]),
 ];
 
 /// A simulated page that plays a session.
 struct Page {
     watch: Watch,
     player: Player,
-    teller: Captioner,
+    captioner: Captioner,
     /// Each caption shown so far, and for how long.
-    told: Vec<(Caption, f64)>,
+    shown: Vec<(Caption, f64)>,
 }
 
 /// The duration of one page frame, in milliseconds.
@@ -136,9 +137,9 @@ impl Page {
         let (watch, history) = Watch::start(Session::start(setup, 1).expect("the script is valid"));
         let hop = watch.session().world().spec().network.typical_hop();
         let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
-        player.recall(watch.recent(), history);
-        let mut page = Self { watch, player, teller: Captioner::default(), told: Vec::new() };
-        page.turn(0.0);
+        player.load_history(watch.recent(), history);
+        let mut page = Self { watch, player, captioner: Captioner::default(), shown: Vec::new() };
+        page.update_caption(0.0);
         page
     }
 
@@ -152,8 +153,8 @@ impl Page {
     fn seek(&mut self, goal: Goal) {
         self.player.hold();
         self.watch.seek(goal);
-        let sought = std::iter::repeat_with(|| self.watch.seek_on(1_000)).find_map(|sought| sought);
-        self.player.jump(sought.expect("it is found"));
+        let seek_result = std::iter::repeat_with(|| self.watch.continue_seek(1_000)).find_map(|seek_result| seek_result);
+        self.player.jump(seek_result.expect("it is found"));
     }
 
     /// Plays this many simulated seconds.
@@ -164,13 +165,13 @@ impl Page {
             if let Some(to) = self.player.tick(FRAME_MS) {
                 self.compute(to);
             }
-            self.turn(FRAME_MS);
+            self.update_caption(FRAME_MS);
         }
         self.player.pause();
     }
 
     fn compute(&mut self, to: SimTime) {
-        self.watch.begin_stretch();
+        self.watch.start_batch();
         let mut frames = Vec::new();
         loop {
             let (frame, arrived) = self.watch.stride(to);
@@ -182,34 +183,34 @@ impl Page {
         self.player.receive(frames, self.watch.position(), None, true);
     }
 
-    fn turn(&mut self, ms: f64) {
-        if self.teller.turn(ms, &self.player) {
-            self.told.push((self.teller.caption().clone(), 0.0));
+    fn update_caption(&mut self, ms: f64) {
+        if self.captioner.turn(ms, &self.player) {
+            self.shown.push((self.captioner.caption().clone(), 0.0));
         }
-        self.told.last_mut().expect("there is a caption").1 += ms;
+        self.shown.last_mut().expect("there is a caption").1 += ms;
     }
 }
 
 /// Returns a scenario's captions, noting whether each was shown long enough to read.
-fn told((title, setup, does): &CaptionScenario) -> String {
+fn caption_transcript((title, setup, commands): &CaptionScenario) -> String {
     let mut page = Page::new(setup);
     let mut out = format!("{title}\n");
     let mut shown = 0;
     page.play(2);
-    for (line, seconds) in *does {
-        let before = page.told.len();
-        tell(&mut out, &page.told[shown..before]);
+    for (line, seconds) in *commands {
+        let before = page.shown.len();
+        write_captions(&mut out, &page.shown[shown..before]);
         shown = before;
         writeln!(out, "> {line}").expect("writing to a `String` cannot fail");
         page.command(line);
         page.play(*seconds);
     }
-    tell(&mut out, &page.told[shown..]);
-    for pair in page.told.windows(2) {
-        let ((told, ms), (next, _)) = (&pair[0], &pair[1]);
-        assert!(*ms + 1.0 >= told.reading_ms() || next.weight > told.weight, "{title}: {} for {ms} ms", told.plain());
+    write_captions(&mut out, &page.shown[shown..]);
+    for pair in page.shown.windows(2) {
+        let ((current, ms), (next, _)) = (&pair[0], &pair[1]);
+        assert!(*ms + 1.0 >= current.reading_ms() || next.weight > current.weight, "{title}: {} for {ms} ms", current.plain());
     }
-    for (caption, _) in &page.told {
+    for (caption, _) in &page.shown {
         let longest = caption.plain().split(". ").map(|sentence| sentence.split_whitespace().count()).max();
         assert!(longest <= Some(15), "{}", caption.plain());
         assert!(!caption.plain().contains("__"), "{}", caption.plain());
@@ -218,119 +219,119 @@ fn told((title, setup, does): &CaptionScenario) -> String {
 }
 
 /// Returns the captions shown while a finished script is replayed for this many simulated seconds.
-fn told_of_script(script: &str, seconds: u64) -> Vec<String> {
+fn replay_captions(script: &str, seconds: u64) -> Vec<String> {
     let mut page = Page::new(script);
-    page.seek(Goal::Time(beginning(page.player.chronicle().marks()).expect("the script has a command")));
+    page.seek(Goal::Time(beginning(page.player.timeline().marks()).expect("the script has a command")));
     page.play(seconds);
-    page.told.iter().map(|(caption, _)| caption.plain()).collect()
+    page.shown.iter().map(|(caption, _)| caption.plain()).collect()
 }
 
 #[test]
 fn replayed_captions_do_not_mention_later_events() {
-    let told = told_of_script(include_str!("../../../../tests/golden/story-group-classic-eager.terra"), 23);
-    let joins = told.iter().filter_map(|text| text.split_once(" is joining group")).map(|(who, _)| who);
-    assert_eq!(joins.collect::<Vec<_>>(), ["c3", "c4"], "{told:#?}");
-    let told = told_of_script(Scenario::named("slow-followers").expect("the scenario exists").script, 30);
-    let gaps = told.iter().filter_map(|text| text.strip_prefix("Writes have resumed. For ")?.split_once(" s"));
+    let captions = replay_captions(include_str!("../../../../tests/golden/story-group-classic-eager.terra"), 23);
+    let joins = captions.iter().filter_map(|text| text.split_once(" is joining group")).map(|(member, _)| member);
+    assert_eq!(joins.collect::<Vec<_>>(), ["c3", "c4"], "{captions:#?}");
+    let captions = replay_captions(Scenario::named("slow-followers").expect("the scenario exists").script, 30);
+    let gaps = captions.iter().filter_map(|text| text.strip_prefix("Writes have resumed. For ")?.split_once(" s"));
     let gaps: Vec<f64> = gaps.map(|(seconds, _)| seconds.parse().expect("a number")).collect();
-    assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{told:#?}");
+    assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{captions:#?}");
 }
 
 #[test]
 fn captions_give_the_real_reason() {
-    let everywhere = "cluster --brokers 3 --controllers 1 --network teaching\nkafka-topics.sh --create --topic orders \
+    let unclean_setup = "cluster --brokers 3 --controllers 1 --network teaching\nkafka-topics.sh --create --topic orders \
         --replica-assignment 1:2,1:3 --config unclean.leader.election.enable=true\nrun 3s\n";
     let cases = [
         (
-            ORDERS,
+            ORDERS_SETUP,
             "producer kiosk --topic orders --rate 2/s --producer-property acks=1\nrun 2s\ncrash broker 3\ncrash broker 2\n",
             "Writes with acks=1 have resumed.",
             "Writes have resumed",
         ),
-        (ORDERS, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "The controller waits"),
+        (ORDERS_SETUP, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "The controller waits"),
         (
-            ORDERS,
+            ORDERS_SETUP,
             "stop broker 1\nrun 3s\nkafka-configs.sh --topic orders --alter --add-config min.insync.replicas=1\n\
              stop broker 2\nrun 3s\ncrash broker 3\nrun 15s\nstart broker 1\n",
             "Only broker 3 was still in sync",
             "has all the records",
         ),
         (
-            everywhere,
+            unclean_setup,
             "stop broker 2\nstop broker 3\nrun 5s\ncrash broker 1\nstart broker 2\nstart broker 3\n",
             "the elections were unclean",
             "from the in-sync replicas",
         ),
     ];
-    let mut found = Vec::new();
-    for (setup, faults, right, wrong) in cases {
-        let captions = told_of_script(&format!("{setup}{faults}run 45s\n"), 44).join("\n");
-        found.extend((!captions.contains(right) || captions.contains(wrong)).then_some(captions));
+    let mut failures = Vec::new();
+    for (setup, faults, expected, unexpected) in cases {
+        let captions = replay_captions(&format!("{setup}{faults}run 45s\n"), 44).join("\n");
+        failures.extend((!captions.contains(expected) || captions.contains(unexpected)).then_some(captions));
     }
-    assert!(found.is_empty(), "{}", found.join("\n\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }
 
-fn tell(out: &mut String, all: &[(Caption, f64)]) {
-    all.iter()
+fn write_captions(out: &mut String, captions: &[(Caption, f64)]) {
+    captions.iter()
         .for_each(|(caption, _)| writeln!(out, "  {}", caption.plain()).expect("writing to a `String` cannot fail"));
 }
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "reads the golden file and `UPDATE_GOLDEN`")]
 fn captions_match_the_golden_file() {
-    let found: Vec<String> = STORIES.iter().map(told).collect();
-    let found = found.join("\n");
+    let actual: Vec<String> = CAPTION_SCENARIOS.iter().map(caption_transcript).collect();
+    let actual = actual.join("\n");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        std::fs::write(GOLDEN, &found).expect("the golden file is writable");
+        std::fs::write(GOLDEN_PATH, &actual).expect("the golden file is writable");
     }
-    let recorded = std::fs::read_to_string(GOLDEN).expect("the golden file exists");
-    assert!(found == recorded, "the captions differ from the golden file; they are now:\n{found}");
+    let expected = std::fs::read_to_string(GOLDEN_PATH).expect("the golden file exists");
+    assert!(actual == expected, "the captions differ from the golden file; they are now:\n{actual}");
 }
 
 #[test]
 fn seeking_shows_the_caption_for_that_moment() {
-    let mut page = Page::new(ORDERS);
+    let mut page = Page::new(ORDERS_SETUP);
     page.play(1);
     page.command("crash leader(orders-0)");
-    let crashed = page.player.now();
+    let crashed_at = page.player.now();
     page.play(16);
-    page.seek(Goal::Time(SimTime(crashed as u64) + SimDuration::from_secs(1)));
-    page.turn(FRAME_MS);
+    page.seek(Goal::Time(SimTime(crashed_at as u64) + SimDuration::from_secs(1)));
+    page.update_caption(FRAME_MS);
     let silent = "Broker 2 is not responding. The controller waits 9 s for a heartbeat.";
-    assert_eq!(page.teller.caption().plain(), silent);
-    let wait = page.teller.caption().wait.clone().expect("it waits");
+    assert_eq!(page.captioner.caption().plain(), silent);
+    let wait = page.captioner.caption().wait.clone().expect("it waits");
     assert_eq!(wait.until.map(|until| until.since(wait.since)), Some(SimDuration::from_secs(9)));
     let mark =
-        |page: &Page| page.player.chronicle().marks().iter().find(|mark| mark.at.0 as f64 > crashed + 1e6).cloned();
+        |page: &Page| page.player.timeline().marks().iter().find(|mark| mark.at.0 as f64 > crashed_at + 1e6).cloned();
     page.seek(Goal::Time(mark(&page).expect("a leader was elected").at));
-    page.turn(FRAME_MS);
-    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
+    page.update_caption(FRAME_MS);
+    assert_eq!(page.captioner.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
 }
 
 #[test]
 fn a_presentation_shows_why_a_broker_leads() {
-    let mut page = Page::new(ORDERS);
+    let mut page = Page::new(ORDERS_SETUP);
     page.play(1);
     page.command("crash leader(orders-0)");
-    let crashed = SimTime(page.player.now() as u64);
+    let crashed_at = SimTime(page.player.now() as u64);
     page.play(16);
-    let stops = page.player.chronicle().stops();
-    assert_eq!(stops.iter().filter(|at| **at <= crashed).count(), 1, "{stops:?}");
+    let stops = page.player.timeline().stops();
+    assert_eq!(stops.iter().filter(|at| **at <= crashed_at).count(), 1, "{stops:?}");
     page.seek(Goal::Time(stops[1]));
-    page.turn(FRAME_MS);
+    page.update_caption(FRAME_MS);
     // Step forward and back. Each stop has its own caption, however close together they are.
     page.seek(Goal::Time(stops[2]));
-    page.turn(2_000.0);
-    assert!(page.teller.caption().plain().starts_with("Writes have resumed."), "{}", page.teller.caption().plain());
+    page.update_caption(2_000.0);
+    assert!(page.captioner.caption().plain().starts_with("Writes have resumed."), "{}", page.captioner.caption().plain());
     page.seek(Goal::Time(stops[1]));
-    page.turn(FRAME_MS);
-    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
+    page.update_caption(FRAME_MS);
+    assert_eq!(page.captioner.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
     for _ in 0..20 {
-        page.turn(500.0);
+        page.update_caption(500.0);
     }
-    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.", "the caption stays");
+    assert_eq!(page.captioner.caption().headline, "Broker 3 is the *new leader* of `orders-0`.", "the caption stays");
     let (scene, now) = (page.player.scene(), page.player.now());
-    let subject = Subject::next(None, page.teller.caption(), scene).expect("it is about a partition");
+    let subject = Subject::next(None, page.captioner.caption(), scene).expect("it is about a partition");
     let hall = Hall::new(&subject, scene, page.player.waits(), &[], now);
     let rows: Vec<_> =
         hall.rows.iter().map(|row| (row.role, row.note.as_ref().map(|(note, _)| note.as_str()))).collect();
@@ -338,24 +339,24 @@ fn a_presentation_shows_why_a_broker_leads() {
         [("follower", None), ("down", Some("its session timed out")), ("leader", Some("in sync, so it was elected"))];
     assert_eq!(rows, expected);
     assert!(hall.rows[2].tape.as_ref().is_some_and(|tape| tape.elected && tape.records.len() == 10));
-    let lane = HallLane::new(&subject, scene, page.player.chronicle(), now);
+    let lane = HallLane::new(&subject, scene, page.player.timeline(), now);
     assert_eq!((lane.deeds.len(), lane.outages.len()), (1, 1));
     assert!(lane.writes.len() > 5 && lane.outages[0].1 == lane.now, "{lane:?}");
 }
 
 #[test]
 fn a_group_presentation_shows_the_assignment() {
-    let mut page = Page::new(BILLING);
+    let mut page = Page::new(GROUP_SETUP);
     page.play(1);
     page.command("crash consumer c2");
     page.play(3);
     // Seeking back to the crash shows the caption from that time.
-    let stops = page.player.chronicle().stops();
+    let stops = page.player.timeline().stops();
     page.seek(Goal::Time(stops[stops.len() - 1]));
-    page.turn(FRAME_MS);
-    assert_eq!(page.teller.caption().plain(), "c2 is not responding. Group billing waits 10 s for a heartbeat.");
+    page.update_caption(FRAME_MS);
+    assert_eq!(page.captioner.caption().plain(), "c2 is not responding. Group billing waits 10 s for a heartbeat.");
     let (scene, now) = (page.player.scene(), page.player.now());
-    let subject = Subject::next(None, page.teller.caption(), scene);
+    let subject = Subject::next(None, page.captioner.caption(), scene);
     assert_eq!(subject, Some(Subject::Group("billing".into())));
     let hall = Hall::new(&subject.expect("a group"), scene, page.player.waits(), &[], now);
     let clients: Vec<_> = hall.clients.iter().map(|it| (&*it.name, it.does.as_str(), it.rows.len())).collect();
@@ -363,33 +364,33 @@ fn a_group_presentation_shows_the_assignment() {
     assert_eq!(hall.rows.iter().map(|row| row.name.as_str()).collect::<Vec<_>>(), ["orders-0", "orders-1"]);
 }
 
-fn now(scene: &Scene) -> Caption {
-    caption(&CaptionContext { scene, at: SimTime::ZERO, chronicle: &Chronicle::default(), waits: &[], news: &[] })
+fn current_caption(scene: &Scene) -> Caption {
+    caption(&CaptionContext { scene, at: SimTime::ZERO, timeline: &TimelineLog::default(), waits: &[], notable_events: &[] })
 }
 
 #[test]
 fn a_lasting_problem_is_captioned_when_nothing_is_pending() {
-    let now = now(&fixture::two_faults());
+    let shown = current_caption(&fixture::two_faults());
     let text = "orders-0 is rejecting writes with acks=all. It needs 2 in-sync replicas but has 1. \
                 Lag counts only readable records.";
-    assert_eq!((now.plain().as_str(), now.weight), (text, CaptionWeight::State));
+    assert_eq!((shown.plain().as_str(), shown.weight), (text, CaptionWeight::State));
 }
 
 #[test]
 fn the_idle_caption_describes_the_cluster() {
-    let told = |scene| now(&scene).plain();
-    assert_eq!(told(Scene::default()), "There are no brokers yet.");
-    assert_eq!(told(fixture::scene(&[], &[], &[])), "One broker is ready. There are no topics yet.");
-    let one = told(fixture::scene(&[("orders", 3)], &["checkout"], &[]));
-    assert_eq!(one, "checkout is writing to orders. One broker stores the records.");
-    let mut five = fixture::cluster(5, 1, &[], &[("orders", 3, 3), ("bills", 1, 3)], [&["a", "b", "c"], &[]]);
+    let caption_text = |scene| current_caption(&scene).plain();
+    assert_eq!(caption_text(Scene::default()), "There are no brokers yet.");
+    assert_eq!(caption_text(fixture::scene(&[], &[], &[])), "One broker is ready. There are no topics yet.");
+    let one_broker = caption_text(fixture::scene(&[("orders", 3)], &["checkout"], &[]));
+    assert_eq!(one_broker, "checkout is writing to orders. One broker stores the records.");
+    let mut five_brokers = fixture::cluster(5, 1, &[], &[("orders", 3, 3), ("bills", 1, 3)], [&["a", "b", "c"], &[]]);
     assert_eq!(
-        told(five.clone()),
+        caption_text(five_brokers.clone()),
         "Three producers are writing to orders. Three brokers store a replica of each partition."
     );
-    five.producers.values_mut().next().expect("there are three").topic = "bills".into();
+    five_brokers.producers.values_mut().next().expect("there are three").topic = "bills".into();
     assert_eq!(
-        told(five),
+        caption_text(five_brokers),
         "Three producers are writing to two topics. Three brokers store a replica of each partition."
     );
 }
@@ -397,23 +398,23 @@ fn the_idle_caption_describes_the_cluster() {
 /// Captions each wait of a cluster with two faults separately.
 #[test]
 fn wait_captions_have_at_most_fifteen_words() {
-    let (scene, chronicle) = (fixture::two_faults(), Chronicle::default());
+    let (scene, timeline) = (fixture::two_faults(), TimelineLog::default());
     for wait in waits(&scene, SimTime(12_820_000)) {
-        let told = caption(&CaptionContext {
+        let text = caption(&CaptionContext {
             scene: &scene,
             at: SimTime(u64::MAX),
-            chronicle: &chronicle,
+            timeline: &timeline,
             waits: &[wait],
-            news: &[],
+            notable_events: &[],
         })
         .plain();
-        assert!(told.split(". ").all(|sentence| sentence.split_whitespace().count() <= 15), "{told}");
+        assert!(text.split(". ").all(|sentence| sentence.split_whitespace().count() <= 15), "{text}");
     }
 }
 
 #[test]
 fn caption_markup_marks_names_and_emphasis() {
-    let all: Vec<CaptionSpan<'_>> = pieces("Broker 3 is the *new leader* of `orders-0`.").collect();
+    let spans: Vec<CaptionSpan<'_>> = pieces("Broker 3 is the *new leader* of `orders-0`.").collect();
     let expected = [
         CaptionSpan::Plain("Broker 3 is the "),
         CaptionSpan::New("new leader"),
@@ -421,5 +422,5 @@ fn caption_markup_marks_names_and_emphasis() {
         CaptionSpan::Name("orders-0"),
         CaptionSpan::Plain("."),
     ];
-    assert_eq!(all, expected);
+    assert_eq!(spans, expected);
 }

@@ -19,7 +19,7 @@ fn completed(line: &str) -> (String, Vec<String>) {
 
 #[test]
 fn completion_offers_existing_commands_and_names() {
-    for (line, whole) in [
+    for (line, expected) in [
         ("kafka-top", "kafka-topics.sh"),
         ("bin/kafka-top", "bin/kafka-topics.sh"),
         ("$ ./bin/kafka-consumer-g", "$ ./bin/kafka-consumer-groups.sh"),
@@ -52,7 +52,7 @@ fn completion_offers_existing_commands_and_names() {
         ("allow ", "allow lost() > 0"),
         ("start a", "start all"),
     ] {
-        assert_eq!(completed(line).0, whole, "{line}");
+        assert_eq!(completed(line).0, expected, "{line}");
     }
 }
 
@@ -68,9 +68,9 @@ fn unknown_contexts_have_no_completions() {
 
 #[test]
 fn every_simulated_tool_has_a_description() {
-    let all: Vec<(String, String)> = vocabulary().tools.iter().map(|it| (it.name.clone(), it.about.clone())).collect();
-    assert!(all.len() >= 11, "{all:?}");
-    for (name, about) in &all {
+    let tools: Vec<(String, String)> = vocabulary().tools.iter().map(|it| (it.name.clone(), it.about.clone())).collect();
+    assert!(tools.len() >= 11, "{tools:?}");
+    for (name, about) in &tools {
         assert!(about.len() > 10, "{name}: {about}");
     }
 }
@@ -78,15 +78,15 @@ fn every_simulated_tool_has_a_description() {
 #[test]
 fn help_fits_one_screen_and_explains_every_name() {
     assert!(help().lines().count() <= 20 && help().lines().all(|line| line.len() <= 80), "{}", help());
-    let ask = |line: &str| vocabulary().help_for(line);
+    let help_for = |line: &str| vocabulary().help_for(line);
     for command in &vocabulary().commands {
-        let text = ask(&format!("help {}", command.name)).unwrap();
+        let text = help_for(&format!("help {}", command.name)).unwrap();
         let examples = text.strip_prefix(&format!("{}: {}\nExamples:\n", command.name, command.about)).expect(&text);
         // These two need a parameter to be declared first.
         let first = examples.lines().nth(usize::from(matches!(&*command.name, "choice" | "experiment"))).unwrap();
         assert!(first.starts_with(&format!("  {}", command.name)), "{text}");
-        assert_eq!(ask(&format!("{} --help", command.name)), Some(text));
-        assert!(ask("help commands").unwrap().contains(&command.about));
+        assert_eq!(help_for(&format!("{} --help", command.name)), Some(text));
+        assert!(help_for("help commands").unwrap().contains(&command.about));
     }
     for (line, part) in [
         ("crash broker 1 --help", "crash leader(orders-0)"),
@@ -100,10 +100,10 @@ fn help_fits_one_screen_and_explains_every_name() {
         ("help crahs", "did you mean `crash`?"),
         ("help zzzzzz", "try `help commands`"),
     ] {
-        assert!(ask(line).unwrap().contains(part), "{line}: {:?}", ask(line));
+        assert!(help_for(line).unwrap().contains(part), "{line}: {:?}", help_for(line));
     }
     for line in ["kafka-topics.sh --help", "input try --help", "helper", "crash broker 1", ""] {
-        assert_eq!(ask(line), None, "{line}");
+        assert_eq!(help_for(line), None, "{line}");
     }
 }
 

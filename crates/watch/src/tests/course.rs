@@ -4,13 +4,13 @@ use crate::lesson::Lesson;
 use crate::script::{Line, Statement};
 use std::sync::OnceLock;
 use terrarium_course::Outline;
-pub(crate) use terrarium_course::text_of;
-use terrarium_model::terminal::Pacing;
+pub(crate) use terrarium_course::lesson_source;
+use terrarium_model::terminal::TimeCommand;
 
 pub(crate) fn lessons() -> &'static [Lesson] {
-    static ALL: OnceLock<Vec<Lesson>> = OnceLock::new();
-    let parse = |it: &Outline| Lesson::parse(text_of(&it.id).expect("it has a file")).expect(&it.id);
-    ALL.get_or_init(|| terrarium_course::lessons().iter().map(parse).collect())
+    static LESSONS: OnceLock<Vec<Lesson>> = OnceLock::new();
+    let parse = |outline: &Outline| Lesson::parse(lesson_source(&outline.id).expect("it has a file")).expect(&outline.id);
+    LESSONS.get_or_init(|| terrarium_course::lessons().iter().map(parse).collect())
 }
 
 pub(crate) fn lesson(id: &str) -> Option<&'static Lesson> {
@@ -36,14 +36,14 @@ pub(crate) fn released_text(id: &str) -> String {
         .expect(id)
 }
 
-pub(crate) fn released(id: &str) -> Lesson {
+pub(crate) fn released_lesson(id: &str) -> Lesson {
     Lesson::parse(&released_text(id)).expect(id)
 }
 
 #[test]
 fn outlines_agree_with_the_parser() {
     for (head, lesson) in terrarium_course::lessons().iter().zip(lessons()) {
-        let (heading, outline) = (&lesson.heading, Outline::read(text_of(&head.id).unwrap()).unwrap());
+        let (heading, outline) = (&lesson.heading, Outline::read(lesson_source(&head.id).unwrap()).unwrap());
         assert_eq!(Outline { setup: Vec::new(), ..outline.clone() }, *head);
         assert_eq!((&outline.id, &outline.title, &outline.terms), (&heading.id, &heading.title, &heading.terms));
         assert_eq!(
@@ -62,23 +62,23 @@ fn outlines_agree_with_the_parser() {
 
 #[test]
 fn the_page_classifies_lines_as_the_parser_does() {
-    let lessons = terrarium_course::lessons().iter().filter_map(|lesson| text_of(&lesson.id));
+    let lessons = terrarium_course::lessons().iter().filter_map(|lesson| lesson_source(&lesson.id));
     let scripts = lessons.chain(terrarium_model::scenarios::SCENARIOS.iter().map(|scenario| scenario.script));
-    let odd =
+    let edge_cases =
         ["$ run 2s", " run  2s # wait", "run \\\n 2s", "run '2s'", "break list", "run until lost() > 0 within 3s"];
     let mut timed = 0;
-    for line in scripts.flat_map(str::lines).chain(odd) {
+    for line in scripts.flat_map(str::lines).chain(edge_cases) {
         let Ok(parsed) = Line::parse(line) else { continue };
         let expected = match parsed.kind {
-            Statement::Run(span) => Some(Pacing::Run(span)),
-            Statement::RunUntil { predicate, .. } => Some(Pacing::Until(predicate.text)),
-            Statement::Break(_) => Some(Pacing::Break),
+            Statement::Run(span) => Some(TimeCommand::Run(span)),
+            Statement::RunUntil { predicate, .. } => Some(TimeCommand::Until(predicate.text)),
+            Statement::Break(_) => Some(TimeCommand::Break),
             _ => None,
         };
         timed += usize::from(expected.is_some());
-        assert_eq!(Pacing::of(line), expected, "{line}");
+        assert_eq!(TimeCommand::parse(line), expected, "{line}");
         for end in (0..line.len()).filter(|end| line.starts_with("run") && line.is_char_boundary(*end)) {
-            if let Some(Pacing::Run(span)) = Pacing::of(&line[..end]) {
+            if let Some(TimeCommand::Run(span)) = TimeCommand::parse(&line[..end]) {
                 assert_eq!(Line::parse(&line[..end]).map(|it| it.kind), Ok(Statement::Run(span)));
             }
         }

@@ -2,13 +2,13 @@
 
 use crate::base::Rng;
 use crate::script::Position;
-use crate::tests::course::{FORMAT_1, format_2, lessons, text_of};
+use crate::tests::course::{FORMAT_1, format_2, lessons, lesson_source};
 use terrarium_model::lesson::{Draft, Field, Phase};
 
 #[test]
 fn an_unedited_draft_leaves_the_lesson_unchanged() {
     for lesson in lessons() {
-        let text = text_of(&lesson.heading.id).expect("it has one");
+        let text = lesson_source(&lesson.heading.id).expect("it has one");
         let mut draft = Draft::read(text);
         assert_eq!(draft.text(), text);
         assert_eq!(draft.missing(), []);

@@ -4,8 +4,7 @@ use crate::history::Watch;
 use crate::session::Session;
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED};
 
-/// The length of a text on screen.
-fn length(text: &str) -> usize {
+fn visible_len(text: &str) -> usize {
     text.chars().filter(|c| !matches!(c, '*' | '`')).count()
 }
 
@@ -19,7 +18,7 @@ fn every_gallery_scenario_declares_a_tour_that_happens_and_fits() {
         assert!(tour.is_declared && scenario.script.contains("\n#: cast "), "{name} needs a cast and steps");
         assert!((4..=7).contains(&tour.steps.len()), "{name} has {} steps", tour.steps.len());
         for step in &tour.steps {
-            let fits = length(&step.title) <= 32 && length(&step.caption) <= 70 && length(&step.detail) <= 110;
+            let fits = visible_len(&step.title) <= 32 && visible_len(&step.caption) <= 70 && visible_len(&step.detail) <= 110;
             assert!(fits, "{name}: too long: {step:?}");
             assert_eq!(step.caption.matches('*').count(), 2, "{name}: expected one bold phrase: {step:?}");
             assert!(!step.detail.is_empty(), "{name}: missing second line: {step:?}");

@@ -1,15 +1,15 @@
 //! Lessons as links and files.
 
 use crate::base::Rng;
-use crate::lesson::{LARGEST, lesson_of_file};
-use crate::tests::course::text_of;
+use crate::lesson::{MAX_LESSON_BYTES, lesson_of_file};
+use crate::tests::course::lesson_source;
 use terrarium_model::lesson::{file_name, lesson_in, lesson_of_link, link_of_lesson};
 
 #[test]
 fn a_lesson_link_opens_or_gives_a_reason() {
-    let text = text_of("7.4").expect("it exists");
+    let text = lesson_source("7.4").expect("it exists");
     let link = link_of_lesson(text);
-    assert!(link.len() < crate::session::LONGEST_LINK, "{}", link.len());
+    assert!(link.len() < crate::session::MAX_LINK_LEN, "{}", link.len());
     assert_eq!(lesson_of_link(&link).as_deref(), Ok(text));
     assert_eq!(lesson_in(&format!("https://example.org/?course#lesson={link}")), Some(&*link));
     assert_eq!(lesson_in("https://example.org/?lesson=1.1"), None);
@@ -32,13 +32,13 @@ fn a_lesson_link_opens_or_gives_a_reason() {
 
 #[test]
 fn a_lesson_file_opens_or_gives_a_reason() {
-    let text = text_of("1.1").expect("it exists");
+    let text = lesson_source("1.1").expect("it exists");
     assert_eq!(lesson_of_file(text.replace('\n', "\r\n").as_bytes()).as_deref(), Ok(text));
-    let wrong = |bytes: &[u8]| lesson_of_file(bytes).expect_err("the file is not a lesson");
-    assert_eq!(wrong(b"KTERRASV\x00"), "it has no `lesson` line");
-    assert_eq!(wrong(&[0xff; 9]), "it isn’t a text file");
-    assert_eq!(wrong(&vec![b' '; LARGEST + 1]), "it’s 256 kB, and the limit for a lesson is 256 kB");
+    let error_for = |bytes: &[u8]| lesson_of_file(bytes).expect_err("the file is not a lesson");
+    assert_eq!(error_for(b"KTERRASV\x00"), "it has no `lesson` line");
+    assert_eq!(error_for(&[0xff; 9]), "it isn’t a text file");
+    assert_eq!(error_for(&vec![b' '; MAX_LESSON_BYTES + 1]), "it’s 256 kB, and the limit for a lesson is 256 kB");
     let newer = text.replace("run 60s", "teleport broker 1");
-    assert!(wrong(newer.as_bytes()).ends_with("It may be from a newer version"), "{}", wrong(newer.as_bytes()));
+    assert!(error_for(newer.as_bytes()).ends_with("It may be from a newer version"), "{}", error_for(newer.as_bytes()));
     assert_eq!(file_name("Can Kafka lose an order?"), "can-kafka-lose-an-order.lesson");
 }

@@ -9,8 +9,8 @@ mod drafts;
 mod faults;
 mod gallery;
 mod lesson_links;
-mod names;
-mod notes;
+mod alternate_names;
+mod presenter_notes;
 mod player;
 
 mod terms;

@@ -58,8 +58,8 @@ fn pausing_stops_at_the_picture_and_discards_unseen_frames() {
     let back = Frame { lines: vec![line(5, "before")], ..frame(10, 8) };
     player.jump(SeekResult { frame: back, tip: None, ..SeekResult::default() });
     assert_eq!((player.now(), player.position()), (10.0, position(10, 8)));
-    let told: Vec<&str> = player.lines().iter().map(|(_, line)| line.text.as_str()).collect();
-    assert_eq!((told, player.recalled()), (vec!["before"], 1));
+    let texts: Vec<&str> = player.lines().iter().map(|(_, line)| line.text.as_str()).collect();
+    assert_eq!((texts, player.last_loaded_line()), (vec!["before"], 1));
     assert_eq!(player.tick(50.0), None);
     player.receive(vec![frame(900, 9)], position(900, 9), None, true);
     assert_eq!((player.now(), player.position()), (900.0, position(900, 9)), "a step is shown immediately");
@@ -86,32 +86,32 @@ fn speeds_are_ordered_and_bounded() {
 }
 
 /// What a new visitor sees.
-const FIRST: &str = include_str!("../../../../www/scenarios/first.terra");
+const FIRST_SCRIPT: &str = include_str!("../../../../www/scenarios/first.terra");
 
 #[test]
 fn messages_are_slow_enough_to_follow_in_a_healthy_cluster() {
-    let mut page = Playback::open(FIRST, 7).expect("a script");
-    let begun = page.player().now();
+    let mut page = Playback::open(FIRST_SCRIPT, 7).expect("a script");
+    let started_at = page.player().now();
     page.seconds_until(20.0, |player| {
         assert_ne!(player.pace(), Pace::Hurries, "{:?}", player.waits());
         player.hop_ms() < HOP_MS / 9.0
     });
-    let world = (page.player().now() - begun) / 1e6;
-    assert!((0.6..2.0).contains(&world), "{world} simulated s in 20 s");
+    let simulated_seconds = (page.player().now() - started_at) / 1e6;
+    assert!((0.6..2.0).contains(&simulated_seconds), "{simulated_seconds} simulated s in 20 s");
 }
 
 #[test]
 fn a_new_leader_is_seen_within_twelve_seconds_of_the_crash() {
-    let mut page = Playback::open(FIRST, 7).expect("a script");
+    let mut page = Playback::open(FIRST_SCRIPT, 7).expect("a script");
     page.seconds_until(3.0, |_| false);
     let tp = TopicPartition::new("orders", 0);
     let leader = move |player: &Player| player.scene().partitions[&tp].leader;
     let old = leader(page.player()).expect("the partition has a leader");
     page.command(&format!("crash broker {old}")).expect("the command succeeds");
-    let begun = page.player().now();
+    let started_at = page.player().now();
     let took = page.seconds_until(30.0, move |player| leader(player).is_some_and(|new| new != old));
     assert!((3.0..7.0).contains(&took), "{took} s");
-    assert!(page.player().now() - begun > 8e6, "the controller waited the full nine seconds");
+    assert!(page.player().now() - started_at > 8e6, "the controller waited the full nine seconds");
     assert_eq!(page.player().pace(), Pace::Slow, "the election plays slowly");
     let took = page.seconds_until(30.0, |player| player.waits().is_empty());
     assert!(took < 12.0, "the producers have caught up {took} s after the election");
@@ -119,7 +119,7 @@ fn a_new_leader_is_seen_within_twelve_seconds_of_the_crash() {
 
 #[test]
 fn a_crashed_members_partitions_are_reassigned_within_twelve_seconds() {
-    let mut page = Playback::open(FIRST, 7).expect("a script");
+    let mut page = Playback::open(FIRST_SCRIPT, 7).expect("a script");
     page.seconds_until(1.0, |_| false);
     page.command("crash consumer bill-1").expect("the command succeeds");
     let took = page.seconds_until(30.0, |player| {
@@ -131,7 +131,7 @@ fn a_crashed_members_partitions_are_reassigned_within_twelve_seconds() {
 
 #[test]
 fn a_tools_output_appears_quickly_and_in_step_with_the_picture() {
-    let mut page = Playback::open(FIRST, 7).expect("a script");
+    let mut page = Playback::open(FIRST_SCRIPT, 7).expect("a script");
     page.command("kafka-topics.sh --list").expect("the command succeeds");
     let took = page.seconds_until(30.0, |player| player.scene().tools().next().is_none());
     assert!(took < 1.0, "{took} s");
@@ -143,7 +143,7 @@ fn a_faster_speed_is_never_slower() {
                   kafka-topics.sh --create --topic t --replication-factor 2\n\
                   producer p --topic t --rate 5/s\nrun 2s\n";
     for auto in [false, true] {
-        let reached = |(factor, _): &(f64, &str)| {
+        let time_reached = |(factor, _): &(f64, &str)| {
             let mut page = Playback::open(script, 7).expect("a script");
             page.player_mut().set_auto_tempo(auto);
             page.player_mut().set_speed(Speed::of(*factor).expect("a speed"));
@@ -151,16 +151,16 @@ fn a_faster_speed_is_never_slower() {
             page.seconds_until(8.0, |_| false);
             page.player().now()
         };
-        let all: Vec<f64> = Speed::ALL.iter().map(reached).collect();
-        assert!(all.windows(2).all(|pair| pair[0] < pair[1]), "auto-tempo {auto}: {all:?}");
+        let times: Vec<f64> = Speed::ALL.iter().map(time_reached).collect();
+        assert!(times.windows(2).all(|pair| pair[0] < pair[1]), "auto-tempo {auto}: {times:?}");
     }
 }
 
 /// Opens a scenario at its first command, without its tour, so that auto-tempo sets the pace.
-fn story(scenario: &Scenario) -> Playback {
+fn open_without_tour(scenario: &Scenario) -> Playback {
     let mut page = Playback::open(scenario.script, STORY_SEED).expect("a script");
     page.player_mut().set_tour(None);
-    page.go_to(beginning(page.player().chronicle().marks()).expect("the script has a command"));
+    page.go_to(beginning(page.player().timeline().marks()).expect("the script has a command"));
     page
 }
 
@@ -172,9 +172,9 @@ fn every_scenario_starts_within_ten_seconds_and_ends_within_fifty() {
         let tour = page.player().tour().expect("every scenario has a tour").clone();
         page.go_to(tour.start);
         let lead_in = page.seconds_until(60.0, |player| player.now() >= tour.steps[0].key.0 as f64);
-        let whole = lead_in + page.seconds_until(60.0, |player| player.now() >= tour.end().0 as f64);
-        println!("{}: {lead_in:.1} s to its first step, {whole:.1} s in all", scenario.name);
-        if lead_in > 10.0 || whole > 50.0 {
+        let total = lead_in + page.seconds_until(60.0, |player| player.now() >= tour.end().0 as f64);
+        println!("{}: {lead_in:.1} s to its first step, {total:.1} s in all", scenario.name);
+        if lead_in > 10.0 || total > 50.0 {
             slow.push(scenario.name);
         }
     }
@@ -183,8 +183,8 @@ fn every_scenario_starts_within_ten_seconds_and_ends_within_fifty() {
 
 #[test]
 fn a_scenario_shows_the_first_records_messages_one_by_one() {
-    let mut page = story(Scenario::named("first-record").expect("the scenario exists"));
-    let (mut frames, end) = (SortedMap::<String, u32>::new(), page.player().chronicle().ready().0 as f64);
+    let mut page = open_without_tour(Scenario::named("first-record").expect("the scenario exists"));
+    let (mut frames, end) = (SortedMap::<String, u32>::new(), page.player().timeline().ready().0 as f64);
     while page.player().now() < end {
         page.frame();
         let requests = page.player().flights().iter().filter(|packet| !packet.response && !packet.is_idle());
@@ -198,21 +198,21 @@ fn a_scenario_shows_the_first_records_messages_one_by_one() {
 #[test]
 fn a_scenario_shows_every_message_at_low_speed_or_without_auto_tempo() {
     for (factor, auto) in [(0.5, true), (1.0, false)] {
-        let mut page = story(Scenario::named("leader-crash").expect("the scenario exists"));
-        let begun = page.player().now();
+        let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
+        let started_at = page.player().now();
         page.player_mut().set_speed(Speed::of(factor).expect("a speed"));
         page.player_mut().set_auto_tempo(auto);
         page.seconds_until(30.0, |_| false);
-        assert!(page.player().now() - begun < 200e3, "{}", page.player().now() - begun);
+        assert!(page.player().now() - started_at < 200e3, "{}", page.player().now() - started_at);
     }
 }
 
 #[test]
 fn going_back_to_the_default_speed_restores_the_default_pace() {
     let seconds_to_the_end = |speeds: &[f64]| {
-        let mut page = story(Scenario::named("leader-crash").expect("the scenario exists"));
+        let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
         speeds.iter().for_each(|factor| page.player_mut().set_speed(Speed::of(*factor).expect("a speed")));
-        let end = page.player().chronicle().ready().0 as f64;
+        let end = page.player().timeline().ready().0 as f64;
         page.seconds_until(300.0, |player| player.now() >= end)
     };
     let (untouched, restored) = (seconds_to_the_end(&[]), seconds_to_the_end(&[4.0, 1.0]));
@@ -225,7 +225,7 @@ fn metric(page: &Playback, name: &str, owner: &str) -> (Option<f64>, Vec<(f64, f
     let player = page.player();
     let metrics = player.gauges().metrics(player.scene(), player.now());
     let is_wanted =
-        |(bean, of, attribute): &(String, String, &str)| of == owner && (bean.ends_with(name) || *attribute == name);
+        |(bean, metric_owner, attribute): &(String, String, &str)| metric_owner == owner && (bean.ends_with(name) || *attribute == name);
     let metric = metrics.iter().find(|metric| is_wanted(&metric.name)).expect("the metric");
     let seconds = |at: f64| (at / 1e6).round();
     (metric.now, metric.history.iter().map(|it| (seconds(it.samples[0].0), seconds(it.until))).collect())
@@ -260,13 +260,13 @@ fn metrics_are_current_after_a_seek_and_cover_only_what_was_played() {
     assert_eq!(metric(&page, "LeaderCount", "broker 2").1, [(4.0, 42.0)]);
     assert_eq!(metric(&page, "LeaderCount", "broker 1").1, [(4.0, 10.0), (30.0, 42.0)], "nothing while it was down");
     let written = page.player().gauges().all().find(|gauge| gauge.bean.ends_with("MessagesInPerSec")).expect("a gauge");
-    let most = written.samples.iter().map(|(_, rate)| *rate).fold(0.0, f64::max);
-    assert!(most < 130.0, "the election's backlog is about 190 records, over two seconds: {most}");
+    let max_rate = written.samples.iter().map(|(_, rate)| *rate).fold(0.0, f64::max);
+    assert!(max_rate < 130.0, "the election's backlog is about 190 records, over two seconds: {max_rate}");
 }
 
 #[test]
 fn a_scenario_keeps_its_end_while_the_worker_runs_past_it() {
-    let mut page = story(Scenario::named("zookeeper-controller-crash").expect("the scenario exists"));
+    let mut page = open_without_tour(Scenario::named("zookeeper-controller-crash").expect("the scenario exists"));
     let end = page.player().end();
     while page.player().now() < end - 1e6 {
         page.frame();
@@ -276,7 +276,7 @@ fn a_scenario_keeps_its_end_while_the_worker_runs_past_it() {
 
 #[test]
 fn records_committed_by_a_crashed_leader_are_shown_as_committed() {
-    let mut page = story(Scenario::named("leader-crash").expect("the scenario exists"));
+    let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
     page.go_to(SimTime(10_000_000));
     let (scene, tp) = (page.player().scene(), TopicPartition::new("orders", 0));
     let (leader, replica) = scene.leader_replica(&tp).expect("it is not fenced yet");

@@ -4,15 +4,15 @@ use crate::base::TopicPartition;
 use crate::history::Playback;
 use crate::lesson::{Lesson, LessonCheck, StartedLesson, check};
 use crate::script::{Line, Statement};
-use crate::tests::course::{FORMAT_1, lesson, lessons, released, text_of};
+use crate::tests::course::{FORMAT_1, lesson, lessons, released_lesson, lesson_source};
 use terrarium_model::lesson::{Draft, Field, Phase, SEEDS};
 use terrarium_model::playback::Goal;
 use terrarium_model::scene::Signal;
-use terrarium_model::tour::{LONGEST_STEP_MS, MOST_STEPS, READING_MS, Tour};
+use terrarium_model::tour::{MAX_STEP_MS, MAX_STEPS, MIN_CAPTION_MS, Tour};
 
 fn tour_of(id: &str) -> Tour {
-    let begun = lesson(id).expect("it's in the course").begin(1).expect("it runs");
-    begun.watched.0.tour().expect("every lesson has a tour").clone()
+    let started = lesson(id).expect("it's in the course").start(1).expect("it runs");
+    started.watched.0.tour().expect("every lesson has a tour").clone()
 }
 
 #[test]
@@ -20,26 +20,26 @@ fn every_lesson_has_a_tour_that_fits_the_screen_time_and_an_answer_that_cannot_b
     // Where the right option is on a first visit: its position on screen, and whether it's the longest.
     let (mut positions, mut longest) = ([0; 4], 0);
     for lesson in lessons() {
-        let StartedLesson { told, watched: (watch, _), .. } = lesson.begin(1).expect("it runs");
-        let (position, right) = told.shown_choices().find(|(_, choice)| choice.holds).expect("one is right");
+        let StartedLesson { told: resolved, watched: (watch, _), .. } = lesson.start(1).expect("it runs");
+        let (position, correct) = resolved.shown_choices().find(|(_, choice)| choice.holds).expect("one is right");
         positions[position] += 1;
-        longest += usize::from(told.choices.iter().all(|it| it.holds || it.answer.len() < right.answer.len()));
-        let (id, tour) = (&told.id, watch.tour().expect("every lesson has a tour"));
-        assert!((1..=MOST_STEPS).contains(&tour.steps.len()), "{id}");
-        assert_eq!(tour.start, told.moments.bet, "{id}");
-        assert!(if tour.is_declared { tour.end() <= told.moments.end } else { tour.end() == told.moments.end }, "{id}");
+        longest += usize::from(resolved.choices.iter().all(|it| it.holds || it.answer.len() < correct.answer.len()));
+        let (id, tour) = (&resolved.id, watch.tour().expect("every lesson has a tour"));
+        assert!((1..=MAX_STEPS).contains(&tour.steps.len()), "{id}");
+        assert_eq!(tour.start, resolved.moments.bet, "{id}");
+        assert!(if tour.is_declared { tour.end() <= resolved.moments.end } else { tour.end() == resolved.moments.end }, "{id}");
         let mut previous = tour.start;
         for step in &tour.steps {
             assert!(previous < step.from && step.from <= step.key, "{id}: {step:?}");
             let ms = tour.pace.screen_at(step.key.0 as f64) - tour.pace.screen_at(previous.0 as f64);
-            assert!(ms <= LONGEST_STEP_MS + 1e-6, "{id}: {ms} ms for {step:?}");
+            assert!(ms <= MAX_STEP_MS + 1e-6, "{id}: {ms} ms for {step:?}");
             assert_eq!(tour.time_at(tour.progress(step.key.0 as f64)), step.key, "{id}");
             assert_eq!(step.caption.matches('*').count(), 2, "{id}: {step:?}");
             assert!(step.caption.replace(['*', '`'], "").chars().count() <= 70, "{id}: {step:?}");
             previous = step.key;
         }
-        let least = tour.steps.len() as f64 * READING_MS / 1e3;
-        assert!((least - 1e-6..45.0).contains(&tour.seconds()), "{id}: {} s", tour.seconds());
+        let min_seconds = tour.steps.len() as f64 * MIN_CAPTION_MS / 1e3;
+        assert!((min_seconds - 1e-6..45.0).contains(&tour.seconds()), "{id}: {} s", tour.seconds());
     }
     let is_rare = |count: usize| count * 100 <= lessons().len() * 45;
     assert!(positions.into_iter().all(is_rare) && is_rare(longest), "guessing pays off: {positions:?}, {longest}");
@@ -48,8 +48,8 @@ fn every_lesson_has_a_tour_that_fits_the_screen_time_and_an_answer_that_cannot_b
 #[test]
 fn a_derived_cast_has_only_what_the_lesson_is_about() {
     let parts = |id: &str| {
-        let cast = released(id).begin(1).unwrap().watched.0.tour().unwrap().cast.clone();
-        let all = [
+        let cast = released_lesson(id).start(1).unwrap().watched.0.tour().unwrap().cast.clone();
+        let flags = [
             ("controller", cast.controller),
             ("voters", cast.voters),
             ("followers", cast.followers),
@@ -57,7 +57,7 @@ fn a_derived_cast_has_only_what_the_lesson_is_about() {
             ("history", cast.history),
             ("segments", cast.segments),
         ];
-        all.into_iter().filter(|(_, is_in)| *is_in).map(|(name, _)| name).collect::<Vec<_>>().join(" ")
+        flags.into_iter().filter(|(_, is_in)| *is_in).map(|(name, _)| name).collect::<Vec<_>>().join(" ")
     };
     for (id, expected) in [
         ("1.5", ""),
@@ -151,16 +151,16 @@ const CLAIMS: [(&str, &Claims); 6] = [
     ),
 ];
 
-fn captions_are_true(seeds: u64) {
+fn assert_captions_are_true(seeds: u64) {
     let mut untrue = Vec::new();
     for ((id, claims), seed) in CLAIMS.into_iter().flat_map(|it| (1..=seeds).map(move |seed| (it, seed))) {
-        let watched = lesson(id).expect("it's in the course").begin(seed).expect("it runs").watched;
+        let watched = lesson(id).expect("it's in the course").start(seed).expect("it runs").watched;
         let tour = watched.0.tour().expect("it has steps").clone();
         assert_eq!(tour.steps.len(), claims.len(), "{id}, seed {seed}: {:?}", watched.0.tour_problems());
         let (mut watch, mut playback) = (watched.0.clone(), Playback::of(watched));
         for (step, (claim, signal)) in tour.steps.iter().zip(claims) {
             watch.seek(Goal::Time(step.key));
-            watch.seek_on(u64::MAX);
+            watch.continue_seek(u64::MAX);
             playback.go_to(step.key);
             let Ok(Line { kind: Statement::Expect(claim), .. }) = Line::parse(&format!("expect {claim}")) else {
                 panic!("invalid claim `{claim}`");
@@ -170,8 +170,8 @@ fn captions_are_true(seeds: u64) {
                 playback.player().scene().partitions.get(&TopicPartition::new("orders", 0)).and_then(|it| it.leader);
             let is_in_flight = |signal: Signal| {
                 let mut flights = playback.player().flights().iter().filter(|it| it.signal == signal);
-                flights.any(|it| {
-                    signal != Signal::Leaders || it.parts.iter().any(|part| Some(part.value) == leader.map(i64::from))
+                flights.any(|flight| {
+                    signal != Signal::Leaders || flight.parts.iter().any(|part| Some(part.value) == leader.map(i64::from))
                 })
             };
             let world = watch.session().world();
@@ -185,13 +185,13 @@ fn captions_are_true(seeds: u64) {
 
 #[test]
 fn declared_captions_are_true_at_their_key_frames() {
-    captions_are_true(2);
+    assert_captions_are_true(2);
 }
 
 mod full_tier {
     #[test]
     fn declared_captions_are_true_at_their_key_frames_on_every_seed() {
-        super::captions_are_true(super::SEEDS);
+        super::assert_captions_are_true(super::SEEDS);
     }
 }
 
@@ -222,8 +222,8 @@ fn the_check_fails_when_the_picture_disagrees_with_the_text() {
         ("look ", "run 1s\nlook ", "cannot run a command between steps"),
         ("run 2s", "step \"Early\" --if lost() = 0", "cannot declare a step here"),
     ] {
-        let found = check(&edited(old, new), 1).err().unwrap_or_default();
-        assert!(found.iter().any(|it| it.error.message.contains(expected)), "{expected}: {found:?}");
+        let errors = check(&edited(old, new), 1).err().unwrap_or_default();
+        assert!(errors.iter().any(|it| it.error.message.contains(expected)), "{expected}: {errors:?}");
     }
 }
 
@@ -231,16 +231,16 @@ fn the_check_fails_when_the_picture_disagrees_with_the_text() {
 fn a_lesson_without_steps_only_gets_warnings() {
     let text = edited("--if delivered(billing) = 1", "--if delivered(billing) = 1 and requests(Produce) = 1");
     let (act, rest) = text.split_once("step ").expect("it has steps");
-    let mut checking = LessonCheck::new(&format!("{act}{}", &rest[rest.find("look ").expect("it has one")..]), 1);
-    while checking.go_on() {}
-    assert_eq!(checking.found, []);
-    let [warning] = &checking.warnings[..] else { panic!("{:?}", checking.warnings) };
+    let mut lesson_check = LessonCheck::new(&format!("{act}{}", &rest[rest.find("look ").expect("it has one")..]), 1);
+    while lesson_check.check_next_seed() {}
+    assert_eq!(lesson_check.found, []);
+    let [warning] = &lesson_check.warnings[..] else { panic!("{:?}", lesson_check.warnings) };
     assert!(warning.message.contains("depends on `requests(Produce)`"), "{warning}");
 }
 
 #[test]
 fn editing_a_draft_keeps_its_cast_and_steps() {
-    let mut draft = Draft::read(text_of("6.1").expect("it's in the course"));
+    let mut draft = Draft::read(lesson_source("6.1").expect("it's in the course"));
     assert!(draft.commands().iter().all(|(_, line)| !line.starts_with("cast") && !line.starts_with("step")));
     let mut commands = draft.commands();
     commands.insert(1, (Phase::SetUp, "run 1ms".into()));
@@ -248,7 +248,7 @@ fn editing_a_draft_keeps_its_cast_and_steps() {
     draft.set_commands(commands);
     draft.set(Field::Watch, "A new heading");
     draft.add_option();
-    let edited = Lesson::parse(&draft.filled().text()).expect("it's still a lesson").begin(1).expect("it runs");
+    let edited = Lesson::parse(&draft.filled().text()).expect("it's still a lesson").start(1).expect("it runs");
     let tour = edited.watched.0.tour().expect("it has steps");
     assert_eq!((&tour.cast, tour.steps.len(), edited.told.watch.len()), (&tour_of("6.1").cast, 7, 1));
 }

@@ -1,6 +1,6 @@
 //! Builds the captions for tour steps that are derived from a script's commands.
 
-use super::highlights::{Highlight, Kind};
+use super::highlights::{Highlight, HighlightKind};
 use super::roster::Roster;
 use crate::base::HostId;
 use crate::client::{Call, SeekTo};
@@ -9,14 +9,14 @@ use crate::sim::request_faults::{RequestAction, RequestFault};
 use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault};
 use crate::storage::DiskFault;
 use terrarium_model::scene::Tone;
-use terrarium_model::text::{capital, long};
+use terrarium_model::text::{capitalize, format_duration};
 
 /// The maximum number of characters of a command or its output to quote on a caption's second line.
-const QUOTED: usize = 80;
+const MAX_QUOTE_LEN: usize = 80;
 
 /// Returns a host's name for a caption: ``"`checkout`"``, `"broker 1"`, or `"ZooKeeper 2"`.
-pub(super) fn name_of(host: HostId, roster: &Roster) -> String {
-    match (roster.client(host), roster.host(host)) {
+pub(super) fn caption_name(host: HostId, roster: &Roster) -> String {
+    match (roster.client_name(host), roster.host_name(host)) {
         (Some(client), _) => format!("`{client}`"),
         (None, name) if name.starts_with("tool") => "the tool".to_owned(),
         (None, crate::sim::REGISTRY) => "the registry".to_owned(),
@@ -24,17 +24,17 @@ pub(super) fn name_of(host: HostId, roster: &Roster) -> String {
     }
 }
 
-/// Returns the highlight for a command. `found` yields the hosts that expressions such as `leader(orders-0)` selected,
+/// Returns the highlight for a command. `selected_hosts` yields the hosts that expressions such as `leader(orders-0)` selected,
 /// in order.
-pub(super) fn of_command(line: &str, roster: &Roster, found: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
+pub(super) fn command_highlight(line: &str, roster: &Roster, selected_hosts: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
     match Line::parse(line).ok()?.kind {
-        Statement::Fault(fault) => of_fault(&fault, roster, found),
-        Statement::Change(command) => of_change(&command),
+        Statement::Fault(fault) => fault_highlight(&fault, roster, selected_hosts),
+        Statement::Change(command) => change_highlight(&command),
         _ => None,
     }
 }
 
-pub(super) fn of_fired_fault(fault: &RequestFault) -> Highlight {
+pub(super) fn fired_fault_highlight(fault: &RequestFault) -> Highlight {
     let (title, verb) = match fault.action {
         RequestAction::Drop => ("A lost message", "is lost"),
         RequestAction::Delay(_) => ("A delay", "is delayed"),
@@ -42,21 +42,21 @@ pub(super) fn of_fired_fault(fault: &RequestFault) -> Highlight {
     };
     let message = if fault.on_response { "response" } else { "request" };
     let caption = format!("The {} {message} *{verb}*.", crate::wire::api_name(fault.api));
-    Highlight::new(Kind::Fault, title, caption).detail(crate::narrate::fired_text(fault)).tone(Tone::Warn)
+    Highlight::new(HighlightKind::Fault, title, caption).detail(crate::narrate::fired_text(fault)).tone(Tone::Warn)
 }
 
 /// Returns the highlight for a tool that has finished.
-pub(super) fn of_output(output: &Output) -> Option<Highlight> {
+pub(super) fn tool_output_highlight(output: &Output) -> Option<Highlight> {
     let CommandResult::Tool(tool) = &output.said else { return None };
     let name = output.text.split_whitespace().next()?.rsplit('/').next()?;
-    let said = tool.said();
+    let text = tool.combined_output();
     Some(if matches!(tool.exit, 0 | 130) {
-        let outcome = if said.trim().is_empty() { "finishes" } else { "prints its result" };
-        Highlight::new(Kind::Tool, "A tool runs", format!("`{}` *{outcome}*.", quote(name)))
+        let outcome = if text.trim().is_empty() { "finishes" } else { "prints its result" };
+        Highlight::new(HighlightKind::Tool, "A tool runs", format!("`{}` *{outcome}*.", quote(name)))
             .detail(format!("`{}`", quote(&output.text)))
     } else {
-        Highlight::new(Kind::Tool, "A tool fails", format!("`{}` *reports an error*.", quote(name)))
-            .detail(quote(said.trim()))
+        Highlight::new(HighlightKind::Tool, "A tool fails", format!("`{}` *reports an error*.", quote(name)))
+            .detail(quote(text.trim()))
             .tone(Tone::Warn)
     })
 }
@@ -64,13 +64,13 @@ pub(super) fn of_output(output: &Output) -> Option<Highlight> {
 /// Returns the first line of `text`, shortened and without markup.
 pub(super) fn quote(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default().replace(['`', '*'], "");
-    match line.char_indices().nth(QUOTED) {
+    match line.char_indices().nth(MAX_QUOTE_LEN) {
         Some((cut, _)) => format!("{}…", line[..cut].trim_end()),
         None => line,
     }
 }
 
-fn of_fault(fault: &Fault, roster: &Roster, found: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
+fn fault_highlight(fault: &Fault, roster: &Roster, selected_hosts: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
     let (mut client, mut is_voter) = (None, false);
     let mut name = |named: &LocatedNode| {
         let name = match &named.node {
@@ -87,7 +87,7 @@ fn of_fault(fault: &Fault, roster: &Roster, found: &mut dyn Iterator<Item = Host
             }
             Node::Registry => "the registry".to_owned(),
             Node::Outside => "an external client".to_owned(),
-            Node::Found(_) => found.next().map_or("a server".to_owned(), |host| name_of(host, roster)),
+            Node::Found(_) => selected_hosts.next().map_or("a server".to_owned(), |host| caption_name(host, roster)),
         };
         is_voter |= name.starts_with("controller") || name.starts_with("ZooKeeper");
         name
@@ -114,7 +114,7 @@ fn of_fault(fault: &Fault, roster: &Roster, found: &mut dyn Iterator<Item = Host
         Fault::SlowLink { from, to, latency } => (
             Tone::Warn,
             "A slow link",
-            format!("A hop from {} to {} now *takes {}*.", name(from), name(to), long(*latency)),
+            format!("A hop from {} to {} now *takes {}*.", name(from), name(to), format_duration(*latency)),
         ),
         Fault::LimitLink { from, to, .. } => {
             (Tone::Warn, "A slow link", format!("The link from {} to {} *slows down*.", name(from), name(to)))
@@ -129,38 +129,38 @@ fn of_fault(fault: &Fault, roster: &Roster, found: &mut dyn Iterator<Item = Host
         Fault::SlowCpu(node, _) => (Tone::Warn, "A slow CPU", format!("The CPU on {} *slows down*.", name(node))),
         Fault::Skew(node, _) => (Tone::Warn, "A clock change", format!("The clock on {} *jumps*.", name(node))),
         Fault::Disk(node, _, fault) => {
-            let (tone, title, what) = match fault {
+            let (tone, title, effect) = match fault {
                 DiskFault::Fail => (Tone::Bad, "A disk failure", "*fails*"),
                 DiskFault::Fill(_) => (Tone::Warn, "A full disk", "*fills up*"),
                 DiskFault::Repair => (Tone::Plain, "A repaired disk", "*works again*"),
                 DiskFault::Replace => (Tone::Warn, "A new disk", "is *replaced with an empty one*"),
             };
-            (tone, title, format!("The disk on {} {what}.", name(node)))
+            (tone, title, format!("The disk on {} {effect}.", name(node)))
         }
         Fault::Drop(_) | Fault::Delay(..) => return None,
     };
     let kind = match tone {
-        _ if is_voter => Kind::QuorumFault,
-        Tone::Plain => Kind::Repair,
-        _ => Kind::Fault,
+        _ if is_voter => HighlightKind::QuorumFault,
+        Tone::Plain => HighlightKind::Repair,
+        _ => HighlightKind::Fault,
     };
-    Some(Highlight { client, ..Highlight::new(kind, title, capital(&caption)).tone(tone) })
+    Some(Highlight { client, ..Highlight::new(kind, title, capitalize(&caption)).tone(tone) })
 }
 
-fn of_change(command: &Command) -> Option<Highlight> {
-    let by = |client: &str, title: &str, does: &str| Highlight {
+fn change_highlight(command: &Command) -> Option<Highlight> {
+    let client_highlight = |client: &str, title: &str, action: &str| Highlight {
         client: Some(client.into()),
-        ..Highlight::new(Kind::Command, title, format!("`{client}` {does}."))
+        ..Highlight::new(HighlightKind::Command, title, format!("`{client}` {action}."))
     };
-    let plain = |title: &str, caption: String| Highlight::new(Kind::Command, title, caption);
+    let plain_highlight = |title: &str, caption: String| Highlight::new(HighlightKind::Command, title, caption);
     Some(match command {
-        Command::Producer { name, .. } => by(name, "A producer starts", "*starts*"),
-        Command::Consumer { name, .. } => by(name, "A consumer starts", "*starts*"),
-        Command::Copier { name, .. } => by(name, "An application starts", "*starts*"),
-        Command::Close { client } => by(client, "A shutdown", "*shuts down*").tone(Tone::Warn),
-        Command::Restart(restart) => by(restart.client(), "A restart", "*restarts*").tone(Tone::Warn),
+        Command::Producer { name, .. } => client_highlight(name, "A producer starts", "*starts*"),
+        Command::Consumer { name, .. } => client_highlight(name, "A consumer starts", "*starts*"),
+        Command::Copier { name, .. } => client_highlight(name, "An application starts", "*starts*"),
+        Command::Close { client } => client_highlight(client, "A shutdown", "*shuts down*").tone(Tone::Warn),
+        Command::Restart(restart) => client_highlight(restart.client(), "A restart", "*restarts*").tone(Tone::Warn),
         Command::Send { producer, .. } => {
-            Highlight { kind: Kind::Send, ..by(producer, "A new record", "has *a new record* to send") }
+            Highlight { kind: HighlightKind::Send, ..client_highlight(producer, "A new record", "has *a new record* to send") }
         }
         Command::Call { consumer, call: Call::Seek(partition, to) } => {
             let to = match to {
@@ -168,25 +168,25 @@ fn of_change(command: &Command) -> Option<Highlight> {
                 SeekTo::Beginning => "the beginning".to_owned(),
                 SeekTo::End => "the end".to_owned(),
             };
-            by(consumer, "A seek", &format!("*seeks to {to}* of `{partition}`")).about(partition)
+            client_highlight(consumer, "A seek", &format!("*seeks to {to}* of `{partition}`")).with_partition(partition)
         }
         Command::Call { consumer, call: Call::Busy(span) } => {
-            let busy = by(consumer, "A busy consumer", &format!("is *busy for {}*", long(*span)));
-            Highlight { kind: Kind::Fault, ..busy }
+            let busy = client_highlight(consumer, "A busy consumer", &format!("is *busy for {}*", format_duration(*span)));
+            Highlight { kind: HighlightKind::Fault, ..busy }
                 .detail("It stops polling, but a group member’s background thread keeps sending heartbeats.")
                 .tone(Tone::Warn)
         }
-        Command::Broker(broker) => plain("A new broker", format!("Broker {} *joins the cluster*.", broker.id)),
+        Command::Broker(broker) => plain_highlight("A new broker", format!("Broker {} *joins the cluster*.", broker.id)),
         Command::Clusters(ClusterCommand::Nodes(cluster, NodesFault::Start)) => {
-            plain("A cluster returns", format!("Cluster {cluster} *starts* again."))
+            plain_highlight("A cluster returns", format!("Cluster {cluster} *starts* again."))
         }
         Command::Clusters(ClusterCommand::Nodes(cluster, _)) => {
-            Highlight::new(Kind::Fault, "A cluster fails", format!("All of cluster {cluster} *goes down*."))
+            Highlight::new(HighlightKind::Fault, "A cluster fails", format!("All of cluster {cluster} *goes down*."))
                 .tone(Tone::Bad)
         }
         Command::Clusters(ClusterCommand::Link([a, b], LinkFault::Cut)) => {
             let caption = format!("Cluster {a} *loses contact* with cluster {b}.");
-            Highlight::new(Kind::Fault, "A broken link", caption).tone(Tone::Warn)
+            Highlight::new(HighlightKind::Fault, "A broken link", caption).tone(Tone::Warn)
         }
         _ => return None,
     })

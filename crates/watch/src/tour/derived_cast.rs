@@ -1,6 +1,6 @@
 //! Derives a cast and a closing caption for a lesson that doesn't declare its own.
 
-use super::highlights::{Highlights, Kind};
+use super::highlights::{Highlights, HighlightKind};
 use super::roster::Roster;
 use crate::lesson::Text;
 use crate::script::Position;
@@ -13,7 +13,7 @@ use terrarium_model::tour::Cast;
 
 /// What a lesson is about.
 #[derive(Clone, Debug)]
-pub(crate) struct Premise {
+pub(crate) struct LessonContext {
     /// The script line of the prediction. The tour starts there.
     pub(crate) line: u32,
     /// The lesson's `--stage`.
@@ -21,7 +21,7 @@ pub(crate) struct Premise {
     /// The function calls in the options' predicates.
     pub(crate) calls: Vec<(String, String)>,
     /// The calls that the prediction or a challenge depends on, each with whether the prediction does.
-    pub(crate) judged: Vec<(String, bool)>,
+    pub(crate) checked_calls: Vec<(String, bool)>,
     /// The calls that a challenge has to bring to zero. Their earlier counts are no excuse.
     pub(crate) must_be_zero: Vec<String>,
     /// Whether keys are enough to tell its records apart, in the run and in the challenge.
@@ -31,7 +31,7 @@ pub(crate) struct Premise {
 }
 
 /// The function calls in an expression, as they're written.
-pub(crate) fn whole_calls_in(expression: &str) -> Vec<&str> {
+pub(crate) fn call_texts_in(expression: &str) -> Vec<&str> {
     let call = |(at, _): (usize, &str)| {
         let name = expression[..at].rsplit(|c: char| !c.is_ascii_alphabetic() && c != '-').next()?;
         let end = at + expression[at..].find(')')?;
@@ -46,17 +46,17 @@ pub(crate) fn calls_in(expression: &str) -> Vec<(String, String)> {
         let (name, rest) = call.split_once('(')?;
         Some((name.to_owned(), rest.split([',', ')']).next()?.trim().to_owned()))
     };
-    whole_calls_in(expression).into_iter().filter_map(split).collect()
+    call_texts_in(expression).into_iter().filter_map(split).collect()
 }
 
-impl Premise {
+impl LessonContext {
     /// A caption that gives the final value of the first thing that the options count.
-    pub(super) fn result(&self, cast: &Cast, world: &World) -> Option<String> {
+    pub(super) fn result_caption(&self, cast: &Cast, world: &World) -> Option<String> {
         self.calls.iter().filter(|(_, name)| !cast.hidden.iter().any(|it| **it == **name)).find_map(
             |(function, name)| {
                 let value =
-                    Text::read(&format!("{{{function}({name})}}"), Position { line: self.line, column: 1 }).ok()?;
-                let value: i64 = value.tell(world).ok()?.parse().ok()?;
+                    Text::parse(&format!("{{{function}({name})}}"), Position { line: self.line, column: 1 }).ok()?;
+                let value: i64 = value.resolve(world).ok()?.parse().ok()?;
                 let records = count(value, "record");
                 Some(match function.as_str() {
                     "delivered" => format!("`{name}` has received *{records}*."),
@@ -73,30 +73,30 @@ impl Premise {
     }
 
     /// The cast that shows the lesson's subject, what its options ask about, and what caused it.
-    pub(super) fn cast(&self, roster: &Roster, highlights: &Highlights, world: &World) -> Cast {
-        let asks = |names: &[&str]| self.calls.iter().any(|(name, _)| names.contains(&name.as_str()));
-        let saw = |kinds: &[Kind]| kinds.iter().any(|kind| highlights.has(*kind));
-        let has_brokers = world.brokers().count() > 1;
+    pub(super) fn derive_cast(&self, roster: &Roster, highlights: &Highlights, world: &World) -> Cast {
+        let asks_about = |names: &[&str]| self.calls.iter().any(|(name, _)| names.contains(&name.as_str()));
+        let has_any = |kinds: &[HighlightKind]| kinds.iter().any(|kind| highlights.has(*kind));
+        let has_multiple_brokers = world.brokers().count() > 1;
         let (is_partition, is_group) =
             (matches!(self.stage, Subject::Partition(_)), matches!(self.stage, Subject::Group(_)));
-        let fails_over = has_brokers && saw(&[Kind::Fencing, Kind::Election, Kind::Offline]);
-        let voters = saw(&[Kind::QuorumFault, Kind::QuorumElection]) || asks(&["controller", "zookeeper-leader"]);
-        let counts_work = asks(&["duplicates", "unprocessed", "skipped", "worked"]);
-        let commits = counts_work || asks(&["committed", "lag"]) || saw(&[Kind::Resume]);
+        let has_failover = has_multiple_brokers && has_any(&[HighlightKind::Fencing, HighlightKind::Election, HighlightKind::Offline]);
+        let voters = has_any(&[HighlightKind::QuorumFault, HighlightKind::QuorumElection]) || asks_about(&["controller", "zookeeper-leader"]);
+        let counts_work = asks_about(&["duplicates", "unprocessed", "skipped", "worked"]);
+        let commits = counts_work || asks_about(&["committed", "lag"]) || has_any(&[HighlightKind::Resume]);
         let mut cast = Cast {
             expected: roster.clients.clone(),
-            controller: voters || fails_over || saw(&[Kind::Isr]) || (has_brokers && asks(&["leader", "epoch"])),
+            controller: voters || has_failover || has_any(&[HighlightKind::Isr]) || (has_multiple_brokers && asks_about(&["leader", "epoch"])),
             voters,
-            followers: has_brokers && (is_partition || saw(&[Kind::Isr, Kind::Truncation]) || asks(&["isr", "hw"])),
-            metadata: fails_over || saw(&[Kind::Unreachable]) || asks(&["topics"]),
+            followers: has_multiple_brokers && (is_partition || has_any(&[HighlightKind::Isr, HighlightKind::Truncation]) || asks_about(&["isr", "hw"])),
+            metadata: has_failover || has_any(&[HighlightKind::Unreachable]) || asks_about(&["topics"]),
             coordinator: is_group
                 || commits
-                || saw(&[Kind::Revocation, Kind::Eviction])
-                || asks(&["members", "generation", "coordinator", "revoked"])
+                || has_any(&[HighlightKind::Revocation, HighlightKind::Eviction])
+                || asks_about(&["members", "generation", "coordinator", "revoked"])
                 || roster.has_shared_group(),
             commits,
-            history: counts_work || asks(&["sequence"]),
-            segments: highlights.has_cleaned() || asks(&["start", "size"]),
+            history: counts_work || asks_about(&["sequence"]),
+            segments: highlights.has_cleaned() || asks_about(&["start", "size"]),
             racks: self.has_racks,
             ..Cast::default()
         };
@@ -112,13 +112,13 @@ impl Premise {
             self.calls.iter().any(|(_, argument)| argument.rsplit_once('-').is_some_and(|(name, _)| name == topic))
         };
         // Connect's workers use three topics for their own bookkeeping.
-        let is_used = |topic: &Arc<str>| roster.used.contains(topic) && !topic.starts_with("connect-");
+        let is_used = |topic: &Arc<str>| roster.used_topics.contains(topic) && !topic.starts_with("connect-");
         let is_shown = |topic: &Arc<str>| subject == Some(topic) || is_asked(topic) || is_used(topic);
         let topics: Vec<Arc<str>> = roster.topics().into_iter().filter(|topic| !is_system_topic(topic)).collect();
         if topics.iter().any(is_shown) {
             cast.hidden = topics.into_iter().filter(|topic| !is_shown(topic)).collect();
         }
-        cast.records = roster.records(&cast);
+        cast.records = roster.record_capacity(&cast);
         cast
     }
 }

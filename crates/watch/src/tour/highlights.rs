@@ -1,33 +1,33 @@
 //! Derives steps for a run that doesn't declare any, by picking its most telling events.
 
-use super::keys::key_of_event;
-use super::roster::shows;
+use super::key_frames::event_key_frame;
+use super::roster::is_in_cast;
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use std::sync::Arc;
 use terrarium_model::scene::Tone;
-use terrarium_model::text::long;
-use terrarium_model::tour::{Cast, MOST_STEPS, TourStep};
+use terrarium_model::text::format_duration;
+use terrarium_model::tour::{Cast, MAX_STEPS, TourStep};
 
 /// The most highlights that are kept for one run, and for one kind of event.
-const MOST: usize = 120;
+const MAX_HIGHLIGHTS: usize = 120;
 
-const MOST_OF_A_KIND: usize = 8;
+const MAX_PER_KIND: usize = 8;
 
 /// How much less a highlight is worth for each one of its kind that has been picked.
 const REPEAT_PENALTY: i32 = 30;
 
 /// Highlights that are worth less than this are never picked.
-const LEAST_WORTH: i32 = 10;
+const MIN_SCORE: i32 = 10;
 
 /// A run that continues for more hops than this after its last highlight gets a closing step.
 const TAIL_HOPS: u64 = 8;
 
 /// How long a client may take to exit after a command stops it.
-const SHUTDOWN: SimDuration = SimDuration::from_secs(2);
+const SHUTDOWN_TIMEOUT: SimDuration = SimDuration::from_secs(2);
 
 /// A kind of event that can become a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum HighlightKind {
     Fault,
     QuorumFault,
     Repair,
@@ -61,9 +61,9 @@ pub(super) enum Kind {
     Tool,
 }
 
-impl Kind {
+impl HighlightKind {
     /// How much an event of this kind tells about a run.
-    fn worth(self) -> i32 {
+    fn score(self) -> i32 {
         match self {
             Self::Fault | Self::QuorumFault => 100,
             Self::Failure | Self::Truncation | Self::Exit => 92,
@@ -83,7 +83,7 @@ impl Kind {
     }
 
     /// Whether the cast has everything that such a step talks about.
-    fn is_in(self, cast: &Cast) -> bool {
+    fn is_shown_by(self, cast: &Cast) -> bool {
         match self {
             Self::Fencing | Self::QuorumFault | Self::QuorumElection => cast.controller,
             Self::Isr | Self::Truncation => cast.followers,
@@ -97,7 +97,7 @@ impl Kind {
 /// An event that could become a step.
 #[derive(Clone, Debug)]
 pub(super) struct Highlight {
-    pub(super) kind: Kind,
+    pub(super) kind: HighlightKind,
     pub(super) step: TourStep,
     /// The client and the partition that it's about.
     pub(super) client: Option<Arc<str>>,
@@ -106,7 +106,7 @@ pub(super) struct Highlight {
 
 impl Highlight {
     /// A highlight whose times are filled in by [`Highlights::add`].
-    pub(super) fn new(kind: Kind, title: &str, caption: String) -> Self {
+    pub(super) fn new(kind: HighlightKind, title: &str, caption: String) -> Self {
         let (from, key) = (SimTime::ZERO, SimTime::ZERO);
         let step = TourStep { title: title.to_owned(), caption, detail: String::new(), tone: Tone::Plain, from, key };
         Self { kind, step, client: None, partition: None }
@@ -122,15 +122,15 @@ impl Highlight {
         self
     }
 
-    pub(super) fn about(mut self, partition: &TopicPartition) -> Self {
+    pub(super) fn with_partition(mut self, partition: &TopicPartition) -> Self {
         self.partition = Some(partition.clone());
         self
     }
 
-    fn is_in(&self, cast: &Cast) -> bool {
-        self.kind.is_in(cast)
+    fn is_shown_by(&self, cast: &Cast) -> bool {
+        self.kind.is_shown_by(cast)
             && self.client.as_ref().is_none_or(|client| !cast.hidden.contains(client))
-            && self.partition.as_ref().is_none_or(|partition| shows(cast, partition))
+            && self.partition.as_ref().is_none_or(|partition| is_in_cast(cast, partition))
     }
 }
 
@@ -139,13 +139,13 @@ impl Highlight {
 pub(super) struct Highlights {
     all: Vec<Highlight>,
     /// Where the highlights since the last turning point start. Until the next one, the same thing isn't news again.
-    chapter: usize,
+    phase_start: usize,
     /// Whether retention or compaction has removed records at any time, even during the setup.
     has_cleaned: bool,
 }
 
 impl Highlights {
-    pub(super) fn has(&self, kind: Kind) -> bool {
+    pub(super) fn has(&self, kind: HighlightKind) -> bool {
         self.all.iter().any(|highlight| highlight.kind == kind)
     }
 
@@ -154,11 +154,11 @@ impl Highlights {
     }
 
     /// Whether a recent command already explains why a client exits at this time.
-    pub(super) fn has_commanded(&self, exit: &Highlight, at: SimTime) -> bool {
-        let is_recent = |it: &&Highlight| at.since(it.step.from) < SHUTDOWN;
+    pub(super) fn is_exit_commanded(&self, exit: &Highlight, at: SimTime) -> bool {
+        let is_recent = |highlight: &&Highlight| at.since(highlight.step.from) < SHUTDOWN_TIMEOUT;
         let mut recent = self.all.iter().rev().take_while(is_recent);
-        recent.any(|it| {
-            it.client == exit.client && matches!(it.kind, Kind::Fault | Kind::Command) && it.step.tone != Tone::Plain
+        recent.any(|highlight| {
+            highlight.client == exit.client && matches!(highlight.kind, HighlightKind::Fault | HighlightKind::Command) && highlight.step.tone != Tone::Plain
         })
     }
 
@@ -166,38 +166,38 @@ impl Highlights {
         self.has_cleaned
     }
 
-    pub(super) fn note_cleaning(&mut self) {
+    pub(super) fn mark_cleaned(&mut self) {
         self.has_cleaned = true;
     }
 
     /// Whether there's room for more.
     pub(super) fn has_room(&self) -> bool {
-        self.all.len() < MOST
+        self.all.len() < MAX_HIGHLIGHTS
     }
 
     /// Adds a highlight unless it repeats a recent one, and returns whether it did.
     pub(super) fn add(&mut self, mut new: Highlight, at: SimTime, key: SimTime) -> bool {
-        let repeats = |old: &Highlight| {
+        let is_repeat = |old: &Highlight| {
             old.kind == new.kind
                 && match new.kind {
-                    Kind::Fault | Kind::QuorumFault | Kind::Repair | Kind::Command => false,
-                    Kind::Tool => old.step.detail == new.step.detail,
+                    HighlightKind::Fault | HighlightKind::QuorumFault | HighlightKind::Repair | HighlightKind::Command => false,
+                    HighlightKind::Tool => old.step.detail == new.step.detail,
                     _ => old.step.title == new.step.title && old.client == new.client,
                 }
         };
-        let of_its_kind = self.all.iter().filter(|old| old.kind == new.kind).count();
-        if !self.has_room() || of_its_kind == MOST_OF_A_KIND || self.all[self.chapter..].iter().any(repeats) {
+        let same_kind_count = self.all.iter().filter(|old| old.kind == new.kind).count();
+        if !self.has_room() || same_kind_count == MAX_PER_KIND || self.all[self.phase_start..].iter().any(is_repeat) {
             return false;
         }
-        if matches!(new.kind, Kind::Fault | Kind::Repair | Kind::Command | Kind::Election | Kind::Exit) {
-            self.chapter = self.all.len();
+        if matches!(new.kind, HighlightKind::Fault | HighlightKind::Repair | HighlightKind::Command | HighlightKind::Election | HighlightKind::Exit) {
+            self.phase_start = self.all.len();
         }
         (new.step.from, new.step.key) = (at, key);
         // The controller writes a fencing and its effects as one batch, with the cause last.
         let is_effect = |old: &&Highlight| {
-            new.kind == Kind::Fencing
+            new.kind == HighlightKind::Fencing
                 && old.step.from == at
-                && matches!(old.kind, Kind::Election | Kind::Offline | Kind::Isr)
+                && matches!(old.kind, HighlightKind::Election | HighlightKind::Offline | HighlightKind::Isr)
         };
         let effects = self.all.iter().rev().take_while(is_effect).count();
         self.all.insert(self.all.len() - effects, new);
@@ -207,32 +207,32 @@ impl Highlights {
     /// Picks the steps. There's at least one, and the last one's key frame is `end`.
     ///
     /// `result` is the caption for a closing step, which is added if nothing that was picked happens near the end.
-    pub(super) fn steps(
+    pub(super) fn pick_steps(
         &self,
         cast: &Cast,
         (start, end): (SimTime, SimTime),
         hop: SimDuration,
         result: Option<String>,
     ) -> Vec<TourStep> {
-        let mut left = self.candidates(cast, hop);
+        let mut remaining = self.candidates(cast, hop);
         let mut picked: Vec<Highlight> = Vec::new();
         let ends_near = |picked: &[Highlight]| picked.iter().any(|it| end.since(it.step.from) <= hop * TAIL_HOPS);
         loop {
-            let worth = |it: &Highlight| {
-                let alike = picked.iter().filter(|old| old.kind == it.kind);
-                let penalty = |old: &Highlight| if old.step.caption == it.step.caption { 2 } else { 1 };
-                it.kind.worth()
-                    - REPEAT_PENALTY * alike.map(penalty).sum::<i32>() / if it.kind.is_command() { 2 } else { 1 }
+            let score = |highlight: &Highlight| {
+                let same_kind = picked.iter().filter(|old| old.kind == highlight.kind);
+                let penalty = |old: &Highlight| if old.step.caption == highlight.step.caption { 2 } else { 1 };
+                highlight.kind.score()
+                    - REPEAT_PENALTY * same_kind.map(penalty).sum::<i32>() / if highlight.kind.is_command() { 2 } else { 1 }
             };
             // In a tie, the earliest wins.
-            let best = left.iter().enumerate().rev().max_by_key(|(_, it)| worth(it));
-            let Some((index, _)) = best.filter(|(_, it)| worth(it) >= LEAST_WORTH) else { break };
-            let next = [left.remove(index)];
+            let best = remaining.iter().enumerate().rev().max_by_key(|(_, it)| score(it));
+            let Some((index, _)) = best.filter(|(_, it)| score(it) >= MIN_SCORE) else { break };
+            let next = [remaining.remove(index)];
             // The last place is kept for the closing step, if one is needed.
-            if picked.len() + 1 < MOST_STEPS || ends_near(&picked) || ends_near(&next) {
+            if picked.len() + 1 < MAX_STEPS || ends_near(&picked) || ends_near(&next) {
                 picked.extend(next);
             }
-            if picked.len() == MOST_STEPS {
+            if picked.len() == MAX_STEPS {
                 break;
             }
         }
@@ -241,59 +241,59 @@ impl Highlights {
         let mut steps: Vec<TourStep> = picked.into_iter().map(|it| it.step).collect();
         if needs_closing {
             let since = steps.last().map_or(start, |step| step.from);
-            let later = long(end.since(since));
+            let later = format_duration(end.since(since));
             let (caption, detail) = match result {
                 Some(result) => (result, format!("The run ends here, {later} after the previous step.")),
                 None => (format!("The run ends *{later} later*."), String::new()),
             };
-            let closing = Highlight::new(Kind::Command, "The result", caption).detail(detail).step;
+            let closing = Highlight::new(HighlightKind::Command, "The result", caption).detail(detail).step;
             steps.push(TourStep { from: (end - hop).max(since), ..closing });
         }
-        steps.last_mut().into_iter().for_each(|last| last.key = end.max(key_of_event(last.from, hop)));
+        steps.last_mut().into_iter().for_each(|last| last.key = end.max(event_key_frame(last.from, hop)));
         steps
     }
 
     /// Whether a highlight is just steady traffic: nothing before it in the tour sent a record, moved a leader, or affected
     /// its client. Without a fault, a steady commit may be all there is to show.
     fn is_background(&self, index: usize) -> bool {
-        let it = &self.all[index];
-        let is_traffic = |kind| matches!(kind, Kind::Produce | Kind::Ack | Kind::Delivery | Kind::Processing);
+        let highlight = &self.all[index];
+        let is_traffic = |kind| matches!(kind, HighlightKind::Produce | HighlightKind::Ack | HighlightKind::Delivery | HighlightKind::Processing);
         let explains = |earlier: &Highlight| {
-            matches!(earlier.kind, Kind::Send | Kind::Election)
-                || (earlier.client == it.client && !is_traffic(earlier.kind) && earlier.kind != Kind::Commit)
+            matches!(earlier.kind, HighlightKind::Send | HighlightKind::Election)
+                || (earlier.client == highlight.client && !is_traffic(earlier.kind) && earlier.kind != HighlightKind::Commit)
         };
-        let is_routine = is_traffic(it.kind) || (it.kind == Kind::Commit && self.has(Kind::Fault));
+        let is_routine = is_traffic(highlight.kind) || (highlight.kind == HighlightKind::Commit && self.has(HighlightKind::Fault));
         is_routine && !self.all[..index].iter().any(explains)
     }
 
     /// The highlights that the cast can show. Commands that run at the same instant become one.
     fn candidates(&self, cast: &Cast, hop: SimDuration) -> Vec<Highlight> {
         let mut candidates: Vec<Highlight> = Vec::new();
-        for (index, it) in self.all.iter().enumerate().filter(|(_, it)| it.is_in(cast)) {
+        for (index, highlight) in self.all.iter().enumerate().filter(|(_, highlight)| highlight.is_shown_by(cast)) {
             let is_its_request = |later: &Highlight| {
-                later.kind == Kind::Produce && later.client == it.client && later.step.from <= it.step.from + hop * 20
+                later.kind == HighlightKind::Produce && later.client == highlight.client && later.step.from <= highlight.step.from + hop * 20
             };
-            if (it.kind == Kind::Send && self.all[index..].iter().any(is_its_request)) || self.is_background(index) {
+            if (highlight.kind == HighlightKind::Send && self.all[index..].iter().any(is_its_request)) || self.is_background(index) {
                 continue;
             }
             let is_its_error = |last: &mut Highlight| {
-                (last.kind, it.kind) == (Kind::Failure, Kind::Exit)
-                    && last.client == it.client
-                    && last.step.from == it.step.from
+                (last.kind, highlight.kind) == (HighlightKind::Failure, HighlightKind::Exit)
+                    && last.client == highlight.client
+                    && last.step.from == highlight.step.from
             };
             if let Some(error) = candidates.pop_if(is_its_error) {
-                candidates.push(it.clone().detail(error.step.detail));
+                candidates.push(highlight.clone().detail(error.step.detail));
                 continue;
             }
-            let is_together = |last: &&mut Highlight| {
-                last.kind.is_command() && it.kind.is_command() && last.step.from == it.step.from
+            let is_simultaneous = |last: &&mut Highlight| {
+                last.kind.is_command() && highlight.kind.is_command() && last.step.from == highlight.step.from
             };
-            match candidates.last_mut().filter(is_together) {
-                Some(first) => first.absorb(it),
+            match candidates.last_mut().filter(is_simultaneous) {
+                Some(first) => first.merge(highlight),
                 None => {
                     // Ties in time are broken by key frames, so these must keep the order of the trace.
-                    let key = candidates.last().filter(|last| last.step.from == it.step.from).map(|last| last.step.key);
-                    candidates.push(it.clone());
+                    let key = candidates.last().filter(|last| last.step.from == highlight.step.from).map(|last| last.step.key);
+                    candidates.push(highlight.clone());
                     let added = &mut candidates.last_mut().expect("it was just added").step;
                     added.key = key.map_or(added.key, |key| added.key.max(key + SimDuration(1)));
                 }
@@ -305,15 +305,15 @@ impl Highlights {
 
 impl Highlight {
     /// Mentions another command in the second line, if there's room.
-    fn absorb(&mut self, other: &Self) {
+    fn merge(&mut self, other: &Self) {
         /// The longest second line, in bytes.
-        const ROOM: usize = 100;
-        if other.kind.worth() > self.kind.worth() {
+        const MAX_DETAIL_LEN: usize = 100;
+        if other.kind.score() > self.kind.score() {
             let first = std::mem::replace(self, other.clone());
-            return self.absorb(&first);
+            return self.merge(&first);
         }
         let joined = format!("{} {}", self.step.detail, other.step.caption.replace('*', ""));
-        if joined.len() <= ROOM {
+        if joined.len() <= MAX_DETAIL_LEN {
             joined.trim().clone_into(&mut self.step.detail);
         }
     }

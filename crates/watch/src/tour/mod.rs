@@ -7,14 +7,14 @@ mod commands;
 mod derived_cast;
 mod facts;
 mod highlights;
-mod keys;
+mod key_frames;
 mod plan;
 mod recorder;
 mod roster;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use derived_cast::{Premise, calls_in, whole_calls_in};
+pub(crate) use derived_cast::{LessonContext, calls_in, call_texts_in};
 pub use plan::Plan;
 pub(crate) use plan::SCRIPT_PREFIX;
 pub use recorder::{Recorder, Recording};

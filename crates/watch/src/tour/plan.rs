@@ -1,25 +1,25 @@
-//! Parses `cast` and `step` lines, and the captions below each step.
+//! Parses `parse_cast` and `parse_step` lines, and the captions below each step.
 
 use crate::base::names::HTTP_API;
 use crate::base::{SimDuration, nearest};
 use crate::lesson::{Text, predicate_at};
-use crate::observe::api_word;
+use crate::observe::api_label;
 use crate::script::{Error, Expression, Position};
-use terrarium_model::lesson::piece;
+use terrarium_model::lesson::read_token;
 use terrarium_model::scene::Tone;
-use terrarium_model::tour::MOST_STEPS;
+use terrarium_model::tour::MAX_STEPS;
 
 /// What a line of the plan starts with in a script, where it's a comment.
 pub(crate) const SCRIPT_PREFIX: &str = "#: ";
 
 /// The most problems that are reported for one script.
-const MOST_PROBLEMS: usize = 20;
+const MAX_PROBLEMS: usize = 20;
 
 /// The longest `--after`.
-const LONGEST_DELAY: SimDuration = SimDuration::from_secs(30 * 86_400);
+const MAX_DELAY: SimDuration = SimDuration::from_secs(30 * 86_400);
 
 /// Kafka's API keys and ZooKeeper's message kinds are all below this number.
-const API_KEYS: i16 = 1_100;
+const API_KEY_LIMIT: i16 = 1_100;
 
 const FLAGS: [&str; 7] = ["--request", "--response", "--from", "--to", "--if", "--after", "--tone"];
 
@@ -69,9 +69,9 @@ impl Plan {
                 continue;
             }
             let column = (line.chars().count() - text.chars().count()) as u32 + 1;
-            let read = plan.read(text, Position { line: index as u32 + 1, column });
-            skips_captions = read.is_err();
-            problems.extend(read.err().filter(|_| problems.len() < MOST_PROBLEMS));
+            let result = plan.parse_line(text, Position { line: index as u32 + 1, column });
+            skips_captions = result.is_err();
+            problems.extend(result.err().filter(|_| problems.len() < MAX_PROBLEMS));
         }
         while let Err(problem) = plan.finish() {
             problems.push(problem);
@@ -95,16 +95,16 @@ impl Plan {
     }
 
     /// Reads a `cast`, `step`, or `>` line that starts at `at`.
-    pub(crate) fn read(&mut self, line: &str, at: Position) -> Result<(), Error> {
+    pub(crate) fn parse_line(&mut self, line: &str, at: Position) -> Result<(), Error> {
         if let Some(text) = line.strip_prefix('>') {
             let blanks = text.chars().take_while(|c| c.is_whitespace()).count() as u32;
-            return self.caption(text.trim(), Position { column: at.column + 1 + blanks, ..at });
+            return self.parse_caption(text.trim(), Position { column: at.column + 1 + blanks, ..at });
         }
         self.is_in_step = false;
-        let mut words = Words { chars: line.trim_end().chars().collect(), next: 0, start: at };
-        match words.word()?.unwrap_or_else(|| (String::new(), at)).0.as_str() {
-            "cast" => self.cast(words),
-            "step" => self.step(words),
+        let mut words = WordCursor { chars: line.trim_end().chars().collect(), next: 0, start: at };
+        match words.next_word()?.unwrap_or_else(|| (String::new(), at)).0.as_str() {
+            "cast" => self.parse_cast(words),
+            "step" => self.parse_step(words),
             other => Err(Error::new(at, format!("unknown tour line `{other}`: expected `cast`, `step`, or `>`"))),
         }
     }
@@ -116,7 +116,7 @@ impl Plan {
         Err(Error::new(at, format!("missing caption for step \"{title}\": add a line that starts with `>` below it")))
     }
 
-    fn caption(&mut self, text: &str, at: Position) -> Result<(), Error> {
+    fn parse_caption(&mut self, text: &str, at: Position) -> Result<(), Error> {
         let Some(step) = self.steps.last_mut().filter(|_| self.is_in_step) else {
             return Err(Error::new(at, "cannot attach this `>` text to a step: move it below a `step` line"));
         };
@@ -126,30 +126,30 @@ impl Plan {
         if text.is_empty() {
             return Err(Error::new(at, "expected a sentence after `>`"));
         }
-        step.lines.push(Text::read(text, at)?);
+        step.lines.push(Text::parse(text, at)?);
         Ok(())
     }
 
-    fn cast(&mut self, mut words: Words) -> Result<(), Error> {
+    fn parse_cast(&mut self, mut words: WordCursor) -> Result<(), Error> {
         let mut names = Vec::new();
-        while let Some(name) = words.word()? {
+        while let Some(name) = words.next_word()? {
             names.push(name);
         }
         if names.is_empty() {
-            return Err(Error::new(words.here(), "expected names after `cast`, such as `cast checkout orders`"));
+            return Err(Error::new(words.position(), "expected names after `cast`, such as `cast checkout orders`"));
         }
         self.cast.append(&mut names);
         Ok(())
     }
 
-    fn step(&mut self, mut words: Words) -> Result<(), Error> {
+    fn parse_step(&mut self, mut words: WordCursor) -> Result<(), Error> {
         let at = words.start;
-        if self.steps.len() == MOST_STEPS {
-            return Err(Error::new(at, format!("too many steps: a tour can have at most {MOST_STEPS}")));
+        if self.steps.len() == MAX_STEPS {
+            return Err(Error::new(at, format!("too many steps: a tour can have at most {MAX_STEPS}")));
         }
         words.skip_blanks();
-        let (title_at, is_quoted) = (words.here(), words.chars.get(words.next) == Some(&'"'));
-        let Some((title, _)) = words.word()?.filter(|(title, _)| is_quoted && !title.trim().is_empty()) else {
+        let (title_at, is_quoted) = (words.position(), words.chars.get(words.next) == Some(&'"'));
+        let Some((title, _)) = words.next_word()?.filter(|(title, _)| is_quoted && !title.trim().is_empty()) else {
             return Err(Error::new(title_at, "expected the step's title in quotes, such as `step \"The retry\"`"));
         };
         let mut step = Step {
@@ -161,34 +161,34 @@ impl Plan {
             tone: Tone::Plain,
             lines: Vec::new(),
         };
-        let (mut from, mut to, mut given) = (None, None, Vec::new());
-        while let Some((flag, flag_at)) = words.word()? {
+        let (mut from, mut to, mut seen_flags) = (None, None, Vec::new());
+        while let Some((flag, flag_at)) = words.next_word()? {
             if !FLAGS.contains(&flag.as_str()) {
                 let message = format!("unknown step option `{flag}`: expected one of `{}`", FLAGS.join("`, `"));
                 return Err(Error::new(flag_at, message));
             }
-            if given.contains(&flag) {
+            if seen_flags.contains(&flag) {
                 return Err(Error::new(flag_at, format!("`{flag}` appears twice: remove one")));
             }
-            let value = if flag == "--if" { words.rest() } else { words.word()? };
+            let value = if flag == "--if" { words.take_rest() } else { words.next_word()? };
             let Some((value, value_at)) = value.filter(|(value, _)| !value.starts_with("--")) else {
                 return Err(Error::new(flag_at, format!("missing value after `{flag}`")));
             };
             match flag.as_str() {
                 "--if" => step.predicate = Some(predicate_at(&value, value_at)?),
-                "--after" => step.after = delay(&value, value_at)?,
-                "--tone" => step.tone = tone(&value, value_at)?,
+                "--after" => step.after = parse_delay(&value, value_at)?,
+                "--tone" => step.tone = parse_tone(&value, value_at)?,
                 "--from" => from = Some(value),
                 "--to" => to = Some(value),
                 _ if step.message.is_some() => {
                     return Err(Error::new(flag_at, "cannot use both `--request` and `--response`: choose one"));
                 }
                 _ => {
-                    let (api, response) = (api(&value, value_at)?, flag == "--response");
+                    let (api, response) = (parse_api(&value, value_at)?, flag == "--response");
                     step.message = Some(Message { api, name: value, response, from: None, to: None });
                 }
             }
-            given.push(flag);
+            seen_flags.push(flag);
         }
         match &mut step.message {
             Some(message) => (message.from, message.to) = (from, to),
@@ -214,25 +214,25 @@ impl Plan {
 
 impl Step {
     /// What the step waits for, such as ``a Produce request from `checkout` ``.
-    pub(super) fn anchor(&self) -> String {
+    pub(super) fn describe_missing_anchor(&self) -> String {
         let predicate = self.predicate.as_ref().map(|predicate| &predicate.text);
         let Some(Message { name, response, from, to, .. }) = &self.message else {
             return format!("`{}` is never true", predicate.map_or("", String::as_str));
         };
-        let part =
+        let clause =
             |word: &str, value: Option<&String>| value.map_or(String::new(), |value| format!(" {word} `{value}`"));
-        let (from, to, when) = (part("from", from.as_ref()), part("to", to.as_ref()), part("while", predicate));
+        let (from, to, when) = (clause("from", from.as_ref()), clause("to", to.as_ref()), clause("while", predicate));
         format!("the stage shows no {name} {}{from}{to}{when}", if *response { "response" } else { "request" })
     }
 }
 
-fn delay(text: &str, at: Position) -> Result<SimDuration, Error> {
-    text.parse().ok().filter(|delay| *delay <= LONGEST_DELAY).ok_or_else(|| {
+fn parse_delay(text: &str, at: Position) -> Result<SimDuration, Error> {
+    text.parse().ok().filter(|delay| *delay <= MAX_DELAY).ok_or_else(|| {
         Error::new(at, format!("invalid duration `{text}`: expected a number and a unit, such as `500ms` or `2s`"))
     })
 }
 
-fn tone(text: &str, at: Position) -> Result<Tone, Error> {
+fn parse_tone(text: &str, at: Position) -> Result<Tone, Error> {
     match text {
         "plain" => Ok(Tone::Plain),
         "warn" => Ok(Tone::Warn),
@@ -241,8 +241,8 @@ fn tone(text: &str, at: Position) -> Result<Tone, Error> {
     }
 }
 
-fn api(name: &str, at: Position) -> Result<i16, Error> {
-    let known = || (0..API_KEYS).filter_map(|key| Some((key, api_word(key)?))).chain([(HTTP_API, "HTTP".to_owned())]);
+fn parse_api(name: &str, at: Position) -> Result<i16, Error> {
+    let known = || (0..API_KEY_LIMIT).filter_map(|key| Some((key, api_label(key)?))).chain([(HTTP_API, "HTTP".to_owned())]);
     if let Some((key, _)) = known().find(|(_, known)| known == name) {
         return Ok(key);
     }
@@ -255,14 +255,14 @@ fn api(name: &str, at: Position) -> Result<i16, Error> {
 }
 
 /// A cursor over the words of a line.
-struct Words {
+struct WordCursor {
     chars: Vec<char>,
     next: usize,
     start: Position,
 }
 
-impl Words {
-    fn here(&self) -> Position {
+impl WordCursor {
+    fn position(&self) -> Position {
         Position { column: self.start.column + self.next as u32, ..self.start }
     }
 
@@ -271,21 +271,21 @@ impl Words {
     }
 
     /// The next word or quoted text.
-    fn word(&mut self) -> Result<Option<(String, Position)>, Error> {
+    fn next_word(&mut self) -> Result<Option<(String, Position)>, Error> {
         self.skip_blanks();
-        let at = self.here();
+        let at = self.position();
         if self.next == self.chars.len() {
             return Ok(None);
         }
-        let (word, _, next) = piece(&self.chars, self.next).ok_or_else(|| Error::new(at, "missing closing quote"))?;
+        let (word, _, next) = read_token(&self.chars, self.next).ok_or_else(|| Error::new(at, "missing closing quote"))?;
         self.next = next;
         Ok(Some((word, at)))
     }
 
     /// The rest of the line.
-    fn rest(&mut self) -> Option<(String, Position)> {
+    fn take_rest(&mut self) -> Option<(String, Position)> {
         self.skip_blanks();
-        let (rest, at) = (self.chars[self.next..].iter().collect::<String>(), self.here());
+        let (rest, at) = (self.chars[self.next..].iter().collect::<String>(), self.position());
         self.next = self.chars.len();
         (!rest.is_empty()).then_some((rest, at))
     }

@@ -2,14 +2,14 @@
 //!
 //! The work for each turn is small and the memory is bounded, because every script that is opened passes through here.
 
-use super::derived_cast::Premise;
+use super::derived_cast::LessonContext;
 use super::highlights::{Highlight, Highlights};
-use super::keys::{key_of_event, key_of_message, separate};
+use super::key_frames::{event_key_frame, message_key_frame, space_out_steps};
 use super::plan::{Plan, Step};
 use super::roster::Roster;
 use super::{commands, facts};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap};
-use crate::observe::Wanted;
+use crate::observe::WantedDetails;
 use crate::observe::classify;
 use crate::script::Error;
 use crate::session::Session;
@@ -19,16 +19,16 @@ use terrarium_model::scene::{Channel, Signal};
 use terrarium_model::tour::{Cast, Flight, Pacing, Tour, TourStep};
 
 /// A script's setup is over once it has gone this long without a command.
-const QUIET: SimDuration = SimDuration::from_secs(2);
+const SETUP_IDLE_TIME: SimDuration = SimDuration::from_secs(2);
 
 /// How many hops before its first step a script's tour starts.
-const LEAD_HOPS: u64 = 3;
+const LEAD_IN_HOPS: u64 = 3;
 
 /// The most flights of one kind that are kept after each step or highlight. A step has no time to show more.
-const FLIGHTS_OF_A_KIND: u32 = 24;
+const MAX_FLIGHTS_PER_KIND: u32 = 24;
 
 /// The most messages that are examined for flights after each step or highlight.
-const MOST_MESSAGES: u32 = 20_000;
+const MAX_MESSAGES: u32 = 20_000;
 
 /// What a [`Recorder`] found.
 #[derive(Clone, Debug, Default)]
@@ -45,9 +45,9 @@ pub struct Recording {
 #[derive(Clone, Debug)]
 pub struct Recorder {
     plan: Plan,
-    premise: Option<Premise>,
+    lesson: Option<LessonContext>,
     /// What the stage needs besides the ordinary scene.
-    pub(crate) wanted: Option<Arc<Wanted>>,
+    pub(crate) wanted: Option<Arc<WantedDetails>>,
     problems: Vec<Error>,
     roster: Roster,
     /// When the tour starts, once that's known.
@@ -55,7 +55,7 @@ pub struct Recorder {
     /// When the script finished.
     end: Option<SimTime>,
     /// When the user first typed a command, if that was before the script finished.
-    interrupted: Option<SimTime>,
+    interrupted_at: Option<SimTime>,
     last_command: Option<SimTime>,
     /// The declared steps that have happened.
     anchored: Vec<TourStep>,
@@ -64,45 +64,45 @@ pub struct Recorder {
     /// The number of flights of each kind, and of all messages, since the last step or highlight.
     counts: (SortedMap<(Channel, Signal, bool), u32>, u32),
     /// How many of the session's outputs and chosen nodes have been heard.
-    heard: (usize, usize),
+    seen_counts: (usize, usize),
 }
 
 impl Recorder {
     /// A recorder for a script, whose plan is in its `#: ` comments.
-    pub fn of_script(source: &str) -> Self {
+    pub fn for_script(source: &str) -> Self {
         let (plan, problems) = Plan::of_script(source);
         Self::new(plan, None, problems)
     }
 
     /// A recorder for a lesson.
-    pub(crate) fn of_lesson(plan: Plan, premise: Premise) -> Self {
-        Self::new(plan, Some(premise), Vec::new())
+    pub(crate) fn for_lesson(plan: Plan, lesson: LessonContext) -> Self {
+        Self::new(plan, Some(lesson), Vec::new())
     }
 
-    fn new(plan: Plan, premise: Option<Premise>, problems: Vec<Error>) -> Self {
+    fn new(plan: Plan, lesson: Option<LessonContext>, problems: Vec<Error>) -> Self {
         let words: Vec<String> = plan.cast.iter().map(|(word, _)| word.clone()).collect();
-        let is_wanted = premise.is_some() || !words.is_empty();
+        let is_wanted = lesson.is_some() || !words.is_empty();
         Self {
-            wanted: is_wanted.then(|| Arc::new(Wanted::new(words, premise.as_ref().map_or(&[], |it| &it.judged)))),
+            wanted: is_wanted.then(|| Arc::new(WantedDetails::new(words, lesson.as_ref().map_or(&[], |it| &it.checked_calls)))),
             plan,
-            premise,
+            lesson,
             problems,
             roster: Roster::default(),
             start: None,
             end: None,
-            interrupted: None,
+            interrupted_at: None,
             last_command: None,
             anchored: Vec::new(),
             highlights: Highlights::default(),
             flights: Vec::new(),
             counts: Default::default(),
-            heard: (0, 0),
+            seen_counts: (0, 0),
         }
     }
 
     /// Hears the events of the turn that the session has just taken.
-    pub fn hear(&mut self, session: &Session, events: &[TraceEvent]) {
-        if self.end.is_some() || self.interrupted.is_some() {
+    pub fn on_turn(&mut self, session: &Session, events: &[TraceEvent]) {
+        if self.end.is_some() || self.interrupted_at.is_some() {
             return;
         }
         let world = session.world();
@@ -111,38 +111,38 @@ impl Recorder {
             if session.lines_are_over() {
                 self.end = Some(typed.at);
             } else {
-                self.interrupted = Some(typed.at);
+                self.interrupted_at = Some(typed.at);
             }
             return;
         }
         // A predicate is anchored to the start of the turn that made it true, so the next step can be a message of that turn.
-        if self.is_on() {
+        if self.is_recording() {
             self.anchor_predicates(world);
         }
         let chosen = session.chosen();
-        let mut found = (self.heard.1..chosen.len()).filter_map(|index| chosen.get(index)?.host(world));
+        let mut selected_hosts = (self.seen_counts.1..chosen.len()).filter_map(|index| chosen.get(index)?.host(world));
         for event in events {
             if let TraceKind::Commanded { .. } = event.kind {
-                self.note_command(event.at, world);
+                self.on_command(event.at, world);
             }
             if let TraceKind::Fact(fact) = &event.kind
                 && facts::is_cleaning(fact)
             {
-                self.highlights.note_cleaning();
+                self.highlights.mark_cleaned();
             }
-            if self.is_on() {
-                self.listen(event, world, &mut found);
+            if self.is_recording() {
+                self.on_event(event, world, &mut selected_hosts);
             }
-            self.roster.hear(event, world);
+            self.roster.on_event(event, world);
         }
         let outputs = session.outputs();
-        if self.is_on() && !self.plan.has_steps() {
-            for output in (self.heard.0..outputs.len()).filter_map(|index| outputs.get(index)) {
-                self.add(commands::of_output(output), output.time, key_of_event(output.time, hop(world)));
+        if self.is_recording() && !self.plan.has_steps() {
+            for output in (self.seen_counts.0..outputs.len()).filter_map(|index| outputs.get(index)) {
+                self.add_highlight(commands::tool_output_highlight(output), output.time, event_key_frame(output.time, hop_duration(world)));
             }
         }
-        self.heard = (outputs.len(), chosen.len());
-        if self.start.is_none() && self.premise.as_ref().is_some_and(|premise| has_run(session, premise.line)) {
+        self.seen_counts = (outputs.len(), chosen.len());
+        if self.start.is_none() && self.lesson.as_ref().is_some_and(|lesson| has_run(session, lesson.line)) {
             self.start = Some(world.now());
         }
         if session.is_done() {
@@ -151,61 +151,61 @@ impl Recorder {
     }
 
     /// Whether events can become steps yet. A script's declared steps can be anywhere in its run.
-    fn is_on(&self) -> bool {
-        self.start.is_some() || (self.premise.is_none() && self.plan.has_steps())
+    fn is_recording(&self) -> bool {
+        self.start.is_some() || (self.lesson.is_none() && self.plan.has_steps())
     }
 
     /// Starts a script's derived tour at the first command after its setup.
-    fn note_command(&mut self, at: SimTime, world: &World) {
-        let follows_setup = self.last_command.replace(at).is_some_and(|last| at.since(last) >= QUIET);
-        if follows_setup && !self.is_on() && self.premise.is_none() {
-            self.start = Some(at - hop(world) * LEAD_HOPS);
+    fn on_command(&mut self, at: SimTime, world: &World) {
+        let follows_setup = self.last_command.replace(at).is_some_and(|last| at.since(last) >= SETUP_IDLE_TIME);
+        if follows_setup && !self.is_recording() && self.lesson.is_none() {
+            self.start = Some(at - hop_duration(world) * LEAD_IN_HOPS);
         }
     }
 
-    fn listen(&mut self, event: &TraceEvent, world: &World, found: &mut dyn Iterator<Item = HostId>) {
-        let derives = !self.plan.has_steps() && self.highlights.has_room();
+    fn on_event(&mut self, event: &TraceEvent, world: &World, selected_hosts: &mut dyn Iterator<Item = HostId>) {
+        let is_deriving = !self.plan.has_steps() && self.highlights.has_room();
         let highlight = match (&event.kind, event.host) {
             (TraceKind::Sent { packet, message }, _) => {
-                let is_awaited = self.next_step().is_some_and(|step| self.matches(step, packet, world));
+                let is_awaited = self.next_step().is_some_and(|step| self.step_matches(step, packet, world));
                 self.counts.1 = self.counts.1.saturating_add(1);
-                if is_awaited || self.counts.1 <= MOST_MESSAGES {
-                    self.message(event.at, packet, classify(world, packet, message), is_awaited, world);
+                if is_awaited || self.counts.1 <= MAX_MESSAGES {
+                    self.on_message(event.at, packet, classify(world, packet, message), is_awaited, world);
                 }
                 return;
             }
-            _ if !derives => return,
-            _ if let Some(fault) = crate::narrate::fired_fault(event) => Some(commands::of_fired_fault(&fault)),
-            (TraceKind::Commanded { line }, _) => commands::of_command(line, &self.roster, found),
-            (TraceKind::Fact(fact), Some(host)) => facts::of_fact(fact, host, &self.roster, world),
+            _ if !is_deriving => return,
+            _ if let Some(fault) = crate::narrate::fired_fault(event) => Some(commands::fired_fault_highlight(&fault)),
+            (TraceKind::Commanded { line }, _) => commands::command_highlight(line, &self.roster, selected_hosts),
+            (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, host, &self.roster, world),
             (TraceKind::Exited, Some(host)) => {
-                facts::of_exit(host, &self.roster).filter(|exit| !self.highlights.has_commanded(exit, event.at))
+                facts::exit_highlight(host, &self.roster).filter(|exit| !self.highlights.is_exit_commanded(exit, event.at))
             }
             _ => None,
         };
-        self.add(highlight, event.at, key_of_event(event.at, hop(world)));
+        self.add_highlight(highlight, event.at, event_key_frame(event.at, hop_duration(world)));
     }
 
-    fn message(&mut self, sent: SimTime, packet: &Packet, kind: (Channel, Signal), is_awaited: bool, world: &World) {
+    fn on_message(&mut self, sent: SimTime, packet: &Packet, kind: (Channel, Signal), is_awaited: bool, world: &World) {
         if kind.1 == Signal::Routine {
             return;
         }
-        let key = key_of_message(sent, packet);
+        let key = message_key_frame(sent, packet);
         if is_awaited {
-            self.anchor(sent, key, world);
+            self.anchor_next_step(sent, key, world);
             self.anchor_predicates(world);
         } else if !self.plan.has_steps() {
-            self.add(facts::of_message(packet, kind, &self.roster), sent, key);
+            self.add_highlight(facts::message_highlight(packet, kind, &self.roster), sent, key);
         }
         let kind = (kind.0, kind.1, packet.response);
         let count = self.counts.0.entry(kind).or_default();
-        if *count < FLIGHTS_OF_A_KIND {
+        if *count < MAX_FLIGHTS_PER_KIND {
             *count += 1;
             self.flights.push((Flight { sent, arrives: packet.arrives, kind }, [packet.from, packet.to]));
         }
     }
 
-    fn add(&mut self, highlight: Option<Highlight>, at: SimTime, key: SimTime) {
+    fn add_highlight(&mut self, highlight: Option<Highlight>, at: SimTime, key: SimTime) {
         if highlight.is_some_and(|highlight| self.highlights.add(highlight, at, key)) {
             self.counts = Default::default();
         }
@@ -215,9 +215,9 @@ impl Recorder {
         self.plan.steps.get(self.anchored.len())
     }
 
-    fn matches(&self, step: &Step, packet: &Packet, world: &World) -> bool {
+    fn step_matches(&self, step: &Step, packet: &Packet, world: &World) -> bool {
         let is_at =
-            |name: &Option<String>, host| name.as_ref().is_none_or(|name| self.roster.is_called(host, name, world));
+            |name: &Option<String>, host| name.as_ref().is_none_or(|name| self.roster.matches_name(host, name, world));
         step.message.as_ref().is_some_and(|message| {
             (message.api, message.response) == (packet.api, packet.response)
                 && is_at(&message.from, packet.from)
@@ -230,20 +230,20 @@ impl Recorder {
     fn anchor_predicates(&mut self, world: &World) {
         let is_due = |step: &Step| step.message.is_none() && step.predicate.as_ref().is_some_and(|it| it.holds(world));
         while self.next_step().is_some_and(is_due) {
-            self.anchor(world.now(), key_of_event(world.now(), hop(world)), world);
+            self.anchor_next_step(world.now(), event_key_frame(world.now(), hop_duration(world)), world);
         }
     }
 
     /// Anchors the next declared step.
-    fn anchor(&mut self, from: SimTime, key: SimTime, world: &World) {
+    fn anchor_next_step(&mut self, from: SimTime, key: SimTime, world: &World) {
         let step = &self.plan.steps[self.anchored.len()];
         let [caption, detail] = [0, 1].map(|line| {
             let Some(text) = step.lines.get(line) else { return String::new() };
-            let told = text.tell(world).unwrap_or_else(|problem| {
+            let resolved = text.resolve(world).unwrap_or_else(|problem| {
                 self.problems.push(problem);
                 text.plain()
             });
-            told.replace("**", "*")
+            resolved.replace("**", "*")
         });
         let (title, tone, key) = (step.title.clone(), step.tone, key + step.after);
         self.anchored.push(TourStep { title, caption, detail, tone, from, key });
@@ -252,50 +252,50 @@ impl Recorder {
 
     /// The tour of the run that it has heard. `world` is the run's last state.
     pub fn finish(mut self, world: &World) -> Recording {
-        let mut cast = match &self.premise {
+        let mut cast = match &self.lesson {
             _ if !self.plan.cast.is_empty() => {
                 // A script that was cut short may never have reached the lines that introduce a name.
                 let mut unknown = Vec::new();
-                let cast = self.roster.cast(&self.plan.cast, &mut unknown);
+                let cast = self.roster.declared_cast(&self.plan.cast, &mut unknown);
                 self.problems.extend(unknown.into_iter().filter(|_| self.end.is_some()));
                 cast
             }
-            Some(premise) => premise.cast(&self.roster, &self.highlights, world),
+            Some(lesson) => lesson.derive_cast(&self.roster, &self.highlights, world),
             None => Cast::everyone(),
         };
         cast.readouts = self.wanted.is_some().then_some(self.start.unwrap_or_default());
-        cast.keys |= self.premise.as_ref().is_some_and(|premise| premise.has_distinct_keys);
-        if let Some(premise) = &self.premise {
-            cast.baselines = self.roster.damage(world);
-            cast.baselines.retain(|(call, _)| !premise.must_be_zero.contains(call));
+        cast.keys |= self.lesson.as_ref().is_some_and(|lesson| lesson.has_distinct_keys);
+        if let Some(lesson) = &self.lesson {
+            cast.baselines = self.roster.failure_counts(world);
+            cast.baselines.retain(|(call, _)| !lesson.must_be_zero.contains(call));
         }
         if let Some(step) = self.next_step().filter(|_| self.end.is_some()) {
             let since = if self.anchored.is_empty() { "" } else { " after the previous step" };
-            let message = format!("step \"{}\" never happens: {}{since}", step.title, step.anchor());
+            let message = format!("step \"{}\" never happens: {}{since}", step.title, step.describe_missing_anchor());
             self.problems.push(Error::new(step.at, message));
         }
-        Recording { tour: self.tour(cast, world), names: self.roster.names(), problems: self.problems }
+        Recording { tour: self.build_tour(cast, world), names: self.roster.names(), problems: self.problems }
     }
 
-    fn tour(&self, cast: Cast, world: &World) -> Option<Tour> {
-        let (hop, is_declared) = (hop(world), !self.anchored.is_empty());
+    fn build_tour(&self, cast: Cast, world: &World) -> Option<Tour> {
+        let (hop, is_declared) = (hop_duration(world), !self.anchored.is_empty());
         let (mut steps, start) = match self.anchored.first() {
             Some(first) => {
-                let lead = SimTime(first.from.0.saturating_sub(hop.0 * LEAD_HOPS));
-                (self.anchored.clone(), self.start.unwrap_or(lead))
+                let lead_in = SimTime(first.from.0.saturating_sub(hop.0 * LEAD_IN_HOPS));
+                (self.anchored.clone(), self.start.unwrap_or(lead_in))
             }
-            None if self.premise.is_none() && self.highlights.is_empty() => return None,
+            None if self.lesson.is_none() && self.highlights.is_empty() => return None,
             None => {
-                let result = self.premise.as_ref().and_then(|premise| premise.result(&cast, world));
-                (self.highlights.steps(&cast, (self.start?, self.end?), hop, result), self.start?)
+                let result = self.lesson.as_ref().and_then(|lesson| lesson.result_caption(&cast, world));
+                (self.highlights.pick_steps(&cast, (self.start?, self.end?), hop, result), self.start?)
             }
         };
         let is_complete =
-            self.next_step().is_none() && steps.last().is_some_and(|last| Some(last.key) <= self.interrupted);
-        let end = self.end.or(self.interrupted.filter(|_| is_complete))?;
-        separate(&mut steps, hop, end);
+            self.next_step().is_none() && steps.last().is_some_and(|last| Some(last.key) <= self.interrupted_at);
+        let end = self.end.or(self.interrupted_at.filter(|_| is_complete))?;
+        space_out_steps(&mut steps, hop, end);
         let is_shown =
-            |host: &HostId| self.roster.client(*host).is_none_or(|name| !cast.hidden.iter().any(|it| &**it == name));
+            |host: &HostId| self.roster.client_name(*host).is_none_or(|name| !cast.hidden.iter().any(|it| &**it == name));
         let is_carried = |(flight, ends): &&(Flight, [HostId; 2])| {
             let (channel, signal, _) = flight.kind;
             cast.carries(channel, signal) && (channel != Channel::Quorum || cast.voters) && ends.iter().all(is_shown)
@@ -307,7 +307,7 @@ impl Recorder {
 }
 
 /// A typical hop, but long enough to fit a few key frames even on a network without latency.
-fn hop(world: &World) -> SimDuration {
+fn hop_duration(world: &World) -> SimDuration {
     world.spec().network.typical_hop().max(SimDuration(100))
 }
 

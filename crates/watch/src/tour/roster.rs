@@ -1,4 +1,4 @@
-//! The clients, topics, and groups of a run, and the cast that a `cast` line selects from them.
+//! The clients, topics, and groups of a run, and the cast that a `declared_cast` line selects from them.
 
 use crate::base::{HostId, SortedMap, SortedSet, TopicPartition, nearest};
 use crate::machine::{Fact, qualified};
@@ -10,7 +10,7 @@ use terrarium_model::scene::is_system_topic;
 use terrarium_model::tour::{Actor, Cast};
 
 /// The most records of a partition that the stage makes room for.
-const MOST_RECORDS: i64 = 14;
+const MAX_RECORDS: i64 = 14;
 
 const KEYWORDS: [&str; 31] = [
     "controller",
@@ -48,12 +48,12 @@ const KEYWORDS: [&str; 31] = [
 
 /// What is known about a partition.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Partition {
+pub(super) struct PartitionInfo {
     pub(super) leader: Option<i32>,
     pub(super) isr: Vec<i32>,
     pub(super) replicas: Vec<i32>,
     /// The highest log end offset that it has had.
-    end: i64,
+    max_end_offset: i64,
     /// The last leader that it had, and how many times that has changed.
     leader_changes: (Option<i32>, u64),
 }
@@ -67,28 +67,28 @@ pub(super) struct Roster {
     pub(super) clients: Vec<Actor>,
     /// The applications' processes, which are always on the stage.
     processes: SortedSet<Arc<str>>,
-    pub(super) partitions: SortedMap<TopicPartition, Partition>,
+    pub(super) partitions: SortedMap<TopicPartition, PartitionInfo>,
     /// The topics that a client has written to or read from.
-    pub(super) used: SortedSet<Arc<str>>,
+    pub(super) used_topics: SortedSet<Arc<str>>,
     pub(super) groups: SortedSet<Arc<str>>,
     /// Each running consumer's previous assignment and its latest one.
     assignments: SortedMap<HostId, (Vec<TopicPartition>, Vec<TopicPartition>)>,
 }
 
 impl Roster {
-    pub(super) fn hear(&mut self, event: &TraceEvent, world: &World) {
+    pub(super) fn on_event(&mut self, event: &TraceEvent, world: &World) {
         match (&event.kind, event.host) {
-            (TraceKind::Started { name }, Some(host)) => self.started(name, host, world),
+            (TraceKind::Started { name }, Some(host)) => self.on_host_started(name, host, world),
             (TraceKind::Fact(Fact::PartitionChanged { partition, leader, isr, replicas, .. }), _) => {
                 let known = self.partitions.entry(partition.clone()).or_default();
-                *known = Partition { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), ..*known };
+                *known = PartitionInfo { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), ..*known };
                 let (last, changes) = &mut known.leader_changes;
                 *changes += u64::from(leader.zip(*last).is_some_and(|(new, old)| new != old));
                 *last = leader.or(*last);
             }
             (TraceKind::Fact(Fact::Appended { partition, last_offset, .. }), _) => {
                 if let Some(known) = self.partitions.get_mut(partition) {
-                    known.end = known.end.max(last_offset + 1);
+                    known.max_end_offset = known.max_end_offset.max(last_offset + 1);
                 }
             }
             (
@@ -99,7 +99,7 @@ impl Roster {
                 ),
                 _,
             ) => {
-                self.used.insert(partition.topic.clone());
+                self.used_topics.insert(partition.topic.clone());
             }
             (TraceKind::Fact(Fact::PartitionsAssigned { owned, .. }), Some(host)) => {
                 let (previous, latest) = self.assignments.entry(host).or_default();
@@ -112,7 +112,7 @@ impl Roster {
         }
     }
 
-    fn started(&mut self, name: &str, host: HostId, world: &World) {
+    fn on_host_started(&mut self, name: &str, host: HostId, world: &World) {
         self.hosts.insert(host, name.to_owned());
         self.assignments.remove(&host);
         self.processes.extend(process_of(name).map(|(_, name)| name.into()));
@@ -138,23 +138,23 @@ impl Roster {
     }
 
     /// A host's name in the trace.
-    pub(super) fn host(&self, host: HostId) -> &str {
+    pub(super) fn host_name(&self, host: HostId) -> &str {
         self.hosts.get(&host).map_or("", String::as_str)
     }
 
     /// The name of the client or application process on a host.
-    pub(super) fn client(&self, host: HostId) -> Option<&str> {
-        let name = self.host(host);
+    pub(super) fn client_name(&self, host: HostId) -> Option<&str> {
+        let name = self.host_name(host);
         client_of(name).map(|(_, name)| name).or_else(|| process_of(name).map(|(_, name)| name))
     }
 
     /// Whether `--from` or `--to` with this name means the host. A bare `broker` or `controller` means any of them.
-    pub(super) fn is_called(&self, host: HostId, name: &str, world: &World) -> bool {
-        let own = self.host(host);
+    pub(super) fn matches_name(&self, host: HostId, name: &str, world: &World) -> bool {
+        let host_name = self.host_name(host);
         let is_controller = || world.servers().any(|(id, server)| id == host && server.controller_listener().is_some());
-        own == name
-            || self.client(host) == Some(name)
-            || own.split(' ').next() == Some(name)
+        host_name == name
+            || self.client_name(host) == Some(name)
+            || host_name.split(' ').next() == Some(name)
             || (name == "controller" && is_controller())
     }
 
@@ -174,7 +174,7 @@ impl Roster {
     }
 
     /// The cast that these words of `cast` lines declare.
-    pub(super) fn cast(&self, words: &[(String, Position)], problems: &mut Vec<Error>) -> Cast {
+    pub(super) fn declared_cast(&self, words: &[(String, Position)], problems: &mut Vec<Error>) -> Cast {
         let has = |name: &str| words.iter().any(|(word, _)| word == name);
         let mut cast = Cast {
             controller: has("controller") || has("voters"),
@@ -229,13 +229,13 @@ impl Roster {
         let is_shown = |topic: &Arc<str>| has(topic) || cast.partitions.iter().any(|tp| tp.topic == *topic);
         let topics = self.topics().into_iter().filter(|topic| !is_system_topic(topic) && !is_shown(topic));
         cast.hidden = clients.map(|client| client.name.clone()).chain(topics).collect();
-        cast.records = self.records(&cast);
+        cast.records = self.record_capacity(&cast);
         cast
     }
 
     /// Returns the calls that count what has gone wrong, with their values.
-    pub(super) fn damage(&self, world: &World) -> Vec<(String, u64)> {
-        let mut all = Vec::new();
+    pub(super) fn failure_counts(&self, world: &World) -> Vec<(String, u64)> {
+        let mut totals = Vec::new();
         for group in &self.groups {
             let counts = [
                 ("duplicates", world.duplicates(group)),
@@ -244,27 +244,26 @@ impl Roster {
                 ("mirror-duplicates", world.failover(group).duplicates),
                 ("redelivered", world.share_progress(group).iter().map(|(_, it)| it.redelivered()).sum()),
             ];
-            all.extend(counts.map(|(function, count)| (format!("{function}({group})"), count)));
+            totals.extend(counts.map(|(function, count)| (format!("{function}({group})"), count)));
         }
         for (tp, partition) in &self.partitions {
-            all.push((format!("leader-changes({tp})"), partition.leader_changes.1));
+            totals.push((format!("leader-changes({tp})"), partition.leader_changes.1));
             let lost = world.losses().iter().filter(|loss| loss.partition == *tp).map(|loss| loss.records);
-            all.push((format!("lost({tp})"), lost.sum()));
+            totals.push((format!("lost({tp})"), lost.sum()));
         }
-        all.retain(|(_, count)| *count > 0);
-        all
+        totals.retain(|(_, count)| *count > 0);
+        totals
     }
 
     /// The most records that any of the cast's partitions gets, or 0 if that's too many to make room for.
-    pub(super) fn records(&self, cast: &Cast) -> u32 {
-        let shown = self.partitions.iter().filter(|(partition, _)| shows(cast, partition));
-        let most = shown.map(|(_, partition)| partition.end).max().unwrap_or(0);
-        if most <= MOST_RECORDS { most as u32 } else { 0 }
+    pub(super) fn record_capacity(&self, cast: &Cast) -> u32 {
+        let shown = self.partitions.iter().filter(|(partition, _)| is_in_cast(cast, partition));
+        let max_end = shown.map(|(_, partition)| partition.max_end_offset).max().unwrap_or(0);
+        if max_end <= MAX_RECORDS { max_end as u32 } else { 0 }
     }
 }
 
-/// Whether a partition is in the cast.
-pub(super) fn shows(cast: &Cast, partition: &TopicPartition) -> bool {
+pub(super) fn is_in_cast(cast: &Cast, partition: &TopicPartition) -> bool {
     if cast.partitions.iter().any(|listed| listed.topic == partition.topic) {
         return cast.partitions.contains(partition);
     }

@@ -4,7 +4,7 @@ use crate::history::{Playback, Replay, ReplayProgress, Watch};
 use crate::session::Session;
 use terrarium_model::playback::Goal;
 use terrarium_model::scene::{Signal, Tone};
-use terrarium_model::tour::{Cast, MOST_STEPS, READING_MS, Tour};
+use terrarium_model::tour::{Cast, MAX_STEPS, MIN_CAPTION_MS, Tour};
 
 const FAILOVER: &str = "cluster --brokers 3 --controllers 1 --network teaching
 kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
@@ -42,7 +42,7 @@ fn problems(script: &str) -> Vec<String> {
 }
 
 fn assert_ordered(tour: &Tour) {
-    assert!((1..=MOST_STEPS).contains(&tour.steps.len()));
+    assert!((1..=MAX_STEPS).contains(&tour.steps.len()));
     assert!(tour.start <= tour.steps[0].from);
     assert!(tour.steps.iter().all(|step| step.from <= step.key), "{:?}", tour.steps);
     assert!(tour.steps.windows(2).all(|pair| pair[0].key < pair[1].from), "{:?}", tour.steps);
@@ -199,10 +199,10 @@ fn the_parser_reports_a_position_within_any_line_that_it_rejects() {
 
 #[test]
 fn a_save_has_the_same_tour_until_history_changes_before_its_end() {
-    let loaded = |watch: &Watch| {
-        let mut replay = Replay::new(&watch.whole().to_save()).expect("it was just saved");
+    let reloaded_tour = |watch: &Watch| {
+        let mut replay = Replay::new(&watch.full_session().to_save()).expect("it was just saved");
         loop {
-            if let ReplayProgress::Whole(whole) = replay.go_on(10_000).expect("it replays") {
+            if let ReplayProgress::Whole(whole) = replay.advance(10_000).expect("it replays") {
                 return whole.0.tour().cloned();
             }
         }
@@ -211,11 +211,11 @@ fn a_save_has_the_same_tour_until_history_changes_before_its_end() {
         let mut watch = watch(&script);
         let tour = watch.tour().expect("a broker crashes").clone();
         watch.command("start broker 1", false).expect("it's down");
-        assert_eq!((watch.tour(), loaded(&watch).as_ref()), (Some(&tour), Some(&tour)));
+        assert_eq!((watch.tour(), reloaded_tour(&watch).as_ref()), (Some(&tour), Some(&tour)));
         watch.seek(Goal::Time(tour.steps[0].key));
-        watch.seek_on(u64::MAX);
+        watch.continue_seek(u64::MAX);
         watch.command("start broker 1", true).expect("it's down");
-        assert_eq!((watch.tour(), loaded(&watch)), (None, None));
+        assert_eq!((watch.tour(), reloaded_tour(&watch)), (None, None));
     }
 }
 
@@ -225,7 +225,7 @@ fn the_player_follows_the_pace_and_shows_every_slow_flight() {
     let tour = playback.player().tour().expect("it has steps").clone();
     playback.go_to(tour.start);
     playback.player_mut().stop_at(Some(tour.end()));
-    let (begun, mut read_ms, mut heartbeat_ms) = (playback.player().played_ms(), [0.0; 4], 0.0);
+    let (started_ms, mut read_ms, mut heartbeat_ms) = (playback.player().played_ms(), [0.0; 4], 0.0);
     while !playback.player().has_stopped() {
         let before = playback.player().played_ms();
         playback.frame();
@@ -235,9 +235,9 @@ fn the_player_follows_the_pace_and_shows_every_slow_flight() {
             heartbeat_ms += ms;
         }
     }
-    let seconds = (playback.player().played_ms() - begun) / 1e3;
+    let seconds = (playback.player().played_ms() - started_ms) / 1e3;
     assert!((seconds - tour.seconds()).abs() < 0.5, "{seconds} and {}", tour.seconds());
-    assert!(read_ms.iter().all(|ms| *ms > READING_MS - 150.0), "{read_ms:?}");
+    assert!(read_ms.iter().all(|ms| *ms > MIN_CAPTION_MS - 150.0), "{read_ms:?}");
     assert!(heartbeat_ms > 1_300.0, "{heartbeat_ms}");
 
     playback.go_to(tour.steps[1].key);

@@ -1,30 +1,30 @@
 //! Describes commands in the second person: "You crashed broker 2."
 
-use super::past::{Explainer, Note, NoteKind};
+use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SimDuration};
 use crate::client::{Call, SeekTo};
 use crate::script::{ExpressionKind, Fault, Line, LocatedNode, Node, Query, Statement};
 use crate::sim::{Command, RackFault};
 use crate::storage::DiskFault;
 use terrarium_model::inspector::{Cause, CauseKind};
-use terrarium_model::text::long;
+use terrarium_model::text::format_duration;
 
 /// The maximum number of characters quoted from a tool's command line.
-const TOLD: usize = 90;
+const MAX_QUOTE_LEN: usize = 90;
 
 impl Explainer<'_> {
     /// Converts a command to a cause.
-    pub(super) fn commanded(&self, note: &Note) -> Cause {
-        let text = match &note.what {
-            NoteKind::Command(line) => format!("You {}.", self.words(line, note.id)),
+    pub(super) fn command_cause(&self, event: &PastEvent) -> Cause {
+        let text = match &event.kind {
+            PastEventKind::Command(line) => format!("You {}.", self.describe_line(line, event.id)),
             _ => String::new(),
         };
-        Cause::new(note.id, note.at, CauseKind::Command, text)
+        Cause::new(event.id, event.at, CauseKind::Command, text)
     }
 
-    /// Returns the last command before an event that matches `wanted`.
-    pub(super) fn command_before(&self, id: EventId, wanted: impl Fn(&Statement) -> bool) -> Option<Cause> {
-        self.command_since(EventId(0), id, wanted)
+    /// Returns the last command before an event that matches `predicate`.
+    pub(super) fn command_before(&self, id: EventId, predicate: impl Fn(&Statement) -> bool) -> Option<Cause> {
+        self.command_since(EventId(0), id, predicate)
     }
 
     /// Like [`Self::command_before`], but doesn't look further back than `first`.
@@ -32,21 +32,21 @@ impl Explainer<'_> {
         &self,
         first: EventId,
         id: EventId,
-        wanted: impl Fn(&Statement) -> bool,
+        predicate: impl Fn(&Statement) -> bool,
     ) -> Option<Cause> {
-        let is_it = |note: &&Note| match &note.what {
-            NoteKind::Command(line) => Line::parse(line).is_ok_and(|line| wanted(&line.kind)),
+        let is_match = |event: &&PastEvent| match &event.kind {
+            PastEventKind::Command(line) => Line::parse(line).is_ok_and(|line| predicate(&line.kind)),
             _ => false,
         };
-        self.before(id).take_while(|note| note.id >= first).find(is_it).map(|note| self.commanded(note))
+        self.before(id).take_while(|event| event.id >= first).find(is_match).map(|event| self.command_cause(event))
     }
 
     /// Returns the command that caused an event, if there is one.
-    pub(super) fn command_behind(&self, note: &Note) -> Option<Cause> {
-        let mut at = note.cause;
-        while let Some(cause) = at.and_then(|id| self.note(id)) {
-            if matches!(cause.what, NoteKind::Command(_)) {
-                return Some(self.commanded(cause));
+    pub(super) fn causing_command(&self, event: &PastEvent) -> Option<Cause> {
+        let mut at = event.cause;
+        while let Some(cause) = at.and_then(|id| self.event(id)) {
+            if matches!(cause.kind, PastEventKind::Command(_)) {
+                return Some(self.command_cause(cause));
             }
             at = cause.cause;
         }
@@ -54,7 +54,7 @@ impl Explainer<'_> {
     }
 
     /// Parses `line` as a fault command.
-    pub(super) fn fault_of(&self, line: &str) -> Option<Fault> {
+    pub(super) fn parse_fault(&self, line: &str) -> Option<Fault> {
         match Line::parse(line).ok()?.kind {
             Statement::Fault(fault) => Some(fault),
             _ => None,
@@ -64,18 +64,18 @@ impl Explainer<'_> {
     /// Returns the host that a command names.
     pub(super) fn host_of(&self, named: &LocatedNode, id: EventId) -> Option<HostId> {
         match &named.node {
-            Node::Broker(broker) => self.broker(*broker),
+            Node::Broker(broker) => self.broker_host(*broker),
             Node::Controller(controller) => {
-                self.host_named(&format!("controller {controller}")).or_else(|| self.broker(*controller))
+                self.host_named(&format!("controller {controller}")).or_else(|| self.broker_host(*controller))
             }
-            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
+            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client_host(name),
             Node::ZooKeeper(server) => self.host_named(&format!("zookeeper {server}")),
             Node::Registry => self.host_named(crate::sim::REGISTRY),
             Node::Process(kind, name) => self.host_named(&format!("{} {name}", kind.process_word())),
             Node::Outside => self.host_named("outside"),
             Node::Found(function) => match &function.kind {
-                ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
-                ExpressionKind::Query(Query::Coordinator(group)) => self.broker(self.coordinator(group, id)?),
+                ExpressionKind::Query(Query::Leader(tp)) => self.broker_host(self.partition_before(tp, id)?.leader?),
+                ExpressionKind::Query(Query::Coordinator(group)) => self.broker_host(self.coordinator(group, id)?),
                 ExpressionKind::Query(Query::ZooKeeper(_)) => self.zookeeper_leader(id),
                 ExpressionKind::Query(Query::Controller) => self.active_controller(id),
                 _ => None,
@@ -84,19 +84,19 @@ impl Explainer<'_> {
     }
 
     /// Describes a script line, as the rest of a sentence that starts with "You".
-    fn words(&self, line: &str, id: EventId) -> String {
-        let Ok(parsed) = Line::parse(line) else { return ran(line) };
+    fn describe_line(&self, line: &str, id: EventId) -> String {
+        let Ok(parsed) = Line::parse(line) else { return quote_line(line) };
         match &parsed.kind {
-            Statement::Fault(fault) => fault_words(fault, &|named| self.name(self.host_of(named, id))),
-            Statement::Change(command) => command_words(command).unwrap_or_else(|| ran(line)),
+            Statement::Fault(fault) => describe_fault(fault, &|named| self.host_name(self.host_of(named, id))),
+            Statement::Change(command) => describe_command(command).unwrap_or_else(|| quote_line(line)),
             Statement::Tool(tool) if tool.tool == "kafka-leader-election" => "requested a leader election".into(),
-            _ => ran(line),
+            _ => quote_line(line),
         }
     }
 }
 
 /// Describes a fault, as the rest of a sentence that starts with "You". `name` looks up host names.
-pub(crate) fn fault_words(fault: &Fault, name: &dyn Fn(&LocatedNode) -> String) -> String {
+pub(crate) fn describe_fault(fault: &Fault, name: &dyn Fn(&LocatedNode) -> String) -> String {
     match fault {
         Fault::Crash(node) => format!("crashed {}", name(node)),
         Fault::PowerLoss(node) => format!("cut power to {}", name(node)),
@@ -111,20 +111,20 @@ pub(crate) fn fault_words(fault: &Fault, name: &dyn Fn(&LocatedNode) -> String) 
         Fault::Heal(None) => "healed all links".into(),
         Fault::Heal(Some((a, b))) => format!("healed the link between {} and {}", name(a), name(b)),
         Fault::SlowLink { from, to, latency } => {
-            let (from, to, latency) = (name(from), name(to), long(*latency));
+            let (from, to, latency) = (name(from), name(to), format_duration(*latency));
             format!("slowed the link between {from} and {to} to {latency} each way")
         }
         Fault::LimitLink { from, to, .. } => format!("limited the link between {} and {}", name(from), name(to)),
         Fault::Reset(a, b) => format!("reset the connections between {} and {}", name(a), name(b)),
         Fault::Drop(_) => "dropped a message".into(),
-        Fault::Delay(_, by) => format!("delayed a message by {}", long(*by)),
+        Fault::Delay(_, by) => format!("delayed a message by {}", format_duration(*by)),
         Fault::Skew(node, 0) => format!("corrected the clock on {}", name(node)),
         Fault::Skew(node, micros) => {
-            let way = if *micros > 0 { "forward" } else { "back" };
-            format!("set the clock on {} {way} by {}", name(node), long(SimDuration(micros.unsigned_abs())))
+            let direction = if *micros > 0 { "forward" } else { "back" };
+            format!("set the clock on {} {direction} by {}", name(node), format_duration(SimDuration(micros.unsigned_abs())))
         }
-        Fault::SlowDisk(node, factor) => slowed(&name(node), "disk", *factor),
-        Fault::SlowCpu(node, factor) => slowed(&name(node), "CPU", *factor),
+        Fault::SlowDisk(node, factor) => describe_slowdown(&name(node), "disk", *factor),
+        Fault::SlowCpu(node, factor) => describe_slowdown(&name(node), "CPU", *factor),
         Fault::Disk(node, path, fault) => {
             let disk = path.as_ref().map_or_else(|| "the disk".into(), |path| format!("disk {path}"));
             let disk = format!("{disk} on {}", name(node));
@@ -139,19 +139,19 @@ pub(crate) fn fault_words(fault: &Fault, name: &dyn Fn(&LocatedNode) -> String) 
     }
 }
 
-fn slowed(name: &str, what: &str, factor: u32) -> String {
+fn describe_slowdown(name: &str, resource: &str, factor: u32) -> String {
     match factor {
-        1 => format!("restored the {what} on {name} to full speed"),
-        _ => format!("slowed the {what} on {name} by a factor of {factor}"),
+        1 => format!("restored the {resource} on {name} to full speed"),
+        _ => format!("slowed the {resource} on {name} by a factor of {factor}"),
     }
 }
 
 /// Describes a command, as the rest of a sentence that starts with "You". Returns `None` for a tool, whose command line
 /// is clear enough.
-pub(crate) fn command_words(command: &Command) -> Option<String> {
+pub(crate) fn describe_command(command: &Command) -> Option<String> {
     Some(match command {
         Command::Consumer { name, config, .. } if config.application.work > SimDuration::ZERO => {
-            format!("started {name}, which takes {} to process each record", long(config.application.work))
+            format!("started {name}, which takes {} to process each record", format_duration(config.application.work))
         }
         Command::Producer { name, .. } | Command::Consumer { name, .. } | Command::Copier { name, .. } => {
             format!("started {name}")
@@ -167,7 +167,7 @@ pub(crate) fn command_words(command: &Command) -> Option<String> {
         Command::SendOffsets { producer, group, .. } => {
             format!("told {producer} to add offsets for {group} to its transaction")
         }
-        Command::Call { consumer, call } => call_words(consumer, call),
+        Command::Call { consumer, call } => describe_call(consumer, call),
         Command::Registry { .. } => "started the schema registry".into(),
         Command::Clusters(command) => crate::narrate::mirror_command_words(command),
         Command::Connect(crate::sim::ConnectCommand::Worker { name, .. }) => format!("started worker {name}"),
@@ -193,28 +193,28 @@ pub(crate) fn command_words(command: &Command) -> Option<String> {
     })
 }
 
-fn call_words(consumer: &str, call: &Call) -> String {
+fn describe_call(consumer: &str, call: &Call) -> String {
     match call {
         Call::Poll(_) => format!("told {consumer} to poll"),
         Call::Commit { .. } => format!("told {consumer} to commit"),
         Call::Seek(tp, to) => {
-            let place = match to {
+            let target = match to {
                 SeekTo::Offset(offset) => format!("offset {offset}"),
                 SeekTo::Beginning => "the beginning".into(),
                 SeekTo::End => "the end".into(),
             };
-            format!("moved {consumer} to {place} of {tp}")
+            format!("moved {consumer} to {target} of {tp}")
         }
         Call::Pause(tp) => format!("told {consumer} to pause {tp}"),
         Call::Resume(tp) => format!("told {consumer} to resume {tp}"),
         Call::Unsubscribe => format!("told {consumer} to unsubscribe"),
-        Call::Busy(span) => format!("kept {consumer} busy for {}", long(*span)),
+        Call::Busy(span) => format!("kept {consumer} busy for {}", format_duration(*span)),
     }
 }
 
 /// Quotes a line that needs no description.
-fn ran(line: &str) -> String {
-    let told: String = line.chars().take(TOLD).collect();
-    let more = if told.len() < line.len() { "…" } else { "" };
-    format!("ran {told}{more}")
+fn quote_line(line: &str) -> String {
+    let quoted: String = line.chars().take(MAX_QUOTE_LEN).collect();
+    let ellipsis = if quoted.len() < line.len() { "…" } else { "" };
+    format!("ran {quoted}{ellipsis}")
 }

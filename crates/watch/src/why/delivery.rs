@@ -1,20 +1,20 @@
 //! Explains how a record got to its offset, and why a consumer received the records that it did.
 
-use super::cluster::ByTime;
-use super::past::{Explainer, Note, NoteKind};
+use super::cluster::SortCauses;
+use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, SimDuration, TopicPartition};
 use crate::client::Call;
 use crate::machine::{Fact, PositionFrom};
-use crate::narrate::offsets;
+use crate::narrate::offset_range;
 use crate::script::Statement;
 use crate::sim::{Command, Restart};
 use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::text::count;
 
 /// A `send` older than this was for a different record.
-const AT_ONCE: SimDuration = SimDuration::from_secs(5);
+const MAX_SEND_AGE: SimDuration = SimDuration::from_secs(5);
 
-const END: EventId = EventId(u64::MAX);
+const END_OF_TRACE: EventId = EventId(u64::MAX);
 
 /// A range of offsets that a consumer skipped.
 struct SkippedRange {
@@ -25,31 +25,31 @@ struct SkippedRange {
 
 impl Explainer<'_> {
     /// Explains a delivery, or a record's position in a log.
-    pub(super) fn delivered(&self, id: EventId) -> Vec<Cause> {
-        let Some(Note { what: NoteKind::Fact(fact), .. }) = self.note(id) else { return Vec::new() };
-        let note = self.note(id).expect("the note was just found");
+    pub(super) fn explain_delivery(&self, id: EventId) -> Vec<Cause> {
+        let Some(PastEvent { kind: PastEventKind::Fact(fact), .. }) = self.event(id) else { return Vec::new() };
+        let event = self.event(id).expect("the note was just found");
         match &**fact {
-            Fact::OffsetReset { partition, offset, from } => self.received(note, partition, *offset, *from),
-            Fact::Appended { .. } => self.written(note, fact),
+            Fact::OffsetReset { partition, offset, from } => self.explain_received(event, partition, *offset, *from),
+            Fact::Appended { .. } => self.explain_append(event, fact),
             _ => Vec::new(),
         }
     }
 
     /// Returns the event at which a consumer last started reading.
-    pub(super) fn last_begun(&self, name: &str) -> Option<EventId> {
-        let begins = |(note, fact): &(&Note, &Fact)| {
-            matches!(fact, Fact::OffsetReset { .. }) && note.host.is_some() && self.name(note.host) == name
+    pub(super) fn last_read_start(&self, name: &str) -> Option<EventId> {
+        let is_read_start = |(event, fact): &(&PastEvent, &Fact)| {
+            matches!(fact, Fact::OffsetReset { .. }) && event.host.is_some() && self.host_name(event.host) == name
         };
-        self.facts_before(END).find(begins).map(|(note, _)| note.id)
+        self.facts_before(END_OF_TRACE).find(is_read_start).map(|(event, _)| event.id)
     }
 
     /// Returns the event that last wrote the record at an offset.
-    pub(super) fn last_written(&self, tp: &TopicPartition, offset: i64) -> Option<EventId> {
-        self.batch(tp, offset).map(|(note, _)| note.id)
+    pub(super) fn last_write(&self, tp: &TopicPartition, offset: i64) -> Option<EventId> {
+        self.append_event(tp, offset).map(|(event, _)| event.id)
     }
 
-    pub(super) fn batch(&self, tp: &TopicPartition, offset: i64) -> Option<(&Note, &Fact)> {
-        self.facts_before(END).find(|(_, fact)| match fact {
+    pub(super) fn append_event(&self, tp: &TopicPartition, offset: i64) -> Option<(&PastEvent, &Fact)> {
+        self.facts_before(END_OF_TRACE).find(|(_, fact)| match fact {
             Fact::Appended { partition, base_offset, last_offset, .. } => {
                 partition == tp && (*base_offset..=*last_offset).contains(&offset)
             }
@@ -58,63 +58,63 @@ impl Explainer<'_> {
     }
 
     /// Explains why a leader appended records to its log.
-    pub(super) fn written(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
+    pub(super) fn explain_append(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::Appended { partition: tp, base_offset, last_offset, .. } = fact else { return Vec::new() };
         let is_send = |statement: &Statement| matches!(statement, Statement::Change(Command::Send { .. }));
-        let sent = self.command_before(note.id, is_send).filter(|sent| note.at.since(sent.at) < AT_ONCE);
-        let what = if sent.is_some() && base_offset == last_offset {
+        let sent = self.command_before(event.id, is_send).filter(|sent| event.at.since(sent.at) < MAX_SEND_AGE);
+        let target = if sent.is_some() && base_offset == last_offset {
             format!("it to {tp} at offset {base_offset}")
         } else {
-            format!("{} at the end of {tp}", offsets(*base_offset, *last_offset))
+            format!("{} at the end of {tp}", offset_range(*base_offset, *last_offset))
         };
-        let text = format!("{} wrote {what}.", self.subject(note.host));
-        sent.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
+        let text = format!("{} wrote {target}.", self.subject(event.host));
+        sent.into_iter().chain([Cause::new(event.id, event.at, CauseKind::Event, text)]).collect()
     }
 
     /// Explains a consumer's start at an offset: what the log contained, the command that started it, and how much it
     /// received.
-    fn received(&self, note: &Note, tp: &TopicPartition, offset: i64, from: PositionFrom) -> Vec<Cause> {
-        let (who, name) = (self.subject(note.host), self.name(note.host));
-        let passed = self.passed(note, tp);
-        let first = passed.iter().fold(offset, |first, over| if over.from == first { over.to + 1 } else { first });
-        let mut out = match self.batch(tp, first) {
-            Some((writer, fact)) => self.written(writer, fact),
-            None => self.written_before(note.id, tp).into_iter().collect(),
+    fn explain_received(&self, event: &PastEvent, tp: &TopicPartition, offset: i64, from: PositionFrom) -> Vec<Cause> {
+        let (subject, name) = (self.subject(event.host), self.host_name(event.host));
+        let skipped = self.skipped_ranges(event, tp);
+        let first = skipped.iter().fold(offset, |first, range| if range.from == first { range.to + 1 } else { first });
+        let mut causes = match self.append_event(tp, first) {
+            Some((writer, fact)) => self.explain_append(writer, fact),
+            None => self.last_append_cause(event.id, tp).into_iter().collect(),
         };
-        let is_told = |statement: &Statement| match statement {
-            Statement::Change(Command::Consumer { name: of, .. } | Command::Restart(Restart::Consumer(of, _))) => {
-                *of == name
+        let is_start_command = |statement: &Statement| match statement {
+            Statement::Change(Command::Consumer { name: consumer, .. } | Command::Restart(Restart::Consumer(consumer, _))) => {
+                *consumer == name
             }
             Statement::Change(Command::Call { consumer, call: Call::Seek(..) }) => *consumer == name,
             _ => false,
         };
-        out.extend(self.command_before(note.id, is_told));
-        out.order_by_time();
+        causes.extend(self.command_before(event.id, is_start_command));
+        causes.sort_and_dedup();
         let consumer = self.world.consumer(&name);
         let positions = consumer.map(|consumer| consumer.positions()).unwrap_or_default();
-        let read = positions.iter().find(|(of, _)| of == tp).map_or(0, |(_, at)| at - offset);
-        let got = read - passed.iter().map(|over| over.to + 1 - over.from).sum::<i64>();
-        let text = match got {
-            ..=0 => format!("{who} started at offset {offset}, after the last record, so it received nothing."),
-            _ => format!("{who} started at offset {offset} and received {}.", count(got, "record")),
+        let read = positions.iter().find(|(partition, _)| partition == tp).map_or(0, |(_, at)| at - offset);
+        let received = read - skipped.iter().map(|range| range.to + 1 - range.from).sum::<i64>();
+        let text = match received {
+            ..=0 => format!("{subject} started at offset {offset}, after the last record, so it received nothing."),
+            _ => format!("{subject} started at offset {offset} and received {}.", count(received, "record")),
         };
-        let aborted = passed.iter().find(|over| over.is_aborted).map(|over| offsets(over.from, over.to));
-        let aborted = aborted.map(|what| format!(" It skipped {what} because that transaction was aborted."));
+        let aborted = skipped.iter().find(|range| range.is_aborted).map(|range| offset_range(range.from, range.to));
+        let aborted = aborted.map(|range| format!(" It skipped {range} because that transaction was aborted."));
         let text = text + &aborted.unwrap_or_default();
-        let last = Cause::new(note.id, note.at, CauseKind::Event, text);
-        out.push(if from == PositionFrom::Policy {
-            last.with(self.client_setting("auto.offset.reset", note.host))
+        let last = Cause::new(event.id, event.at, CauseKind::Event, text);
+        causes.push(if from == PositionFrom::Policy {
+            last.with(self.client_setting("auto.offset.reset", event.host))
         } else {
             last
         });
-        out
+        causes
     }
 
     /// Returns the offsets that a consumer has skipped since it started reading a partition.
-    fn passed(&self, began: &Note, tp: &TopicPartition) -> Vec<SkippedRange> {
-        let notes = self.after(began.id).filter(|note| note.host == began.host);
-        let passed = notes.filter_map(|note| {
-            let NoteKind::Fact(fact) = &note.what else { return None };
+    fn skipped_ranges(&self, read_start: &PastEvent, tp: &TopicPartition) -> Vec<SkippedRange> {
+        let events = self.after(read_start.id).filter(|event| event.host == read_start.host);
+        let skipped = events.filter_map(|event| {
+            let PastEventKind::Fact(fact) = &event.kind else { return None };
             match &**fact {
                 Fact::PassedOver { partition, first_offset, last_offset, is_aborted, .. } if partition == tp => {
                     Some(SkippedRange { from: *first_offset, to: *last_offset, is_aborted: *is_aborted })
@@ -122,15 +122,15 @@ impl Explainer<'_> {
                 _ => None,
             }
         });
-        passed.collect()
+        skipped.collect()
     }
 
     /// Returns a cause that says how far a partition had been written before an event.
-    fn written_before(&self, id: EventId, tp: &TopicPartition) -> Option<Cause> {
-        self.facts_before(id).find_map(|(note, fact)| match fact {
+    fn last_append_cause(&self, id: EventId, tp: &TopicPartition) -> Option<Cause> {
+        self.facts_before(id).find_map(|(event, fact)| match fact {
             Fact::Appended { partition, last_offset, .. } if partition == tp => {
-                let text = format!("{} had written {tp} up to offset {last_offset}.", self.subject(note.host));
-                Some(Cause::new(note.id, note.at, CauseKind::Event, text))
+                let text = format!("{} had written {tp} up to offset {last_offset}.", self.subject(event.host));
+                Some(Cause::new(event.id, event.at, CauseKind::Event, text))
             }
             _ => None,
         })

@@ -1,29 +1,29 @@
 //! Traces the chain of messages that led to an event, back to a command or up to a length limit.
 
 use crate::base::{EventId, HostId, SimDuration, SimTime, Vector};
-use crate::observe::{api_word, is_metadata};
+use crate::observe::{api_label, is_metadata};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::wire::ApiKey;
 use crate::wire::http::HTTP_API;
 use std::sync::Arc;
 use terrarium_model::inspector::{Link, Why};
-use terrarium_model::text::capital;
+use terrarium_model::text::capitalize;
 
 /// The maximum length of a chain. Anything further back rarely explains much.
-const SHOWN: usize = 14;
+const MAX_CHAIN_LEN: usize = 14;
 
 /// Every event in a run and its cause, with only the fields that chains need. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Messages {
-    all: Vector<Event>,
+pub(super) struct MessageLog {
+    events: Vector<ChainEvent>,
 }
 
 #[derive(Clone, Debug)]
-struct Event {
+struct ChainEvent {
     at: SimTime,
     cause: Option<EventId>,
     host: Option<HostId>,
-    what: ChainEventKind,
+    kind: ChainEventKind,
 }
 
 #[derive(Clone, Debug)]
@@ -33,38 +33,38 @@ enum ChainEventKind {
         response: bool,
         to: HostId,
         /// Whether it belongs to the metadata log.
-        metadata: bool,
+        is_metadata_log: bool,
     },
     Received(EventId),
-    Connects(Option<HostId>),
+    Connecting(Option<HostId>),
     Connected,
     Disconnected,
     Started,
-    Ended,
+    Exited,
     Command(Arc<str>),
     /// An event that chains leave out.
-    Silent,
+    Omitted,
 }
 
-impl Messages {
+impl MessageLog {
     /// Records an event. Events must arrive in order, starting with the simulation's first.
-    pub(super) fn hear(&mut self, event: &TraceEvent) {
-        let what = match &event.kind {
+    pub(super) fn on_event(&mut self, event: &TraceEvent) {
+        let kind = match &event.kind {
             TraceKind::Sent { packet, message } => {
-                let metadata = is_metadata(ApiKey::try_from(packet.api).ok(), message);
-                ChainEventKind::Sent { api: packet.api, response: packet.response, to: packet.to, metadata }
+                let is_metadata_log = is_metadata(ApiKey::try_from(packet.api).ok(), message);
+                ChainEventKind::Sent { api: packet.api, response: packet.response, to: packet.to, is_metadata_log }
             }
             TraceKind::Received { sent } => ChainEventKind::Received(*sent),
-            TraceKind::Connecting { to, .. } => ChainEventKind::Connects(*to),
+            TraceKind::Connecting { to, .. } => ChainEventKind::Connecting(*to),
             TraceKind::Connected { .. } => ChainEventKind::Connected,
             TraceKind::Disconnected { .. } => ChainEventKind::Disconnected,
             TraceKind::Started { .. } => ChainEventKind::Started,
-            TraceKind::Exited => ChainEventKind::Ended,
+            TraceKind::Exited => ChainEventKind::Exited,
             TraceKind::Commanded { line } => ChainEventKind::Command(line.as_str().into()),
-            TraceKind::Lost { .. } | TraceKind::Fact(_) | TraceKind::Delayed { .. } => ChainEventKind::Silent,
+            TraceKind::Lost { .. } | TraceKind::Fact(_) | TraceKind::Delayed { .. } => ChainEventKind::Omitted,
         };
-        if event.id.0 == self.all.len() as u64 {
-            self.all.push_back(Event { at: event.at, cause: event.cause, host: event.host, what });
+        if event.id.0 == self.events.len() as u64 {
+            self.events.push_back(ChainEvent { at: event.at, cause: event.cause, host: event.host, kind });
         }
     }
 
@@ -74,14 +74,14 @@ impl Messages {
         let mut why = Why { id, causes: Vec::new(), links: Vec::new(), more: false, before: None };
         let mut next = Some(id);
         while let Some((at, event)) = next.and_then(|id| Some((id, self.event(id)?))) {
-            if why.links.len() == SHOWN {
+            if why.links.len() == MAX_CHAIN_LEN {
                 why.more = true;
                 break;
             }
             if let Some(text) = event.text(&name) {
-                let is_message = matches!(event.what, ChainEventKind::Sent { .. });
-                let is_command = matches!(event.what, ChainEventKind::Command(_));
-                let waited = self.waited(event);
+                let is_message = matches!(event.kind, ChainEventKind::Sent { .. });
+                let is_command = matches!(event.kind, ChainEventKind::Command(_));
+                let waited = self.wait_before(event);
                 why.links.push(Link { id: at, at: event.at, text, is_message, is_command, waited });
             }
             next = event.cause;
@@ -92,17 +92,16 @@ impl Messages {
         Some(why)
     }
 
-    /// Returns the time of an event.
-    pub(super) fn at(&self, id: EventId) -> Option<SimTime> {
+    pub(super) fn time_of(&self, id: EventId) -> Option<SimTime> {
         self.event(id).map(|event| event.at)
     }
 
-    fn event(&self, id: EventId) -> Option<&Event> {
-        self.all.get(usize::try_from(id.0).ok()?)
+    fn event(&self, id: EventId) -> Option<&ChainEvent> {
+        self.events.get(usize::try_from(id.0).ok()?)
     }
 
     /// Returns how long a host waited between a cause and its own event. Time spent in transit doesn't count.
-    fn waited(&self, event: &Event) -> SimDuration {
+    fn wait_before(&self, event: &ChainEvent) -> SimDuration {
         match event.cause.and_then(|cause| self.event(cause)) {
             Some(cause) if cause.host == event.host => event.at.since(cause.at),
             _ => SimDuration::ZERO,
@@ -110,31 +109,31 @@ impl Messages {
     }
 
     /// Iterates over the events between two IDs, latest first.
-    fn back(&self, from: EventId, until: EventId) -> impl Iterator<Item = (EventId, &Event)> {
-        let until = usize::try_from(until.0).unwrap_or(usize::MAX).min(self.all.len());
+    fn events_newest_first(&self, from: EventId, until: EventId) -> impl Iterator<Item = (EventId, &ChainEvent)> {
+        let until = usize::try_from(until.0).unwrap_or(usize::MAX).min(self.events.len());
         let from = usize::try_from(from.0).unwrap_or(usize::MAX).min(until);
-        (from..until).rev().filter_map(|n| Some((EventId(n as u64), self.all.get(n)?)))
+        (from..until).rev().filter_map(|n| Some((EventId(n as u64), self.events.get(n)?)))
     }
 
     /// Returns the last message from one host that reached another between two events. If `wanted` is set, only
     /// requests to that API count. Fetches of the metadata log don't count as fetches.
-    pub(super) fn last_heard(
+    pub(super) fn last_received(
         &self,
         (from, to): (HostId, HostId),
         wanted: Option<ApiKey>,
-        (begin, end): (EventId, EventId),
+        (start, end): (EventId, EventId),
     ) -> Option<(EventId, SimTime)> {
-        let is_wanted = |what: &ChainEventKind| match (what, wanted) {
-            (ChainEventKind::Sent { api, response: false, metadata, .. }, Some(ApiKey::Fetch)) => {
-                *api == ApiKey::Fetch as i16 && !metadata
+        let is_wanted = |kind: &ChainEventKind| match (kind, wanted) {
+            (ChainEventKind::Sent { api, response: false, is_metadata_log, .. }, Some(ApiKey::Fetch)) => {
+                *api == ApiKey::Fetch as i16 && !is_metadata_log
             }
             (ChainEventKind::Sent { api, response: false, .. }, Some(wanted)) => *api == wanted as i16,
             (ChainEventKind::Sent { .. }, None) => true,
             _ => false,
         };
-        self.back(begin, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| match event.what {
+        self.events_newest_first(start, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| match event.kind {
             ChainEventKind::Received(id) => {
-                let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.what));
+                let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.kind));
                 sent.map(|_| (id, event.at))
             }
             _ => None,
@@ -143,45 +142,45 @@ impl Messages {
 
     /// Returns the sender of the message that caused an event.
     pub(super) fn sender(&self, id: EventId) -> Option<HostId> {
-        match self.event(self.event(id)?.cause?)?.what {
+        match self.event(self.event(id)?.cause?)?.kind {
             ChainEventKind::Received(sent) => self.event(sent)?.host,
             _ => None,
         }
     }
 
     fn last_command(&self, before: EventId) -> Option<(SimTime, Arc<str>)> {
-        self.back(EventId(0), before).find_map(|(_, event)| match &event.what {
+        self.events_newest_first(EventId(0), before).find_map(|(_, event)| match &event.kind {
             ChainEventKind::Command(line) => Some((event.at, line.clone())),
             _ => None,
         })
     }
 }
 
-impl Event {
+impl ChainEvent {
     fn text(&self, name: impl Fn(HostId) -> String) -> Option<String> {
-        let who = || capital(&self.host.map_or_else(|| "someone".into(), &name));
-        Some(match &self.what {
+        let subject = || capitalize(&self.host.map_or_else(|| "someone".into(), &name));
+        Some(match &self.kind {
             ChainEventKind::Sent { api: HTTP_API, response, to, .. } => match response {
-                true => format!("{} responds to {}’s HTTP request.", who(), name(*to)),
-                false => format!("{} sends {} an HTTP request.", who(), name(*to)),
+                true => format!("{} responds to {}’s HTTP request.", subject(), name(*to)),
+                false => format!("{} sends {} an HTTP request.", subject(), name(*to)),
             },
             ChainEventKind::Sent { api, response, to, .. } => {
-                let api = api_word(*api).unwrap_or_else(|| "bytes".into());
-                let (who, whom) = (who(), name(*to));
+                let api = api_label(*api).unwrap_or_else(|| "bytes".into());
+                let (subject, recipient) = (subject(), name(*to));
                 if *response {
-                    format!("{who} responds to {whom}’s {api}.")
+                    format!("{subject} responds to {recipient}’s {api}.")
                 } else {
-                    format!("{who} sends {api} to {whom}.")
+                    format!("{subject} sends {api} to {recipient}.")
                 }
             }
-            ChainEventKind::Connects(Some(to)) => format!("{} connects to {}.", who(), name(*to)),
-            ChainEventKind::Connects(None) => format!("{} tries to connect, but nothing is listening.", who()),
-            ChainEventKind::Connected => format!("{} is connected.", who()),
-            ChainEventKind::Disconnected => format!("{} loses a connection.", who()),
-            ChainEventKind::Started => format!("{} starts.", who()),
-            ChainEventKind::Ended => format!("{} exits.", who()),
+            ChainEventKind::Connecting(Some(to)) => format!("{} connects to {}.", subject(), name(*to)),
+            ChainEventKind::Connecting(None) => format!("{} tries to connect, but nothing is listening.", subject()),
+            ChainEventKind::Connected => format!("{} is connected.", subject()),
+            ChainEventKind::Disconnected => format!("{} loses a connection.", subject()),
+            ChainEventKind::Started => format!("{} starts.", subject()),
+            ChainEventKind::Exited => format!("{} exits.", subject()),
             ChainEventKind::Command(line) => line.to_string(),
-            ChainEventKind::Received(_) | ChainEventKind::Silent => return None,
+            ChainEventKind::Received(_) | ChainEventKind::Omitted => return None,
         })
     }
 }
@@ -198,32 +197,32 @@ mod tests {
                       producer p --topic t --rate 2/s\nrun 3s\n";
         let mut session = Session::start(script, 1).expect("the script is valid");
         session.advance_to(SimTime(9_000_000));
-        let (mut causes, events) = (Messages::default(), session.take_trace());
-        events.iter().for_each(|event| causes.hear(event));
+        let (mut log, events) = (MessageLog::default(), session.take_trace());
+        events.iter().for_each(|event| log.on_event(event));
         let name = |host: HostId| session.world().host_name(host).to_owned();
-        let first = |is_it: &dyn Fn(&TraceKind) -> bool| events.iter().find(|e| is_it(&e.kind)).expect("it exists").id;
+        let first = |predicate: &dyn Fn(&TraceKind) -> bool| events.iter().find(|e| predicate(&e.kind)).expect("it exists").id;
         let started = first(&|kind| matches!(kind, TraceKind::Started { name } if name == "producer p"));
-        let why = causes.chain(started, name).expect("there is an explanation");
+        let why = log.chain(started, name).expect("there is an explanation");
         assert_eq!(
             why.links.last().map(|link| (link.is_command, link.text.starts_with("producer p"))),
             Some((true, true))
         );
         assert_eq!(why.before, None);
-        let answer =
+        let response =
             first(&|kind| matches!(kind, TraceKind::Sent { packet, .. } if packet.api == 0 && packet.response));
-        let why = causes.chain(answer, name).expect("there is an explanation");
+        let why = log.chain(response, name).expect("there is an explanation");
         assert_eq!(why.links[0].text, "Broker 1 responds to producer p’s Produce.");
         assert_eq!(why.links[1].text, "Producer p sends Produce to broker 1.");
-        let ats: Vec<SimTime> = why.links.iter().map(|link| link.at).collect();
-        assert!(ats.is_sorted_by(|a, b| a >= b) && why.links.len() <= SHOWN, "{ats:?}");
+        let times: Vec<SimTime> = why.links.iter().map(|link| link.at).collect();
+        assert!(times.is_sorted_by(|a, b| a >= b) && why.links.len() <= MAX_CHAIN_LEN, "{times:?}");
         let sent = events.iter().rev().find(|e| matches!(&e.kind, TraceKind::Sent { packet, .. } if packet.api == 0));
-        let why = causes.chain(sent.expect("it exists").id, name).expect("there is an explanation");
+        let why = log.chain(sent.expect("it exists").id, name).expect("there is an explanation");
         let ends_in_command = why.links.last().is_some_and(|link| link.is_command);
         assert!(
             ends_in_command || why.before.is_some_and(|(_, line)| line.starts_with("producer p")),
             "{:?}",
             why.links
         );
-        assert_eq!(causes.chain(EventId(u64::MAX), name), None);
+        assert_eq!(log.chain(EventId(u64::MAX), name), None);
     }
 }

@@ -16,7 +16,7 @@ mod disks;
 mod groups;
 mod messages;
 mod partitions;
-mod past;
+mod explainer;
 mod quotas;
 mod reading;
 mod records;
@@ -32,15 +32,15 @@ mod tests;
 mod transactions;
 mod zookeeper;
 
-pub(crate) use commands::{command_words, fault_words};
-pub use settings::value;
+pub(crate) use commands::{describe_command, describe_fault};
+pub use settings::setting_value_at;
 
 use crate::base::{EventId, TopicPartition};
 use crate::machine::{Fact, RegistryFact, SharePartitionEvent};
 use crate::sim::{TraceEvent, World};
 use crate::wire::ErrorCode;
-use messages::Messages;
-use past::{Explainer, NoteKind, Notes};
+use messages::MessageLog;
+use explainer::{Explainer, PastEventKind, PastEvents};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -142,18 +142,18 @@ impl FromStr for About {
         };
         let (word, rest) = text.trim().split_once('(').ok_or_else(unknown)?;
         let inside = rest.strip_suffix(')').ok_or_else(unknown)?.trim();
-        let (first, second) = inside.split_once(',').map_or((inside, None), |(one, other)| (one, Some(other.trim())));
+        let (first, second) = inside.split_once(',').map_or((inside, None), |(left, right)| (left, Some(right.trim())));
         let name = || Some(first).filter(|name| !name.is_empty() && second.is_none()).map(Arc::from);
         let partition = || {
             let (topic, partition) = first.trim().rsplit_once('-')?;
             Some(TopicPartition::new(topic, partition.parse().ok()?))
         };
-        let alone = || partition().filter(|_| second.is_none());
+        let only_partition = || partition().filter(|_| second.is_none());
         let record = || Some((partition()?, second?.parse().ok()?));
         let about = match word {
-            "leader" => alone().map(Self::Leader),
-            "isr" => alone().map(Self::Isr),
-            "refusal" => alone().map(Self::Refusal),
+            "leader" => only_partition().map(Self::Leader),
+            "isr" => only_partition().map(Self::Isr),
+            "refusal" => only_partition().map(Self::Refusal),
             "record" => record().map(|(tp, offset)| Self::Record(tp, offset)),
             "written" => record().map(|(tp, offset)| Self::Written(tp, offset)),
             "broker" => inside.parse().ok().map(Self::Broker),
@@ -176,29 +176,29 @@ impl FromStr for About {
 /// The parts of a trace that explanations need. It must see the trace from the start. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Causes {
-    messages: Messages,
-    notes: Notes,
+    messages: MessageLog,
+    events: PastEvents,
 }
 
 impl Causes {
     /// Records an event. Events must arrive in order, starting with the simulation's first.
-    pub fn hear(&mut self, event: &TraceEvent) {
-        self.messages.hear(event);
-        self.notes.hear(event);
+    pub fn on_event(&mut self, event: &TraceEvent) {
+        self.messages.on_event(event);
+        self.events.on_event(event);
     }
 
     /// Explains the last known event of a subject. Settings come from `world`, with the values they had at the time.
     pub fn explain(&self, about: &About, world: &World) -> Option<Why> {
-        let past = Explainer { notes: &self.notes, messages: &self.messages, world };
-        let id = past.last(about)?;
+        let explainer = Explainer { past: &self.events, messages: &self.messages, world };
+        let id = explainer.event_to_explain(about)?;
         let chain = self.messages.chain(id, |host| world.host_name(host).to_owned())?;
-        let mut causes = past.lost(id);
+        let mut causes = explainer.explain_loss(id);
         if causes.is_empty() {
             causes = match about {
-                About::Received(_) | About::Written(..) => past.delivered(id),
-                About::Sent(producer) => past.sent(id, producer),
-                About::Coordinator(group) => past.coordinated(id, group),
-                _ => past.causes(id),
+                About::Received(_) | About::Written(..) => explainer.explain_delivery(id),
+                About::Sent(producer) => explainer.explain_send(id, producer),
+                About::Coordinator(group) => explainer.explain_coordinator(id, group),
+                _ => explainer.explain_event(id),
             };
         }
         if let Some(last) = causes.last_mut() {
@@ -206,41 +206,44 @@ impl Causes {
         }
         Some(Why { causes, ..chain })
     }
+
+    #[deprecated(note = "renamed to `on_event`")]
+    pub fn hear(&mut self, event: &TraceEvent) { self.on_event(event) }
 }
 
 impl Explainer<'_> {
     /// Returns the causes of an event, ending with the event itself. It's empty if only the message chain explains the
     /// event.
-    fn causes(&self, id: EventId) -> Vec<Cause> {
-        let Some(note) = self.note(id) else { return Vec::new() };
-        match &note.what {
-            NoteKind::Command(_) => vec![self.commanded(note)],
-            NoteKind::Ended => self.ended(note),
-            NoteKind::Started => self.started(note),
-            NoteKind::Committed(_) => Vec::new(),
-            NoteKind::Fact(fact) => match &**fact {
-                Fact::BrokerFenced { broker } => self.fenced(note, *broker),
-                Fact::BrokerUnfenced { broker } => self.unfenced(note, *broker),
-                Fact::ControlledShutdown { broker } => self.shut_down(note, *broker),
-                Fact::ZooKeeper(fact) => self.in_zookeeper(note, fact),
-                Fact::ControllerActive { epoch } if self.has_zookeeper() => self.race_won(note, *epoch),
-                Fact::ControllerActive { epoch } => self.controller_elected(note, *epoch),
-                Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => self.topic_changed(note, topic),
-                Fact::TopicNotCreated { .. } => self.topic_not_created(note, fact),
-                Fact::FatalFault { .. } => self.fault(note),
-                Fact::LogDirFailed { path, .. } => self.log_dir_failed(note, path),
-                Fact::PartitionChanged { .. } => self.partition_changed(note, fact),
-                Fact::Truncated { .. } => self.cut_off(note, fact),
-                Fact::LogCleaned { .. } => self.compacted(note, fact),
-                Fact::Throttled { .. } => self.throttled(note, fact),
-                Fact::Refused { .. } => self.refused(note, fact),
-                Fact::Acknowledged { .. } => self.acknowledged(note, fact),
-                Fact::TransactionTimedOut { id } => self.transaction_timed_out(note, id),
-                Fact::ProducerFenced { id, epoch, .. } => self.producer_fenced(note, id, *epoch),
+    fn explain_event(&self, id: EventId) -> Vec<Cause> {
+        let Some(event) = self.event(id) else { return Vec::new() };
+        match &event.kind {
+            PastEventKind::Command(_) => vec![self.command_cause(event)],
+            PastEventKind::Exited => self.explain_exit(event),
+            PastEventKind::Started => self.explain_start(event),
+            PastEventKind::MetadataCommitted(_) => Vec::new(),
+            PastEventKind::Fact(fact) => match &**fact {
+                Fact::BrokerFenced { broker } => self.explain_fencing(event, *broker),
+                Fact::BrokerUnfenced { broker } => self.explain_unfencing(event, *broker),
+                Fact::ControlledShutdown { broker } => self.explain_controlled_shutdown(event, *broker),
+                Fact::ZooKeeper(fact) => self.explain_zookeeper_fact(event, fact),
+                Fact::ControllerActive { epoch } if self.has_zookeeper() => self.explain_controller_race(event, *epoch),
+                Fact::ControllerActive { epoch } => self.explain_controller_election(event, *epoch),
+                Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => self.explain_topic_change(event, topic),
+                Fact::TopicNotCreated { .. } => self.explain_topic_not_created(event, fact),
+                Fact::FatalFault { .. } => self.explain_fatal_error(event),
+                Fact::LogDirFailed { path, .. } => self.explain_log_dir_failure(event, path),
+                Fact::PartitionChanged { .. } => self.explain_partition_change(event, fact),
+                Fact::Truncated { .. } => self.explain_truncation(event, fact),
+                Fact::LogCleaned { .. } => self.explain_compaction(event, fact),
+                Fact::Throttled { .. } => self.explain_throttle(event, fact),
+                Fact::Refused { .. } => self.explain_rejection(event, fact),
+                Fact::Acknowledged { .. } => self.explain_late_ack(event, fact),
+                Fact::TransactionTimedOut { id } => self.explain_transaction_timeout(event, id),
+                Fact::ProducerFenced { id, epoch, .. } => self.explain_producer_fencing(event, id, *epoch),
                 Fact::SendFailed { error: ErrorCode::INVALID_PRODUCER_EPOCH, records, topic } => {
-                    self.written_in_an_old_epoch(note, topic, *records)
+                    self.explain_stale_epoch(event, topic, *records)
                 }
-                Fact::SendFailed { .. } => self.given_up(note, fact),
+                Fact::SendFailed { .. } => self.explain_send_failure(event, fact),
                 Fact::GroupRebalancing { .. }
                 | Fact::GroupGeneration { .. }
                 | Fact::GroupAssigned { .. }
@@ -253,18 +256,18 @@ impl Explainer<'_> {
                 | Fact::MemberFenced { .. }
                 | Fact::PartitionsAssigned { .. }
                 | Fact::PartitionsRevoked { .. }
-                | Fact::PartitionsLost { .. } => self.group_changed(note, fact),
-                Fact::CoordinatorLoaded { partition, groups: 1.., .. } => self.coordinator_moved(note, partition),
+                | Fact::PartitionsLost { .. } => self.explain_group_event(event, fact),
+                Fact::CoordinatorLoaded { partition, groups: 1.., .. } => self.explain_coordinator_move(event, partition),
                 Fact::Registry(RegistryFact::NotDeserialized { partition, offset, reason }) => {
-                    self.not_deserialized(note, partition, *offset, reason)
+                    self.explain_deserialization_failure(event, partition, *offset, reason)
                 }
-                Fact::Streams(fact @ crate::machine::StreamsFact::Restored { .. }) => self.restored(note, fact),
+                Fact::Streams(fact @ crate::machine::StreamsFact::Restored { .. }) => self.explain_restore(event, fact),
                 Fact::SharePartition { group, partition, event: SharePartitionEvent::Records { first_offset, .. } } => {
-                    self.shared(note, group, partition, *first_offset)
+                    self.explain_share_deliveries(event, group, partition, *first_offset)
                 }
-                Fact::Processed { .. } => self.read_again(note, fact),
-                Fact::OffsetReset { .. } => self.passed_over(note, fact),
-                Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.dropped(note, fact),
+                Fact::Processed { .. } => self.explain_reprocessing(event, fact),
+                Fact::OffsetReset { .. } => self.explain_skip(event, fact),
+                Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.explain_deletion(event, fact),
                 _ => Vec::new(),
             },
         }

@@ -1,115 +1,115 @@
 //! Explains why a group processed records twice, or skipped them.
 
-use super::cluster::ByTime;
-use super::past::{Explainer, Note, NoteKind};
+use super::cluster::SortCauses;
+use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SortedMap, TopicPartition};
 use crate::machine::{Fact, PositionFrom};
-use crate::narrate::{member_client, offsets};
+use crate::narrate::{member_client, offset_range};
 use terrarium_model::inspector::{Cause, CauseKind};
 
 impl Explainer<'_> {
     /// Explains why an application processed records that its group had already processed, if it did.
-    pub(super) fn read_again(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
+    pub(super) fn explain_reprocessing(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::Processed { group, partition: tp, first_offset, .. } = fact else { return Vec::new() };
-        let Some(began) = self.began(note, tp) else { return Vec::new() };
-        let Some((done, end)) = self.worked_to(group, tp, began.0.id).filter(|(_, end)| end >= first_offset) else {
+        let Some(read_start) = self.read_start(event, tp) else { return Vec::new() };
+        let Some((processed, end)) = self.last_processed(group, tp, read_start.0.id).filter(|(_, end)| end >= first_offset) else {
             return Vec::new();
         };
-        let (began, from, is_new) = began;
-        let (who, before) = (self.subject(note.host), self.subject(done.host));
-        let what = offsets(from.min(*first_offset), end);
-        let mut out = vec![Cause::new(
-            done.id,
-            done.at,
+        let (read_start, from, had_no_commit) = read_start;
+        let (subject, previous_member) = (self.subject(event.host), self.subject(processed.host));
+        let range = offset_range(from.min(*first_offset), end);
+        let mut causes = vec![Cause::new(
+            processed.id,
+            processed.at,
             CauseKind::Event,
-            format!("{before} had processed {tp} up to offset {end}."),
+            format!("{previous_member} had processed {tp} up to offset {end}."),
         )];
-        let commits = self.client_setting("enable.auto.commit", done.host);
+        let commits = self.client_setting("enable.auto.commit", processed.host);
         let setting = match commits.value.as_deref() {
-            Some("true") => self.client_setting("auto.commit.interval.ms", done.host),
+            Some("true") => self.client_setting("auto.commit.interval.ms", processed.host),
             _ => commits,
         };
-        let text = match is_new {
-            true => format!("{before} hadn’t committed any offsets."),
-            false => format!("{before} had committed offset {from} as the next one to read."),
+        let text = match had_no_commit {
+            true => format!("{previous_member} hadn’t committed any offsets."),
+            false => format!("{previous_member} had committed offset {from} as the next one to read."),
         };
-        out.push(Cause::new(done.id, done.at, CauseKind::Event, text).with(setting));
-        out.extend(self.commit_refused(done, began.id));
-        out.extend(self.moved_on(group, done, began.id));
-        out.order_by_time();
-        let text = format!("{who} started at offset {from}, so it processed {what} a second time.");
-        out.push(Cause::new(note.id, note.at, CauseKind::Event, text));
-        out
+        causes.push(Cause::new(processed.id, processed.at, CauseKind::Event, text).with(setting));
+        causes.extend(self.rejected_commit(processed, read_start.id));
+        causes.extend(self.explain_handover(group, processed, read_start.id));
+        causes.sort_and_dedup();
+        let text = format!("{subject} started at offset {from}, so it processed {range} a second time.");
+        causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));
+        causes
     }
 
     /// Explains why a member skipped records when it started reading, if it did.
-    pub(super) fn passed_over(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
+    pub(super) fn explain_skip(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::OffsetReset { partition: tp, offset, from } = fact else { return Vec::new() };
-        let Some(group) = self.group_of(note.host, note.id) else { return Vec::new() };
-        let who = self.subject(note.host);
-        let last = |text: String| Cause::new(note.id, note.at, CauseKind::Event, text);
+        let Some(group) = self.group_of(event.host, event.id) else { return Vec::new() };
+        let subject = self.subject(event.host);
+        let cause = |text: String| Cause::new(event.id, event.at, CauseKind::Event, text);
         if *from == PositionFrom::Policy {
-            let done = self.worked_to(&group, tp, note.id);
-            let gone = done.map_or_else(Vec::new, |(_, end)| self.found_its_place_gone(note, tp, *offset, end));
-            if !gone.is_empty() {
-                return gone;
+            let processed = self.last_processed(&group, tp, event.id);
+            let out_of_range = processed.map_or_else(Vec::new, |(_, end)| self.explain_offset_out_of_range(event, tp, *offset, end));
+            if !out_of_range.is_empty() {
+                return out_of_range;
             }
-            let setting = self.client_setting("auto.offset.reset", note.host);
+            let setting = self.client_setting("auto.offset.reset", event.host);
             return vec![
-                last(format!("The group had no committed offset for {tp}, so {who} started at offset {offset}."))
+                cause(format!("The group had no committed offset for {tp}, so {subject} started at offset {offset}."))
                     .with(setting),
             ];
         }
-        let done = self.worked_to(&group, tp, note.id);
-        let Some((done, end)) = done.filter(|(_, end)| end + 1 < *offset) else { return Vec::new() };
-        let committed = self.facts_before(note.id).find_map(|(note, fact)| match fact {
+        let processed = self.last_processed(&group, tp, event.id);
+        let Some((processed, end)) = processed.filter(|(_, end)| end + 1 < *offset) else { return Vec::new() };
+        let committed = self.facts_before(event.id).find_map(|(event, fact)| match fact {
             Fact::CommitAcknowledged { group: other, offsets, .. } if **other == *group => {
-                offsets.iter().find(|(of, _)| of == tp).map(|(_, at)| (note, *at))
+                offsets.iter().find(|(partition, _)| partition == tp).map(|(_, at)| (event, *at))
             }
             _ => None,
         });
         let Some((committed, _)) = committed.filter(|(_, at)| *from == PositionFrom::Committed && at == offset) else {
             // A command moved the member, or its group, to this offset.
             let word = if *from == PositionFrom::Seek { "seek " } else { "--reset-offsets" };
-            let told =
-                self.before(note.id).find(|note| matches!(&note.what, NoteKind::Command(line) if line.contains(word)));
-            let Some(told) = told else { return Vec::new() };
-            let skipped = offsets(end + 1, offset - 1);
+            let command =
+                self.before(event.id).find(|event| matches!(&event.kind, PastEventKind::Command(line) if line.contains(word)));
+            let Some(command) = command else { return Vec::new() };
+            let skipped = offset_range(end + 1, offset - 1);
             return vec![
-                self.commanded(told),
-                last(format!("{who} started at offset {offset}, so the group skipped {skipped}.")),
+                self.command_cause(command),
+                cause(format!("{subject} started at offset {offset}, so the group skipped {skipped}.")),
             ];
         };
-        let (before, skipped) = (self.subject(committed.host), offsets(end + 1, offset - 1));
-        let text = format!("{before} committed offset {offset} but had only processed up to offset {end}.");
+        let (previous_member, skipped) = (self.subject(committed.host), offset_range(end + 1, offset - 1));
+        let text = format!("{previous_member} committed offset {offset} but had only processed up to offset {end}.");
         let setting = self.client_setting("enable.auto.commit", committed.host);
-        let mut out = vec![Cause::new(committed.id, committed.at, CauseKind::Event, text).with(setting)];
-        out.extend(self.moved_on(&group, done, note.id));
-        out.order_by_time();
-        out.push(last(format!("{who} started at offset {offset}, so the group skipped {skipped}.")));
-        out
+        let mut causes = vec![Cause::new(committed.id, committed.at, CauseKind::Event, text).with(setting)];
+        causes.extend(self.explain_handover(&group, processed, event.id));
+        causes.sort_and_dedup();
+        causes.push(cause(format!("{subject} started at offset {offset}, so the group skipped {skipped}.")));
+        causes
     }
 
     /// Returns the failed commit of records that a member had processed, if there was one.
-    fn commit_refused(&self, done: &Note, until: EventId) -> Option<Cause> {
-        let after = self.after(done.id).take_while(|note| note.id < until);
-        let refused = |note: &&Note| {
-            note.host == done.host
-                && matches!(&note.what, NoteKind::Fact(fact) if matches!(**fact, Fact::CommitFailed { .. }))
+    fn rejected_commit(&self, processed: &PastEvent, until: EventId) -> Option<Cause> {
+        let after = self.after(processed.id).take_while(|event| event.id < until);
+        let is_rejection = |event: &&PastEvent| {
+            event.host == processed.host
+                && matches!(&event.kind, PastEventKind::Fact(fact) if matches!(**fact, Fact::CommitFailed { .. }))
         };
-        let note = after.into_iter().find(refused)?;
+        let event = after.into_iter().find(is_rejection)?;
         let text = format!(
             "The offset commit from {} was rejected because that member was no longer in the group.",
-            self.name(note.host)
+            self.host_name(event.host)
         );
-        Some(Cause::new(note.id, note.at, CauseKind::Event, text))
+        Some(Cause::new(event.id, event.at, CauseKind::Event, text))
     }
 
     /// Returns the event and offset at which a member started reading a partition, and whether its group had no
     /// committed offset.
-    fn began(&self, note: &Note, tp: &TopicPartition) -> Option<(&Note, i64, bool)> {
-        self.facts_before(note.id).find_map(|(other, fact)| match fact {
-            Fact::OffsetReset { partition, offset, from } if partition == tp && other.host == note.host => {
+    fn read_start(&self, event: &PastEvent, tp: &TopicPartition) -> Option<(&PastEvent, i64, bool)> {
+        self.facts_before(event.id).find_map(|(other, fact)| match fact {
+            Fact::OffsetReset { partition, offset, from } if partition == tp && other.host == event.host => {
                 Some((other, *offset, *from == PositionFrom::Policy))
             }
             _ => None,
@@ -117,20 +117,20 @@ impl Explainer<'_> {
     }
 
     /// Returns the highest offset of a partition that a group had processed before an event, and the note for it.
-    fn worked_to(&self, group: &str, tp: &TopicPartition, id: EventId) -> Option<(&Note, i64)> {
-        let worked = self.facts_before(id).filter_map(|(note, fact)| match fact {
+    fn last_processed(&self, group: &str, tp: &TopicPartition, id: EventId) -> Option<(&PastEvent, i64)> {
+        let processed = self.facts_before(id).filter_map(|(event, fact)| match fact {
             Fact::Processed { group: other, partition, last_offset, .. } if **other == *group && partition == tp => {
-                Some((note, *last_offset))
+                Some((event, *last_offset))
             }
             _ => None,
         });
-        worked.max_by_key(|(note, last)| (*last, note.id))
+        processed.max_by_key(|(event, last)| (*last, event.id))
     }
 
     /// Returns the last group that a client belonged to.
     pub(super) fn group_of(&self, host: Option<HostId>, id: EventId) -> Option<std::sync::Arc<str>> {
-        self.facts_before(id).find_map(|(note, fact)| match fact {
-            Fact::JoinedGroup { group, .. } | Fact::MemberEpoch { group, .. } if note.host == host => {
+        self.facts_before(id).find_map(|(event, fact)| match fact {
+            Fact::JoinedGroup { group, .. } | Fact::MemberEpoch { group, .. } if event.host == host => {
                 Some(group.clone())
             }
             _ => None,
@@ -138,19 +138,19 @@ impl Explainer<'_> {
     }
 
     /// Explains why a partition moved between members: the first one left the group, or the group rebalanced.
-    fn moved_on(&self, group: &str, from: &Note, to: EventId) -> Vec<Cause> {
-        let member = self.name(from.host);
-        let since = |wanted: &dyn Fn(&Fact) -> bool| {
-            let mut facts = self.facts_before(to).take_while(|(note, _)| note.id > from.id);
-            facts.find(|(_, fact)| wanted(fact)).map(|(note, _)| note.id)
+    fn explain_handover(&self, group: &str, from: &PastEvent, to: EventId) -> Vec<Cause> {
+        let member = self.host_name(from.host);
+        let since = |predicate: &dyn Fn(&Fact) -> bool| {
+            let mut facts = self.facts_before(to).take_while(|(event, _)| event.id > from.id);
+            facts.find(|(_, fact)| predicate(fact)).map(|(event, _)| event.id)
         };
         let removed = since(&|fact| match fact {
-            Fact::MemberRemoved { group: other, member: gone, .. } => {
-                **other == *group && member_client(gone) == member
+            Fact::MemberRemoved { group: other, member: removed_member, .. } => {
+                **other == *group && member_client(removed_member) == member
             }
             _ => false,
         });
-        let began = || {
+        let rebalance = || {
             since(&|fact| match fact {
                 Fact::GroupRebalancing { group: other, .. } | Fact::GroupTargeted { group: other, .. } => {
                     **other == *group
@@ -158,34 +158,34 @@ impl Explainer<'_> {
                 _ => false,
             })
         };
-        removed.or_else(began).map_or_else(Vec::new, |id| self.causes(id))
+        removed.or_else(rebalance).map_or_else(Vec::new, |id| self.explain_event(id))
     }
 
     /// Returns the event at which a group last started reprocessing records.
-    pub(super) fn last_read_again(&self, group: &str) -> Option<EventId> {
+    pub(super) fn last_reprocessing(&self, group: &str) -> Option<EventId> {
         let mut reached: SortedMap<&TopicPartition, (i64, bool)> = SortedMap::new();
         let mut last = None;
-        for note in self.after(EventId(0)) {
-            let NoteKind::Fact(fact) = &note.what else { continue };
+        for event in self.after(EventId(0)) {
+            let PastEventKind::Fact(fact) = &event.kind else { continue };
             let Fact::Processed { group: other, partition, first_offset, last_offset, .. } = &**fact else { continue };
             if **other != *group {
                 continue;
             }
-            let (end, again) = reached.get(partition).copied().unwrap_or((-1, false));
-            let is_again = *first_offset <= end;
-            if is_again && !again {
-                last = Some(note.id);
+            let (end, was_repeat) = reached.get(partition).copied().unwrap_or((-1, false));
+            let is_repeat = *first_offset <= end;
+            if is_repeat && !was_repeat {
+                last = Some(event.id);
             }
-            reached.insert(partition, (end.max(*last_offset), is_again));
+            reached.insert(partition, (end.max(*last_offset), is_repeat));
         }
         last
     }
 
     /// Returns the event at which a member last skipped records.
-    pub(super) fn last_passed_over(&self, group: &str) -> Option<EventId> {
+    pub(super) fn last_skip(&self, group: &str) -> Option<EventId> {
         let resets = self.facts_before(EventId(u64::MAX)).filter(|(_, fact)| matches!(fact, Fact::OffsetReset { .. }));
-        let of_group =
-            resets.filter(|(note, _)| self.group_of(note.host, note.id).is_some_and(|other| *other == *group));
-        of_group.into_iter().find(|(note, fact)| !self.passed_over(note, fact).is_empty()).map(|(note, _)| note.id)
+        let group_resets =
+            resets.filter(|(event, _)| self.group_of(event.host, event.id).is_some_and(|other| *other == *group));
+        group_resets.into_iter().find(|(event, fact)| !self.explain_skip(event, fact).is_empty()).map(|(event, _)| event.id)
     }
 }

@@ -1,6 +1,6 @@
 //! Looks up the values that settings had at the time of an event.
 
-use super::past::Explainer;
+use super::explainer::Explainer;
 use crate::base::EventId;
 use crate::cluster::config_defs::broker_config;
 use crate::cluster::{ConfigControl, Controller, ControllerSettings, ResourceType};
@@ -13,27 +13,27 @@ impl Explainer<'_> {
     /// Returns a node's setting from its dynamic config, the cluster-wide default, its config file, or Kafka's default,
     /// in that order.
     pub(super) fn node_setting(&self, name: &str, node: i32, id: EventId) -> Setting {
-        Setting { name: name.into(), value: value(self.world, name, node, None, self.committed(id)) }
+        Setting { name: name.into(), value: setting_value_at(self.world, name, node, None, self.committed_metadata_offset(id)) }
     }
 
     /// Returns a topic's setting, falling back to the brokers' value.
     pub(super) fn topic_setting(&self, name: &str, topic: &str, id: EventId) -> Setting {
         let node = self.world.brokers().next().map_or(0, |(_, server)| server.id());
-        let value = value(self.world, name, node, Some(topic), self.committed(id));
+        let value = setting_value_at(self.world, name, node, Some(topic), self.committed_metadata_offset(id));
         Setting { name: name.into(), value }
     }
 }
 
 /// Returns a setting's value when the metadata log was committed up to `end`.
-pub fn value(world: &World, name: &str, node: i32, topic: Option<&str>, end: i64) -> Option<Arc<str>> {
-    let set = configs_at(world, end);
-    let on = |kind, owner: &str| set.of(kind, owner).and_then(|configs| configs.get(name)).cloned();
+pub fn setting_value_at(world: &World, name: &str, node: i32, topic: Option<&str>, end: i64) -> Option<Arc<str>> {
+    let dynamic = configs_at(world, end);
+    let dynamic_value = |kind, owner: &str| dynamic.of(kind, owner).and_then(|configs| configs.get(name)).cloned();
     let file = || world.servers().find(|(_, server)| server.id() == node)?.1.file().get(name).cloned();
     let default = || broker_config(name).and_then(|config| config.default).map(Arc::from);
     topic
-        .and_then(|topic| on(ResourceType::Topic, topic))
-        .or_else(|| on(ResourceType::Broker, &node.to_string()))
-        .or_else(|| on(ResourceType::Broker, ""))
+        .and_then(|topic| dynamic_value(ResourceType::Topic, topic))
+        .or_else(|| dynamic_value(ResourceType::Broker, &node.to_string()))
+        .or_else(|| dynamic_value(ResourceType::Broker, ""))
         .or_else(file)
         .or_else(default)
 }

@@ -1,31 +1,31 @@
 //! Explains what happened to a share group's record, one delivery at a time.
 
-use super::past::{Explainer, Note};
+use super::explainer::{Explainer, PastEvent};
 use crate::base::reports::{AcknowledgeType, ArchiveCause};
 use crate::base::{EventId, TopicPartition};
 use crate::machine::{Fact, SharePartitionEvent, ShareRecordEvent};
 use crate::narrate::member_client;
 use terrarium_model::inspector::{Cause, CauseKind};
-use terrarium_model::text::long;
+use terrarium_model::text::format_duration;
 
 impl Explainer<'_> {
     /// Lists the deliveries of a record up to an event, and how each one ended.
-    pub(super) fn shared(&self, note: &Note, group: &str, tp: &TopicPartition, offset: i64) -> Vec<Cause> {
-        let mut out = Vec::new();
-        for (note, fact) in self.facts_before(EventId(note.id.0 + 1)) {
-            let Fact::SharePartition { group: of, partition, event } = fact else { continue };
-            let SharePartitionEvent::Records { first_offset, last_offset, delivery_count, event, .. } = event else {
+    pub(super) fn explain_share_deliveries(&self, event: &PastEvent, group: &str, tp: &TopicPartition, offset: i64) -> Vec<Cause> {
+        let mut causes = Vec::new();
+        for (event, fact) in self.facts_before(EventId(event.id.0 + 1)) {
+            let Fact::SharePartition { group: other_group, partition, event: partition_event } = fact else { continue };
+            let SharePartitionEvent::Records { first_offset, last_offset, delivery_count, event: record_event, .. } = partition_event else {
                 continue;
             };
-            if **of != *group || partition != tp || !(*first_offset..=*last_offset).contains(&offset) {
+            if **other_group != *group || partition != tp || !(*first_offset..=*last_offset).contains(&offset) {
                 continue;
             }
-            let leader = self.subject(note.host);
-            let text = match event {
+            let leader = self.subject(event.host);
+            let text = match record_event {
                 ShareRecordEvent::Acquired { member, lock } => format!(
                     "{} acquired offset {offset} of {tp} for {} (delivery {delivery_count}).",
                     member_client(member),
-                    long(*lock)
+                    format_duration(*lock)
                 ),
                 ShareRecordEvent::Acknowledged { member, kind } => {
                     let verb = if *kind == AcknowledgeType::Reject { "rejected" } else { "released" };
@@ -47,12 +47,12 @@ impl Explainer<'_> {
                 }
                 _ => continue,
             };
-            out.insert(0, Cause::new(note.id, note.at, CauseKind::Event, text));
-            if matches!(event, ShareRecordEvent::Acquired { .. }) && *delivery_count == 1 {
+            causes.insert(0, Cause::new(event.id, event.at, CauseKind::Event, text));
+            if matches!(record_event, ShareRecordEvent::Acquired { .. }) && *delivery_count == 1 {
                 break;
             }
         }
-        out
+        causes
     }
 }
 

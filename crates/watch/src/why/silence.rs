@@ -1,6 +1,6 @@
 //! Explains why one host heard nothing from another: a process is down or paused, or a link is cut or slow.
 
-use super::past::{Explainer, Note, NoteKind};
+use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId};
 use crate::machine::Fact;
 use crate::machine::reasons::Halt;
@@ -12,25 +12,25 @@ use terrarium_model::inspector::{Cause, CauseKind};
 
 impl Explainer<'_> {
     /// Explains what blocked one host's messages to another at an event, if anything did.
-    pub(super) fn silenced(&self, from: HostId, to: HostId, id: EventId) -> Vec<Cause> {
-        let stopped = self.stopped(from, id);
+    pub(super) fn explain_silence(&self, from: HostId, to: HostId, id: EventId) -> Vec<Cause> {
+        let stopped = self.explain_not_running(from, id);
         match stopped.is_empty() {
-            true => self.impaired(from, to, id).into_iter().collect(),
+            true => self.impairing_command(from, to, id).into_iter().collect(),
             false => stopped,
         }
     }
 
     /// Explains why a host's process wasn't running at an event. Returns nothing if it was.
-    pub(super) fn stopped(&self, host: HostId, id: EventId) -> Vec<Cause> {
-        for note in self.before(id) {
-            match &note.what {
-                NoteKind::Started if note.host == Some(host) => return Vec::new(),
-                NoteKind::Ended if note.host == Some(host) => return self.ended(note),
-                NoteKind::Command(line) => match self.fault_of(line) {
-                    Some(Fault::Pause(node)) if self.host_of(&node, note.id) == Some(host) => {
-                        return vec![self.commanded(note)];
+    pub(super) fn explain_not_running(&self, host: HostId, id: EventId) -> Vec<Cause> {
+        for event in self.before(id) {
+            match &event.kind {
+                PastEventKind::Started if event.host == Some(host) => return Vec::new(),
+                PastEventKind::Exited if event.host == Some(host) => return self.explain_exit(event),
+                PastEventKind::Command(line) => match self.parse_fault(line) {
+                    Some(Fault::Pause(node)) if self.host_of(&node, event.id) == Some(host) => {
+                        return vec![self.command_cause(event)];
                     }
-                    Some(Fault::Resume(node)) if self.host_of(&node, note.id) == Some(host) => return Vec::new(),
+                    Some(Fault::Resume(node)) if self.host_of(&node, event.id) == Some(host) => return Vec::new(),
                     _ => {}
                 },
                 _ => {}
@@ -41,25 +41,25 @@ impl Explainer<'_> {
 
     /// Returns the command, if it's still in effect, that cut or slowed the link between two hosts or slowed the first
     /// host.
-    fn impaired(&self, from: HostId, to: HostId, id: EventId) -> Option<Cause> {
-        for note in self.before(id) {
-            let NoteKind::Command(line) = &note.what else { continue };
-            let Some(fault) = self.fault_of(line) else { continue };
-            let is = |node, host| self.host_of(node, note.id) == Some(host);
-            let are = |a, b| is(a, from) && is(b, to) || is(a, to) && is(b, from);
+    fn impairing_command(&self, from: HostId, to: HostId, id: EventId) -> Option<Cause> {
+        for event in self.before(id) {
+            let PastEventKind::Command(line) = &event.kind else { continue };
+            let Some(fault) = self.parse_fault(line) else { continue };
+            let is_host = |node, host| self.host_of(node, event.id) == Some(host);
+            let is_link = |a, b| is_host(a, from) && is_host(b, to) || is_host(a, to) && is_host(b, from);
             match &fault {
                 Fault::Cut { from: a, to: b, .. }
                 | Fault::SlowLink { from: a, to: b, .. }
                 | Fault::LimitLink { from: a, to: b, .. }
-                    if are(a, b) =>
+                    if is_link(a, b) =>
                 {
-                    return Some(self.commanded(note));
+                    return Some(self.command_cause(event));
                 }
-                Fault::SlowDisk(node, factor) | Fault::SlowCpu(node, factor) if is(node, from) => {
-                    return (*factor > 1).then(|| self.commanded(note));
+                Fault::SlowDisk(node, factor) | Fault::SlowCpu(node, factor) if is_host(node, from) => {
+                    return (*factor > 1).then(|| self.command_cause(event));
                 }
                 Fault::Heal(None) => return None,
-                Fault::Heal(Some((a, b))) if are(a, b) => return None,
+                Fault::Heal(Some((a, b))) if is_link(a, b) => return None,
                 _ => {}
             }
         }
@@ -67,21 +67,21 @@ impl Explainer<'_> {
     }
 
     /// Returns the last command that cut or slowed one of a host's links, if it's still in effect.
-    pub(super) fn link_impaired(&self, host: HostId) -> Option<EventId> {
-        for note in self.before(EventId(u64::MAX)) {
-            let NoteKind::Command(line) = &note.what else { continue };
-            let names =
-                |a: &LocatedNode, b: &LocatedNode| [a, b].iter().any(|node| self.host_of(node, note.id) == Some(host));
-            match self.fault_of(line) {
+    pub(super) fn last_link_fault(&self, host: HostId) -> Option<EventId> {
+        for event in self.before(EventId(u64::MAX)) {
+            let PastEventKind::Command(line) = &event.kind else { continue };
+            let names_host =
+                |a: &LocatedNode, b: &LocatedNode| [a, b].iter().any(|node| self.host_of(node, event.id) == Some(host));
+            match self.parse_fault(line) {
                 Some(
                     Fault::Cut { from: a, to: b, .. }
                     | Fault::SlowLink { from: a, to: b, .. }
                     | Fault::LimitLink { from: a, to: b, .. },
-                ) if names(&a, &b) => {
-                    return Some(note.id);
+                ) if names_host(&a, &b) => {
+                    return Some(event.id);
                 }
                 Some(Fault::Heal(None)) => return None,
-                Some(Fault::Heal(Some((a, b)))) if names(&a, &b) => return None,
+                Some(Fault::Heal(Some((a, b)))) if names_host(&a, &b) => return None,
                 _ => {}
             }
         }
@@ -89,65 +89,65 @@ impl Explainer<'_> {
     }
 
     /// Explains why a process exited.
-    pub(super) fn ended(&self, note: &Note) -> Vec<Cause> {
-        let host = note.host;
-        if let Some(command) = self.command_behind(note) {
+    pub(super) fn explain_exit(&self, event: &PastEvent) -> Vec<Cause> {
+        let host = event.host;
+        if let Some(command) = self.causing_command(event) {
             return vec![command];
         }
-        let told = |fault: &Fault| match fault {
-            Fault::Stop(node) => self.host_of(node, note.id) == host,
+        let stops_host = |fault: &Fault| match fault {
+            Fault::Stop(node) => self.host_of(node, event.id) == host,
             _ => false,
         };
-        for before in self.before(note.id) {
-            match &before.what {
-                NoteKind::Fact(fact) if before.host == host && matches!(**fact, Fact::FatalFault { .. }) => {
-                    return self.fault(before);
+        for before in self.before(event.id) {
+            match &before.kind {
+                PastEventKind::Fact(fact) if before.host == host && matches!(**fact, Fact::FatalFault { .. }) => {
+                    return self.explain_fatal_error(before);
                 }
-                NoteKind::Command(line) if self.fault_of(line).is_some_and(|fault| told(&fault)) => {
-                    return vec![self.commanded(before)];
+                PastEventKind::Command(line) if self.parse_fault(line).is_some_and(|fault| stops_host(&fault)) => {
+                    return vec![self.command_cause(before)];
                 }
-                NoteKind::Command(line) if host.is_some_and(|host| self.closes(line, host)) => {
-                    return vec![self.commanded(before)];
+                PastEventKind::Command(line) if host.is_some_and(|host| self.closes_client(line, host)) => {
+                    return vec![self.command_cause(before)];
                 }
-                NoteKind::Started if before.host == host => break,
+                PastEventKind::Started if before.host == host => break,
                 _ => {}
             }
         }
-        vec![Cause::new(note.id, note.at, CauseKind::Event, format!("{} exited on its own.", self.subject(host)))]
+        vec![Cause::new(event.id, event.at, CauseKind::Event, format!("{} exited on its own.", self.subject(host)))]
     }
 
     /// Returns whether a command closes the client on `host`.
-    pub(super) fn closes(&self, line: &str, host: HostId) -> bool {
+    pub(super) fn closes_client(&self, line: &str, host: HostId) -> bool {
         let client = match Line::parse(line).map(|line| line.kind) {
             Ok(Statement::Change(Command::Close { client })) => client,
             Ok(Statement::Change(Command::Restart(restart))) => restart.client().into(),
             _ => return false,
         };
-        *client == *self.name(Some(host))
+        *client == *self.host_name(Some(host))
     }
 
     /// Explains why a process started.
-    pub(super) fn started(&self, note: &Note) -> Vec<Cause> {
-        let command = self.command_behind(note);
+    pub(super) fn explain_start(&self, event: &PastEvent) -> Vec<Cause> {
+        let command = self.causing_command(event);
         let started =
-            || Cause::new(note.id, note.at, CauseKind::Event, format!("{} started.", self.subject(note.host)));
+            || Cause::new(event.id, event.at, CauseKind::Event, format!("{} started.", self.subject(event.host)));
         vec![command.unwrap_or_else(started)]
     }
 
     /// Explains what brought back a host that was down, paused, or unreachable.
-    pub(super) fn brought_back(&self, host: HostId, id: EventId) -> Vec<Cause> {
-        for note in self.before(id) {
-            match &note.what {
-                NoteKind::Started if note.host == Some(host) => return self.started(note),
-                NoteKind::Command(line) => match self.fault_of(line) {
-                    Some(Fault::Resume(node)) if self.host_of(&node, note.id) == Some(host) => {
-                        return vec![self.commanded(note)];
+    pub(super) fn explain_recovery(&self, host: HostId, id: EventId) -> Vec<Cause> {
+        for event in self.before(id) {
+            match &event.kind {
+                PastEventKind::Started if event.host == Some(host) => return self.explain_start(event),
+                PastEventKind::Command(line) => match self.parse_fault(line) {
+                    Some(Fault::Resume(node)) if self.host_of(&node, event.id) == Some(host) => {
+                        return vec![self.command_cause(event)];
                     }
-                    Some(Fault::Heal(None)) => return vec![self.commanded(note)],
+                    Some(Fault::Heal(None)) => return vec![self.command_cause(event)],
                     Some(Fault::Heal(Some((a, b))))
-                        if [&a, &b].iter().any(|n| self.host_of(n, note.id) == Some(host)) =>
+                        if [&a, &b].iter().any(|n| self.host_of(n, event.id) == Some(host)) =>
                     {
-                        return vec![self.commanded(note)];
+                        return vec![self.command_cause(event)];
                     }
                     _ => {}
                 },
@@ -158,17 +158,17 @@ impl Explainer<'_> {
     }
 
     /// Explains a fatal error.
-    pub(super) fn fault(&self, note: &Note) -> Vec<Cause> {
-        let reason = match &note.what {
-            NoteKind::Fact(fact) if let Fact::FatalFault { reason } = &**fact => &**reason,
+    pub(super) fn explain_fatal_error(&self, event: &PastEvent) -> Vec<Cause> {
+        let reason = match &event.kind {
+            PastEventKind::Fact(fact) if let Fact::FatalFault { reason } = &**fact => &**reason,
             _ => "",
         };
-        let text = format!("{} halted with a fatal error: {}.", self.subject(note.host), reasons::shown(reason));
+        let text = format!("{} halted with a fatal error: {}.", self.subject(event.host), reasons::display_text(reason));
         let before = match Halt::of(reason) {
-            Some(Halt::OldSession) => self.started_too_soon(note),
-            Some(Halt::LogDir) => Vec::from_iter(self.disk_impaired(note)),
+            Some(Halt::OldSession) => self.explain_early_restart(event),
+            Some(Halt::LogDir) => Vec::from_iter(self.disk_fault_command(event)),
             None => Vec::new(),
         };
-        before.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
+        before.into_iter().chain([Cause::new(event.id, event.at, CauseKind::Event, text)]).collect()
     }
 }

@@ -8,10 +8,10 @@ use crate::session::Session;
 use std::fmt::Write;
 use terrarium_model::inspector::Why;
 
-const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/why/golden.txt");
+const GOLDEN_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/why/golden.txt");
 
 /// A cluster where `checkout` writes to `orders-0` on brokers 2, 3, and 1.
-const ORDERS: &str = "\
+const ORDERS_SETUP: &str = "\
 cluster --brokers 3 --controllers 3 --set replica.lag.time.max.ms=10000
 kafka-topics.sh --create --topic orders --replica-assignment 2:3:1 --config min.insync.replicas=2
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -19,7 +19,7 @@ run 3s
 ";
 
 /// A cluster that needs only one in-sync replica and allows unclean elections.
-const UNCLEAN: &str = "\
+const UNCLEAN_SETUP: &str = "\
 cluster --brokers 2 --controllers 1
 kafka-topics.sh --create --topic orders --replica-assignment 1:2 --config unclean.leader.election.enable=true
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -27,7 +27,7 @@ run 3s
 ";
 
 /// Two partitions, and the group `billing` with one member.
-const BILLING: &str = "\
+const GROUP_SETUP: &str = "\
 cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=3
 kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3
 producer checkout --topic orders --rate 4/s --keys uniform:7
@@ -36,7 +36,7 @@ run 12s
 ";
 
 /// `orders-0` on brokers 1 and 2, with a reassignment plan that replaces broker 1 with broker 3.
-const MOVING: &str = "\
+const REASSIGNMENT_SETUP: &str = "\
 cluster --brokers 3 --controllers 1
 kafka-topics.sh --create --topic orders --replica-assignment 1:2
 producer checkout --topic orders --rate 2/s --producer-property acks=all
@@ -45,7 +45,7 @@ run 3s
 ";
 
 /// A transactional producer that writes to `payments`, with a six-second transaction timeout.
-const PAYMENTS: &str = "\
+const TRANSACTION_SETUP: &str = "\
 cluster --brokers 3 --controllers 1
 kafka-topics.sh --create --topic payments --partitions 1 --replication-factor 3
 producer pay --topic payments --producer-property transactional.id=pay-1 \
@@ -56,7 +56,7 @@ run 8s
 ";
 
 /// Returns each scenario's name, setup, remaining script, and the subjects to explain at the end.
-fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
+fn scenarios() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
     let orders = || TopicPartition::new("orders", 0);
     let (leader, isr, group) = (|| About::Leader(orders()), || About::Isr(orders()), || About::Group("billing".into()));
     let record = |offset| About::Record(orders(), offset);
@@ -81,64 +81,64 @@ fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
         ),
         (
             "A transaction takes too long",
-            PAYMENTS,
+            TRANSACTION_SETUP,
             "run 15s\nsend pay value=2\nrun 1s",
             vec![About::Client("pay".into())],
         ),
         (
             "A zombie is fenced",
-            PAYMENTS,
+            TRANSACTION_SETUP,
             "producer new --topic payments --producer-property transactional.id=pay-1\nbegin new\nrun 3s\nabort pay\nrun 1s",
             vec![About::Client("pay".into())],
         ),
-        ("A leader crashes", ORDERS, "crash leader(orders-0)\nrun 15s", vec![leader(), record(6)]),
+        ("A leader crashes", ORDERS_SETUP, "crash leader(orders-0)\nrun 15s", vec![leader(), record(6)]),
         (
             "The crashed leader is back",
-            ORDERS,
+            ORDERS_SETUP,
             "crash broker 2\nrun 12s\nstart broker 2\nrun 5s",
             vec![About::Broker(2), isr()],
         ),
         (
             "A leader is paused",
-            ORDERS,
+            ORDERS_SETUP,
             "pause broker 2\nrun 15s\nresume broker 2\nrun 5s",
             vec![leader(), About::Broker(2)],
         ),
-        ("A leader shuts down gracefully", ORDERS, "stop broker 2\nrun 15s", vec![leader(), About::Broker(2)]),
-        ("A follower shuts down gracefully", ORDERS, "stop broker 1\nrun 15s", vec![isr(), About::Broker(1)]),
+        ("A leader shuts down gracefully", ORDERS_SETUP, "stop broker 2\nrun 15s", vec![leader(), About::Broker(2)]),
+        ("A follower shuts down gracefully", ORDERS_SETUP, "stop broker 1\nrun 15s", vec![isr(), About::Broker(1)]),
         (
             "The preferred leader leads again",
-            ORDERS,
+            ORDERS_SETUP,
             "crash broker 2\nrun 12s\nstart broker 2\nrun 5s\n\
             kafka-leader-election.sh --election-type preferred --all-topic-partitions\nrun 2s",
             vec![leader()],
         ),
         (
             "A partition moves",
-            MOVING,
+            REASSIGNMENT_SETUP,
             "kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json\nrun 3s\n\
             kafka-reassign-partitions.sh --verify --reassignment-json-file plan.json",
             vec![leader(), isr()],
         ),
-        ("A follower is cut off", ORDERS, "cut broker 2 broker 3\nrun 20s", vec![isr(), record(6)]),
+        ("A follower is cut off", ORDERS_SETUP, "cut broker 2 broker 3\nrun 20s", vec![isr(), record(6)]),
         (
             "Two brokers are lost",
-            ORDERS,
+            ORDERS_SETUP,
             "crash broker 3\ncrash broker 1\nrun 45s",
             vec![isr(), About::Refusal(orders())],
         ),
         (
             "All brokers are lost, and one is back",
-            ORDERS,
+            ORDERS_SETUP,
             "crash broker 3\ncrash broker 1\ncrash broker 2\nrun 12s\n\
             start broker 2\nrun 5s",
             vec![leader()],
         ),
-        ("Another controller takes over", ORDERS, "crash controller()\nrun 10s", vec![About::Controller]),
-        ("The leader and the controller crash", ORDERS, "crash controller()\ncrash broker 2\nrun 20s", vec![leader()]),
+        ("Another controller takes over", ORDERS_SETUP, "crash controller()\nrun 10s", vec![About::Controller]),
+        ("The leader and the controller crash", ORDERS_SETUP, "crash controller()\ncrash broker 2\nrun 20s", vec![leader()]),
         (
             "A record with acks=1 is lost",
-            ORDERS,
+            ORDERS_SETUP,
             "producer kiosk --topic orders --producer-property acks=1\nrun 2s\n\
             cut broker 2 broker 3\ncut broker 2 broker 1\nsend kiosk value=a\nrun 1s\ncrash broker 2\nrun 12s\nheal\n\
             start broker 2\nrun 5s",
@@ -146,49 +146,49 @@ fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
         ),
         (
             "An unclean election",
-            UNCLEAN,
+            UNCLEAN_SETUP,
             "crash broker 2\nrun 12s\ncrash broker 1\nrun 12s\nstart broker 2\nrun 5s",
             vec![leader()],
         ),
         (
             "A member is killed",
-            BILLING,
+            GROUP_SETUP,
             "consumer c2 --topic orders --group billing --consumer-property session.timeout.ms=10000\n\
             run 18s\ncrash consumer c2\nrun 20s",
             vec![group(), About::ReadTwice("billing".into())],
         ),
         (
             "A member is too slow",
-            BILLING,
+            GROUP_SETUP,
             "consumer c2 --topic orders --group billing --work 10s \
             --consumer-property max.poll.interval.ms=15000\nrun 45s",
             vec![group()],
         ),
         (
             "A member joins",
-            BILLING,
+            GROUP_SETUP,
             "consumer c2 --topic orders --group billing\nrun 10s",
             vec![group(), About::Client("c1".into())],
         ),
         (
             "A member is closed",
-            BILLING,
+            GROUP_SETUP,
             "consumer c2 --topic orders --group billing\nrun 10s\nclose c2\nrun 10s",
             vec![group()],
         ),
         (
             "A topic gets a partition",
-            BILLING,
+            GROUP_SETUP,
             "kafka-topics.sh --alter --topic orders --partitions 3\nrun 330s",
             vec![group()],
         ),
         (
             "The coordinator crashes",
-            BILLING,
+            GROUP_SETUP,
             "crash coordinator(billing)\nrun 15s",
             vec![About::Coordinator("billing".into())],
         ),
-        ("The first member", BILLING, "", vec![group(), About::Coordinator("billing".into())]),
+        ("The first member", GROUP_SETUP, "", vec![group(), About::Coordinator("billing".into())]),
         (
             "A group has no coordinator",
             "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\n\
@@ -235,7 +235,7 @@ fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
         ),
         (
             "A consumer commits before processing",
-            BILLING,
+            GROUP_SETUP,
             "close c1\nrun 3s\nconsumer c3 --topic orders --group billing \
             --commit first --work 400ms --consumer-property session.timeout.ms=10000\nrun 10s\ncrash consumer c3\n\
             consumer c4 --topic orders --group billing\nrun 20s",
@@ -262,7 +262,7 @@ fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
 #[test]
 fn subjects_round_trip_through_text() {
     let tp = || TopicPartition::new("my-orders", 12);
-    let all = [
+    let subjects = [
         About::Leader(tp()),
         About::Record(tp(), 7),
         About::Written(tp(), 0),
@@ -272,13 +272,13 @@ fn subjects_round_trip_through_text() {
         About::Sent("p1".into()),
         About::ReadTwice("billing".into()),
     ];
-    for about in all {
+    for about in subjects {
         assert_eq!(about.to_string().parse(), Ok(about));
     }
-    for wrong in
+    for invalid in
         ["", "leader", "leader()", "leader(orders)", "record(orders-0)", "broker(x)", "client()", "client(a,b)"]
     {
-        assert!(wrong.parse::<About>().is_err(), "{wrong}");
+        assert!(invalid.parse::<About>().is_err(), "{invalid}");
     }
 }
 
@@ -286,18 +286,18 @@ fn subjects_round_trip_through_text() {
 #[test]
 fn a_loss_is_explained_as_soon_as_the_guarantee_breaks() {
     let script = format!(
-        "{ORDERS}producer kiosk --topic orders --producer-property acks=1\nrun 2s\n\
+        "{ORDERS_SETUP}producer kiosk --topic orders --producer-property acks=1\nrun 2s\n\
         cut broker 2 broker 3\ncut broker 2 broker 1\nsend kiosk value=a\nrun 1s\ncrash broker 2\nrun 14s\n"
     );
-    let (session, causes) = played(&script);
-    let laws = session.world().laws();
-    let broken = laws.iter().find_map(|law| law.breach.as_ref()).expect("a record is lost");
-    let why = causes.explain(&About::Event(broken.event), session.world()).expect("there is an explanation");
-    let told: Vec<&str> = why.causes.iter().map(|cause| cause.text.as_str()).collect();
-    let (first, last) = (told.first().copied(), told.last().copied());
-    assert_eq!(first, Some("You cut the link between broker 2 and broker 3."), "{told:#?}");
-    assert_eq!(last, Some("1 acknowledged record was lost due to acks=1: leader 3 doesn’t have it."), "{told:#?}");
-    assert!(told.contains(&"You crashed broker 2.") && told.len() >= 8, "{told:#?}");
+    let (session, causes) = run_script(&script);
+    let guarantees = session.world().guarantees();
+    let breach = guarantees.iter().find_map(|guarantee| guarantee.breach.as_ref()).expect("a record is lost");
+    let why = causes.explain(&About::Event(breach.event), session.world()).expect("there is an explanation");
+    let texts: Vec<&str> = why.causes.iter().map(|cause| cause.text.as_str()).collect();
+    let (first, last) = (texts.first().copied(), texts.last().copied());
+    assert_eq!(first, Some("You cut the link between broker 2 and broker 3."), "{texts:#?}");
+    assert_eq!(last, Some("1 acknowledged record was lost due to acks=1: leader 3 doesn’t have it."), "{texts:#?}");
+    assert!(texts.contains(&"You crashed broker 2.") && texts.len() >= 8, "{texts:#?}");
 }
 
 #[test]
@@ -312,7 +312,7 @@ run 15s
 send shop value=bad
 run 5s
 ";
-    let (session, causes) = played(script);
+    let (session, causes) = run_script(script);
     let watch = crate::history::Watch::start(Session::start(script, 1).expect("the script is valid"));
     let mark = watch.1.marks.last().expect("the record is archived");
     assert_eq!(
@@ -333,30 +333,30 @@ run 5s
 }
 
 /// Runs a script to its end, and returns the session and its recorded causes.
-fn played(script: &str) -> (Session, Causes) {
+fn run_script(script: &str) -> (Session, Causes) {
     let mut session = Session::start(script, 1).expect("the script is valid");
     while !session.is_done() && session.stopped().is_none() {
         session.advance_within(SimTime(u64::MAX), 1_000);
     }
     assert!(session.stopped().is_none(), "{:?}", session.stopped());
     let mut causes = Causes::default();
-    session.take_trace().iter().for_each(|event| causes.hear(event));
+    session.take_trace().iter().for_each(|event| causes.on_event(event));
     (session, causes)
 }
 
 /// Formats the causes of each subject as lines.
-fn told(script: &str, asked: &[About]) -> String {
-    let (session, causes) = played(script);
+fn explain_subjects(script: &str, subjects: &[About]) -> String {
+    let (session, causes) = run_script(script);
     let mut out = String::new();
-    for about in asked {
+    for about in subjects {
         let why = causes.explain(about, session.world());
         writeln!(out, "why {about}").expect("writing to a `String` cannot fail");
-        why.iter().for_each(|why| out += &lines(why));
+        why.iter().for_each(|why| out += &format_causes(why));
     }
     out
 }
 
-fn lines(why: &Why) -> String {
+fn format_causes(why: &Why) -> String {
     let mut out = String::new();
     for cause in &why.causes {
         let setting = cause.setting.as_ref().map_or(String::new(), |setting| format!(" [{setting}]"));
@@ -369,14 +369,14 @@ fn lines(why: &Why) -> String {
 #[test]
 #[expect(clippy::disallowed_methods, reason = "reads the golden file and `UPDATE_GOLDEN`")]
 fn explanations_match_the_golden_file() {
-    let mut found = String::new();
-    for (name, setup, rest, asked) in stories() {
-        writeln!(found, "{name}\n{}", told(&format!("{setup}{rest}\n"), &asked))
+    let mut actual = String::new();
+    for (name, setup, rest, subjects) in scenarios() {
+        writeln!(actual, "{name}\n{}", explain_subjects(&format!("{setup}{rest}\n"), &subjects))
             .expect("writing to a `String` cannot fail");
     }
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        std::fs::write(GOLDEN, &found).expect("the golden file is writable");
+        std::fs::write(GOLDEN_PATH, &actual).expect("the golden file is writable");
     }
-    let recorded = std::fs::read_to_string(GOLDEN).expect("the golden file exists");
-    assert!(found == recorded, "the explanations differ from the golden file; they are now:\n{found}");
+    let expected = std::fs::read_to_string(GOLDEN_PATH).expect("the golden file exists");
+    assert!(actual == expected, "the explanations differ from the golden file; they are now:\n{actual}");
 }

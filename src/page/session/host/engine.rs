@@ -24,15 +24,15 @@ pub(super) struct Download {
 
 impl Download {
     /// Posts the module to `worker` as its first message, as soon as it's compiled.
-    pub(super) fn hand_to(worker: &Worker, notify: impl Fn(ToPage) + Clone + 'static) -> Self {
-        let (worker, failed) = (worker.clone(), notify.clone());
+    pub(super) fn post_to(worker: &Worker, notify: impl Fn(ToPage) + Clone + 'static) -> Self {
+        let (worker, notify_failure) = (worker.clone(), notify.clone());
         spawn_local(async move {
             let posted =
-                JsFuture::from(Promise::resolve(&global(MODULE))).await.and_then(|it| worker.post_message(&it));
+                JsFuture::from(Promise::resolve(&global(MODULE))).await.and_then(|module| worker.post_message(&module));
             if let Err(error) = posted {
                 let reason = js_sys::Error::from(error).message();
                 let message = format!("The download failed ({reason}). Check your connection and try again.");
-                failed(ToPage::Failed { message });
+                notify_failure(ToPage::Failed { message });
             }
         });
         let report = move || {

@@ -4,7 +4,7 @@
 //! afterward.
 
 use crate::base::SimTime;
-use crate::browser::keep;
+use crate::browser::local_storage;
 use serde::{Deserialize, Serialize};
 use terrarium_model::link::{Entry, ToPage, ToWorker};
 use terrarium_model::playback::{Goal, Position};
@@ -14,7 +14,7 @@ const KEY: &str = "terrarium-journal";
 
 /// How many page loads may try to replay the entries. An entry that crashes every worker must not break the page
 /// forever.
-const TRIES: u8 = 5;
+const MAX_REPLAY_ATTEMPTS: u8 = 5;
 
 /// The journal's stored form.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,124 +27,124 @@ struct StoredJournal {
 
 #[derive(Debug, Default)]
 pub(super) struct Journal {
-    written: StoredJournal,
+    stored: StoredJournal,
     /// The session that the worker is saving. `None` until it's known, or if this page doesn't save.
     session: Option<u64>,
     /// The entries that were made while `session` wasn't known. The first save may not include them.
-    early: Vec<Entry>,
+    early_entries: Vec<Entry>,
     /// The worker's last known position.
     at: SimTime,
     steps: Option<u64>,
-    in_past: bool,
+    is_in_past: bool,
     /// Whether the worker is opening the session and replaying leftover entries.
-    opening: bool,
+    is_opening: bool,
     /// Commands awaiting a response, as (request ID, entry number).
-    unanswered: Vec<(u32, u64)>,
+    pending_commands: Vec<(u32, u64)>,
 }
 
 impl Journal {
     /// Loads the journal for a new worker.
-    pub(super) fn read() -> Self {
-        let mut written: StoredJournal = keep::get(KEY).unwrap_or_default();
-        written.tries += 1;
-        if written.tries > TRIES {
-            written.entries.clear();
+    pub(super) fn load() -> Self {
+        let mut stored: StoredJournal = local_storage::get(KEY).unwrap_or_default();
+        stored.tries += 1;
+        if stored.tries > MAX_REPLAY_ATTEMPTS {
+            stored.entries.clear();
         }
-        let journal = Self { written, ..Self::default() };
-        if !journal.written.entries.is_empty() {
+        let journal = Self { stored, ..Self::default() };
+        if !journal.stored.entries.is_empty() {
             journal.write();
         }
         journal
     }
 
     /// Returns the leftover entries, which the worker needs before it opens the session.
-    pub(super) fn left(&self) -> ToWorker {
-        ToWorker::Journal { last: self.written.last, left: self.written.entries.clone() }
+    pub(super) fn leftover_request(&self) -> ToWorker {
+        ToWorker::Journal { last: self.stored.last, left: self.stored.entries.clone() }
     }
 
     fn write(&self) {
-        keep::set(KEY, &self.written);
+        local_storage::set(KEY, &self.stored);
     }
 
     /// Records a request that's about to be sent.
-    pub(super) fn asks(&mut self, message: &ToWorker) {
+    pub(super) fn record_request(&mut self, message: &ToWorker) {
         if let ToWorker::Seek { goal: Goal::Unseen(at) } = message {
             (self.at, self.steps) = (*at, None);
         }
-        self.opening |= matches!(message, ToWorker::Open { .. });
-        let Some(act) = message.act() else { return };
-        self.written.last += 1;
-        let number = self.written.last;
-        let anew = match message {
-            ToWorker::Command { id, anew, .. } => {
-                self.unanswered.push((*id, number));
-                *anew
+        self.is_opening |= matches!(message, ToWorker::Open { .. });
+        let Some(act) = message.journal_action() else { return };
+        self.stored.last += 1;
+        let number = self.stored.last;
+        let starts_branch = match message {
+            ToWorker::Command { id, anew: starts_branch, .. } => {
+                self.pending_commands.push((*id, number));
+                *starts_branch
             }
             _ => true,
         };
         // In the past, the worker rejects a command unless it's meant to start a branch.
         let entry = Entry { number, session: self.session.unwrap_or_default(), act, at: self.at, steps: self.steps };
-        let entry = (anew || !self.in_past).then_some(entry);
+        let entry = (starts_branch || !self.is_in_past).then_some(entry);
         if self.session.is_none() {
-            return self.early.extend(entry);
+            return self.early_entries.extend(entry);
         }
-        self.written.entries.extend(entry);
+        self.stored.entries.extend(entry);
         self.write();
     }
 
     /// Updates the journal from a worker's message.
-    pub(super) fn hears(&mut self, message: &ToPage) {
+    pub(super) fn on_message(&mut self, message: &ToPage) {
         match message {
             ToPage::Opened(opened) => {
-                (self.session, self.opening) = (None, false);
-                self.early.clear();
-                self.stands(opened.position, false);
+                (self.session, self.is_opening) = (None, false);
+                self.early_entries.clear();
+                self.set_position(opened.position, false);
             }
-            ToPage::Batch { computed, tip, .. } => self.stands(*computed, tip.is_some()),
-            ToPage::Sought { sought: Some(sought), .. } => self.stands(sought.frame.position, sought.tip.is_some()),
+            ToPage::Batch { computed, tip, .. } => self.set_position(*computed, tip.is_some()),
+            ToPage::Sought { sought: Some(seek_result), .. } => self.set_position(seek_result.frame.position, seek_result.tip.is_some()),
             ToPage::Commanded { id, result } => {
-                let Some(at) = self.unanswered.iter().position(|(command, _)| command == id) else { return };
-                let (_, number) = self.unanswered.remove(at);
+                let Some(index) = self.pending_commands.iter().position(|(command, _)| command == id) else { return };
+                let (_, number) = self.pending_commands.remove(index);
                 if result.is_err() {
-                    self.forget(|entry| entry.number == number);
+                    self.remove_entries(|entry| entry.number == number);
                 }
             }
-            ToPage::Saved { mark: Some(mark), .. } => self.stored(*mark),
-            ToPage::Failed { .. } => self.suspect(),
+            ToPage::Saved { mark: Some(mark), .. } => self.on_saved(*mark),
+            ToPage::Failed { .. } => self.drop_suspect_entries(),
             _ => {}
         }
     }
 
-    fn stands(&mut self, position: Position, in_past: bool) {
-        (self.at, self.steps, self.in_past) = (position.at, Some(position.steps), in_past);
+    fn set_position(&mut self, position: Position, is_in_past: bool) {
+        (self.at, self.steps, self.is_in_past) = (position.at, Some(position.steps), is_in_past);
     }
 
-    fn stored(&mut self, mark: Mark) {
-        let is_news = self.session.replace(mark.session) != Some(mark.session);
-        self.written.tries = 0;
-        self.written.entries.extend(self.early.drain(..).map(|entry| Entry { session: mark.session, ..entry }));
-        let forgot = self.forget(|entry| entry.session != mark.session || entry.number <= mark.up_to);
-        if is_news && !forgot {
+    fn on_saved(&mut self, mark: Mark) {
+        let is_new_session = self.session.replace(mark.session) != Some(mark.session);
+        self.stored.tries = 0;
+        self.stored.entries.extend(self.early_entries.drain(..).map(|entry| Entry { session: mark.session, ..entry }));
+        let has_removed = self.remove_entries(|entry| entry.session != mark.session || entry.number <= mark.up_to);
+        if is_new_session && !has_removed {
             self.write();
         }
     }
 
     /// Drops the entries that may have crashed the worker: the unanswered commands, or every entry if it was still
     /// opening the session.
-    pub(super) fn suspect(&mut self) {
-        let unanswered = std::mem::take(&mut self.unanswered);
-        let opening = self.opening;
-        self.forget(|entry| opening || unanswered.iter().any(|(_, number)| *number == entry.number));
+    pub(super) fn drop_suspect_entries(&mut self) {
+        let pending = std::mem::take(&mut self.pending_commands);
+        let is_opening = self.is_opening;
+        self.remove_entries(|entry| is_opening || pending.iter().any(|(_, number)| *number == entry.number));
     }
 
-    fn forget(&mut self, is_over: impl Fn(&Entry) -> bool) -> bool {
-        self.early.retain(|entry| !is_over(entry));
-        let before = self.written.entries.len();
-        self.written.entries.retain(|entry| !is_over(entry));
-        let forgot = self.written.entries.len() < before;
-        if forgot {
+    fn remove_entries(&mut self, should_remove: impl Fn(&Entry) -> bool) -> bool {
+        self.early_entries.retain(|entry| !should_remove(entry));
+        let before = self.stored.entries.len();
+        self.stored.entries.retain(|entry| !should_remove(entry));
+        let has_removed = self.stored.entries.len() < before;
+        if has_removed {
             self.write();
         }
-        forgot
+        has_removed
     }
 }

@@ -15,15 +15,15 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 /// The name of both the event and the function.
 const READY: &str = "terrarium-release";
 
-const NOT_SAVED: &str = "Your session couldn’t be saved and will be lost. Load the new version anyway?";
+const NOT_SAVED_PROMPT: &str = "Your session couldn’t be saved and will be lost. Load the new version anyway?";
 
 /// Listens for new releases until it's dropped.
-pub(super) struct Releases(#[expect(dead_code, reason = "it listens until it is dropped")] EventListener);
+pub(super) struct ReleaseListener(#[expect(dead_code, reason = "it listens until it is dropped")] EventListener);
 
-impl Releases {
+impl ReleaseListener {
     /// Calls `notify` when a new release is ready, or right away if one already is.
     pub(super) fn listen(notify: impl Fn(ToPage) + Clone + 'static) -> Self {
-        if change_over().is_some() {
+        if switch_function().is_some() {
             let notify = notify.clone();
             gloo::timers::callback::Timeout::new(0, move || notify(ToPage::Notice(Notice::NewVersion))).forget();
         }
@@ -31,7 +31,7 @@ impl Releases {
     }
 }
 
-fn change_over() -> Option<Function> {
+fn switch_function() -> Option<Function> {
     Reflect::get(&window(), &READY.into()).ok()?.dyn_into().ok()
 }
 
@@ -39,14 +39,14 @@ fn change_over() -> Option<Function> {
 pub(crate) fn load(session: &Rc<Session>) {
     let session = session.clone();
     spawn_local(async move {
-        let stands = session.phase() == Phase::Open;
-        let saved = Promise::new(&mut |done, refused| session.promise(session.save(), done, refused));
-        let is_saved = !stands || JsFuture::from(saved).await.is_ok_and(|saved| saved.is_truthy());
-        if (is_saved || gloo::dialogs::confirm(NOT_SAVED))
-            && let Some(change_over) = change_over()
+        let is_open = session.phase() == Phase::Open;
+        let saved = Promise::new(&mut |resolve, reject| session.register_promise(session.save(), resolve, reject));
+        let is_saved = !is_open || JsFuture::from(saved).await.is_ok_and(|saved| saved.is_truthy());
+        if (is_saved || gloo::dialogs::confirm(NOT_SAVED_PROMPT))
+            && let Some(switch) = switch_function()
         {
             // This reloads the page, so its result doesn't matter.
-            let _ = change_over.call0(&JsValue::NULL);
+            let _ = switch.call0(&JsValue::NULL);
         }
     });
 }

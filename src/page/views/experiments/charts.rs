@@ -41,12 +41,12 @@ fn column(outcome: &Outcome, variant: usize, axes: &[Axes], send: &Callback<Acti
     let watch = button(send, "btn line", watch, Action::Watch(variant, measure));
     let Source { results, variant, is_previous } = outcome.source(variant);
     let seed = results.spread(variant, measure).map(|spread| spread.seed);
-    let line = results.of(variant).iter().position(|(of, _)| Some(*of) == seed).unwrap_or(0);
+    let line = results.runs_of(variant).iter().position(|(run_seed, _)| Some(*run_seed) == seed).unwrap_or(0);
     let runs = Rc::new(results.metrics(variant).into_iter().cloned().collect::<Vec<_>>());
     let note = seed.map_or(outcome.placeholder().into(), |seed| format!("Seed {seed}"));
     Column {
-        head: html! { <h3 class={is_previous.then_some("stale")}>{ name }<small>{ note }</small></h3> },
-        plots: axes.iter().map(|axes| Plot { axes: *axes, runs: runs.clone(), line, color }).collect(),
-        foot: if seed.is_some() { watch } else { Html::default() },
+        header: html! { <h3 class={is_previous.then_some("stale")}>{ name }<small>{ note }</small></h3> },
+        plots: axes.iter().map(|axes| Plot { axes: *axes, runs: runs.clone(), line_run: line, color }).collect(),
+        footer: if seed.is_some() { watch } else { Html::default() },
     }
 }

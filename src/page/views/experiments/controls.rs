@@ -4,7 +4,7 @@ use super::Action;
 use super::outcome::Outcome;
 use super::workspace::Workspace;
 use crate::base::reports::Experiment;
-use crate::widgets::dialog::compose::value;
+use crate::widgets::dialog::add_form::input_value;
 use terrarium_model::text::count;
 use yew::prelude::*;
 
@@ -39,8 +39,8 @@ pub(super) fn run_button(workspace: &Workspace, send: &Callback<Action>) -> Html
     if workspace.pool.is_some() || workspace.wants_run {
         return button(send, "btn line", "Stop", Action::Stop);
     }
-    let all = workspace.cleaned_draft().as_ref().map_or(0, Experiment::runs);
-    let runs = all - Outcome::of(workspace).filter(Outcome::can_continue).map_or(0, |it| it.results.finished());
+    let total = workspace.cleaned_draft().as_ref().map_or(0, Experiment::runs);
+    let runs = total - Outcome::of(workspace).filter(Outcome::can_continue).map_or(0, |it| it.results.finished_runs());
     let disabled = workspace.current_check().is_some_and(|check| !check.errors.is_empty());
     html! {
         <button class="btn primary" {disabled} onclick={on_click(send, Action::Run)}>
@@ -50,7 +50,7 @@ pub(super) fn run_button(workspace: &Workspace, send: &Callback<Action>) -> Html
 }
 
 pub(super) fn input(label: &str, text: &str, unit: &str, is_invalid: bool, edit: &Callback<String>) -> Html {
-    let oninput = edit.reform(|event: InputEvent| value(event.target()));
+    let oninput = edit.reform(|event: InputEvent| input_value(event.target()));
     html! {
         <span class="field">
             <input aria-label={label.to_owned()} title={label.to_owned()} aria-invalid={is_invalid.then_some("true")}
@@ -61,17 +61,16 @@ pub(super) fn input(label: &str, text: &str, unit: &str, is_invalid: bool, edit:
 }
 
 /// Renders a dropdown of `(value, label)` pairs.
-pub(super) fn select(label: &str, all: &[(String, String)], chosen: &str, edit: &Callback<String>) -> Html {
-    let onchange = edit.reform(|event: Event| value(event.target()));
+pub(super) fn select(label: &str, options: &[(String, String)], current: &str, edit: &Callback<String>) -> Html {
+    let onchange = edit.reform(|event: Event| input_value(event.target()));
     // Browsers ignore `selected` on an option that the user has picked before, so the key forces a new element.
     let option = |(value, label): &(String, String)| {
-        html! { <option key={format!("{value} {}", value == chosen)} selected={value == chosen} value={value.clone()}>{ label }</option> }
+        html! { <option key={format!("{value} {}", value == current)} selected={value == current} value={value.clone()}>{ label }</option> }
     };
-    html! { <select class="field" aria-label={label.to_owned()} {onchange}>{ for all.iter().map(option) }</select> }
+    html! { <select class="field" aria-label={label.to_owned()} {onchange}>{ for options.iter().map(option) }</select> }
 }
 
-/// Formats an estimate.
-pub(super) fn duration(seconds: u64) -> String {
+pub(super) fn format_estimate(seconds: u64) -> String {
     match seconds {
         ..100 => count(seconds.next_multiple_of(5) as i64, "second"),
         _ => count(seconds.div_ceil(60) as i64, "minute"),

@@ -1,9 +1,9 @@
 //! Changes to the form. Any change that replaces what the user entered offers an undo.
 
 use super::engine::Request;
-use super::opening::spaced;
+use super::opening::with_spaces_after_commas;
 use super::workspace::{Editor, Form, History};
-use super::{Action, Experiments, LINKED};
+use super::{Action, Experiments, LINKED_INDEX};
 use crate::base::reports::Experiment;
 use crate::widgets::shell::Shell;
 use terrarium_model::experiment::ClusterNumbers;
@@ -32,13 +32,13 @@ impl Experiments {
     pub(super) fn edit(&mut self, edit: Edit) {
         let Some(draft) = self.current_mut().draft_mut() else { return };
         match edit {
-            Edit::Set(nth, value) => draft.parameters[nth].value = value,
-            Edit::Vary(nth, name) => vary(draft, nth, &name),
-            Edit::Values(nth, list) => draft.vary[nth].1 = list.split(',').map(str::to_owned).collect(),
+            Edit::Set(index, value) => draft.parameters[index].value = value,
+            Edit::Vary(index, name) => vary(draft, index, &name),
+            Edit::Values(index, list) => draft.vary[index].1 = list.split(',').map(str::to_owned).collect(),
             Edit::Seeds(seeds) => draft.seeds = seeds,
         }
         self.current_mut().form.is_edited = true;
-        self.on_form_change(self.place.question);
+        self.on_form_change(self.location.question);
     }
 
     fn on_form_change(&mut self, question: usize) {
@@ -47,7 +47,7 @@ impl Experiments {
     }
 
     pub(super) fn reset(&mut self, shell: &Shell) {
-        let question = self.place.question;
+        let question = self.location.question;
         self.offer_undo("The form has its defaults again.".into(), vec![self.snapshot(question, false)], shell);
         self.stop(question);
         let form = &mut self.current_mut().form;
@@ -61,13 +61,13 @@ impl Experiments {
         match &self.current().form.editor {
             Some((open, _)) if Some(*open) == editor => return,
             Some((_, text)) if !text.is_empty() && *text != script => {
-                let snapshot = self.snapshot(self.place.question, false);
+                let snapshot = self.snapshot(self.location.question, false);
                 self.offer_undo("Closed the editor without using your text.".into(), vec![snapshot], shell);
             }
             _ => {}
         }
         let workspace = self.current_mut();
-        workspace.form.editor = editor.map(|it| (it, if it == Editor::Script { script } else { String::new() }));
+        workspace.form.editor = editor.map(|kind| (kind, if kind == Editor::Script { script } else { String::new() }));
         workspace.editor_error = None;
     }
 
@@ -77,17 +77,17 @@ impl Experiments {
             Editor::Script => Parse::Experiment(text.clone()),
             Editor::Cluster => Parse::Cluster(text.clone()),
         };
-        self.parse(self.place.question, Request::Editor(text), input);
+        self.parse(self.location.question, Request::Editor(text), input);
     }
 
     pub(super) fn use_script(&mut self, question: usize, experiment: Experiment, shell: &Shell) {
         self.workspaces[question].form.editor = None;
         self.offer_undo("The form now uses your script.".into(), vec![self.snapshot(question, false)], shell);
         let workspace = &mut self.workspaces[question];
-        workspace.form.draft = Some(spaced(experiment));
+        workspace.form.draft = Some(with_spaces_after_commas(experiment));
         workspace.form.is_edited = true;
-        workspace.checked = None;
-        self.place.is_form_open = true;
+        workspace.last_check = None;
+        self.location.is_form_open = true;
         self.focus = Some("#results h1");
         self.on_form_change(question);
     }
@@ -95,16 +95,16 @@ impl Experiments {
     /// Fills in a cluster's numbers for this question, and for each built-in one that the user hasn't edited.
     pub(super) fn import(&mut self, question: usize, numbers: &ClusterNumbers, shell: &Shell) {
         let mut snapshots = Vec::new();
-        for other in 0..=LINKED {
-            if other == question || other != LINKED && !self.workspaces[other].form.is_edited {
+        for other in 0..=LINKED_INDEX {
+            if other == question || other != LINKED_INDEX && !self.workspaces[other].form.is_edited {
                 snapshots.push(self.snapshot(other, false));
                 self.workspaces[other].form.cluster = Some(numbers.clone());
                 self.workspaces[other].fill_in_cluster();
                 self.on_form_change(other);
             }
         }
-        self.place.link = None;
-        self.place.is_form_open = true;
+        self.location.link = None;
+        self.location.is_form_open = true;
         self.offer_undo("Filled in your cluster’s numbers.".into(), snapshots, shell);
     }
 
@@ -124,7 +124,7 @@ impl Experiments {
         shell.notify("Restored what you had before.".into(), "Switch back", redo);
         for Snapshot { question, form, history } in snapshots {
             self.workspaces[question].form = form;
-            self.workspaces[question].checked = None;
+            self.workspaces[question].last_check = None;
             if let Some(history) = history {
                 self.stop(question);
                 self.workspaces[question].history = history;
@@ -136,11 +136,11 @@ impl Experiments {
 }
 
 /// Varies another parameter, starting with all of its choices, or with its value and twice that.
-fn vary(draft: &mut Experiment, nth: usize, name: &str) {
-    let values = draft.parameter(name).map(|it| match it.value.parse::<u32>() {
-        _ if !it.choices.is_empty() => it.choices.iter().map(|(choice, _)| choice.clone()).collect(),
-        Ok(number) => vec![it.value.clone(), format!(" {}", (2 * u64::from(number)).max(1))],
-        Err(_) => vec![it.value.clone()],
+fn vary(draft: &mut Experiment, index: usize, name: &str) {
+    let values = draft.parameter(name).map(|parameter| match parameter.value.parse::<u32>() {
+        _ if !parameter.choices.is_empty() => parameter.choices.iter().map(|(choice, _)| choice.clone()).collect(),
+        Ok(number) => vec![parameter.value.clone(), format!(" {}", (2 * u64::from(number)).max(1))],
+        Err(_) => vec![parameter.value.clone()],
     });
-    draft.vary.splice(nth..draft.vary.len().min(nth + 1), values.map(|values| (name.to_owned(), values)));
+    draft.vary.splice(index..draft.vary.len().min(index + 1), values.map(|values| (name.to_owned(), values)));
 }

@@ -3,7 +3,7 @@
 use super::opening::Link;
 use super::outcome::Outcome;
 use super::pool::Pool;
-use super::{Action, Experiments, LINKED};
+use super::{Action, Experiments, LINKED_INDEX};
 use crate::session::{Phase, Session, SessionOptions};
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ impl Experiments {
     pub(super) fn parser(&mut self) -> &Session {
         self.parser.get_or_insert_with(|| {
             let options =
-                SessionOptions { scenario: Scenario::named("empty"), alone: true, is_aside: true, seed: None };
+                SessionOptions { scenario: Scenario::named("empty"), is_ephemeral: true, is_illustration: true, seed: None };
             let (session, send) = (Session::new(false, options), self.send.clone());
             session.listen(move |_| send.emit(Action::ParserChanged));
             session
@@ -42,13 +42,13 @@ impl Experiments {
         let workspace = &mut self.workspaces[question];
         match (request, parsed) {
             (Request::BuiltIn, Parsed::Experiment(Ok(experiment))) => self.set_built_in(question, *experiment),
-            (Request::Link(script), Parsed::Experiment(parsed)) if matches!(&self.place.link, Some(Link::Pending(pending)) if *pending == script) => {
+            (Request::Link(script), Parsed::Experiment(parsed)) if matches!(&self.location.link, Some(Link::Pending(pending)) if *pending == script) => {
                 match parsed {
                     Ok(experiment) => self.open_link(*experiment, shell),
-                    Err((line, message)) => self.place.link = Some(Link::Failed(format!("Line {line}: {message}."))),
+                    Err((line, message)) => self.location.link = Some(Link::Failed(format!("Line {line}: {message}."))),
                 }
             }
-            (Request::Editor(text), parsed) if workspace.form.editor.as_ref().is_some_and(|(_, now)| *now == text) => {
+            (Request::Editor(text), parsed) if workspace.form.editor.as_ref().is_some_and(|(_, current)| *current == text) => {
                 match parsed {
                     Parsed::Experiment(Ok(experiment)) => self.use_script(question, *experiment, shell),
                     Parsed::Experiment(Err((line, message))) => {
@@ -63,7 +63,7 @@ impl Experiments {
                 }
             }
             (Request::Form(script), Parsed::ExperimentForm(check)) if workspace.script().as_ref() == Some(&script) => {
-                workspace.checked = Some((script, *check));
+                workspace.last_check = Some((script, *check));
                 self.start_if_wanted(question);
             }
             _ => {}
@@ -80,7 +80,7 @@ impl Experiments {
                 for workspace in &mut self.workspaces {
                     workspace.wants_run = false;
                 }
-                if let Some(link @ Link::Pending(_)) = &mut self.place.link {
+                if let Some(link @ Link::Pending(_)) = &mut self.location.link {
                     *link = Link::Failed("The simulator stopped before it had read this experiment.".into());
                 }
                 true
@@ -95,9 +95,9 @@ impl Experiments {
         let workspace = &mut self.workspaces[question];
         let Some(draft) = workspace.cleaned_draft() else { return };
         if workspace.form.draft.is_none() {
-            workspace.checked = Some((draft.written(), FormCheck { experiment: draft, errors: Vec::new() }));
+            workspace.last_check = Some((draft.to_script(), FormCheck { experiment: draft, errors: Vec::new() }));
         } else if workspace.current_check().is_none() {
-            return self.parse(question, Request::Form(draft.written()), Parse::ExperimentForm(Box::new(draft)));
+            return self.parse(question, Request::Form(draft.to_script()), Parse::ExperimentForm(Box::new(draft)));
         }
         self.start_if_wanted(question);
     }
@@ -123,7 +123,7 @@ impl Experiments {
             }
         };
         // One pool already uses every core.
-        (0..=LINKED).for_each(|other| self.stop(other));
+        (0..=LINKED_INDEX).for_each(|other| self.stop(other));
         let on_message = self.send.reform(move |(worker, message)| Action::Worker(question, worker, Box::new(message)));
         let workspace = &mut self.workspaces[question];
         workspace.pool = Pool::start(&results, &on_message);
@@ -135,7 +135,7 @@ impl Experiments {
         let workspace = &mut self.workspaces[question];
         let (Some(pool), Some(results)) = (&mut workspace.pool, &mut workspace.history.latest) else { return };
         workspace.run_error = pool.on_message(worker, message, Rc::make_mut(results)).err();
-        if workspace.run_error.is_some() || results.finished() == results.runs.len() {
+        if workspace.run_error.is_some() || results.finished_runs() == results.runs.len() {
             self.stop(question);
         }
     }

@@ -1,17 +1,17 @@
 //! The form: the user's numbers, the settings to vary, and the seeds.
 
-use super::controls::{button, duration, input, run_button, select, toggle};
+use super::controls::{button, format_estimate, input, run_button, select, toggle};
 use super::editing::Edit;
 use super::workspace::{Editor, Workspace};
 use super::{Action, pool};
 use crate::base::reports::{Experiment, Parameter, required_choice};
 use crate::browser::icons::icon;
 use terrarium_model::experiment::Field;
-use terrarium_model::text::capital;
+use terrarium_model::text::capitalize;
 use yew::prelude::*;
 
 /// A field with a longer label than this takes both columns.
-const SHORT_LABEL: usize = 22;
+const MAX_SHORT_LABEL_LEN: usize = 22;
 
 pub(super) fn form(workspace: &Workspace, draft: &Experiment, send: &Callback<Action>) -> Html {
     let back = html! { <>{ icon("left", 14) }{ "Questions" }</> };
@@ -36,12 +36,12 @@ pub(super) fn form(workspace: &Workspace, draft: &Experiment, send: &Callback<Ac
                     { button(send, "link", "Import from a real cluster", Action::Editor(Some(Editor::Cluster))) }
                 </div>
                 <h2>{ "Settings to vary" }</h2>
-                { varied(workspace, draft, 0, send) }
-                if !draft.vary.is_empty() { { varied(workspace, draft, 1, send) } }
+                { varied_parameter(workspace, draft, 0, send) }
+                if !draft.vary.is_empty() { { varied_parameter(workspace, draft, 1, send) } }
                 <h2>{ "Seeds " }<small>{ "Runs per variant" }</small></h2>
                 { seeds(workspace, draft, send) }
             </div>
-            <footer><div aria-live="polite">{ notes(workspace) }</div>{ run_button(workspace, send) }</footer>
+            <footer><div aria-live="polite">{ footer_notes(workspace) }</div>{ run_button(workspace, send) }</footer>
         </form>
     }
 }
@@ -66,7 +66,7 @@ fn fields(workspace: &Workspace, draft: &Experiment, is_extra: bool, send: &Call
         };
         let default = workspace.original().and_then(|original| original.parameter(name));
         let class = classes!(
-            (label.len() > SHORT_LABEL).then_some("wide"),
+            (label.len() > MAX_SHORT_LABEL_LEN).then_some("wide"),
             default.is_some_and(|default| default.value != *value).then_some("edited"),
             is_invalid.then_some("wrong"),
         );
@@ -76,12 +76,12 @@ fn fields(workspace: &Workspace, draft: &Experiment, is_extra: bool, send: &Call
 }
 
 /// Renders the first or the second varied parameter.
-fn varied(workspace: &Workspace, draft: &Experiment, nth: usize, send: &Callback<Action>) -> Html {
+fn varied_parameter(workspace: &Workspace, draft: &Experiment, nth: usize, send: &Callback<Action>) -> Html {
     let (label, nothing) = [("First setting to vary", "Nothing"), ("Second setting to vary", "No second setting")][nth];
     let is_invalid = is_invalid(workspace, Field::Varied(nth));
-    let is_free = |it: &&Parameter| match draft.vary.iter().position(|(name, _)| *name == it.name) {
+    let is_free = |parameter: &&Parameter| match draft.vary.iter().position(|(name, _)| *name == parameter.name) {
         Some(index) => index == nth,
-        None => required_choice(draft, &it.name).is_none(),
+        None => required_choice(draft, &parameter.name).is_none(),
     };
     let names = draft.parameters.iter().filter(is_free).map(|it| (it.name.clone(), it.label.clone()));
     let names: Vec<_> = [(String::new(), nothing.to_owned())].into_iter().chain(names).collect();
@@ -117,13 +117,13 @@ fn seeds(workspace: &Workspace, draft: &Experiment, send: &Callback<Action>) -> 
 }
 
 /// Renders every error, or else how long a run takes.
-fn notes(workspace: &Workspace) -> Html {
+fn footer_notes(workspace: &Workspace) -> Html {
     let error = |(_, message): &(Field, String)| {
-        html! { <p class="wrong">{ format!("{}.", capital(message).replace('`', "\"")) }</p> }
+        html! { <p class="wrong">{ format!("{}.", capitalize(message).replace('`', "\"")) }</p> }
     };
-    match (workspace.errors(), workspace.described()) {
+    match (workspace.errors(), workspace.described_experiment()) {
         ([], Some(experiment)) if workspace.pool.is_none() => {
-            html! { <p class="q">{ format!("Takes about {}.", duration(pool::seconds(experiment))) }</p> }
+            html! { <p class="q">{ format!("Takes about {}.", format_estimate(pool::estimated_seconds(experiment))) }</p> }
         }
         (errors, _) => errors.iter().map(error).collect(),
     }

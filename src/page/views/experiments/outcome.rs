@@ -28,11 +28,11 @@ impl<'a> Outcome<'a> {
     pub(super) fn of(workspace: &'a Workspace) -> Option<Self> {
         let (script, history, is_running) = (workspace.script()?, &workspace.history, workspace.pool.is_some());
         let defaults = if let Defaults::Loaded(results) = &workspace.defaults { Some(results) } else { None };
-        let all = || history.latest.iter().chain(&history.previous).chain(defaults).filter(|it| it.finished() > 0);
-        let matches = |results: &Results| results.experiment.written() == script;
+        let candidates = || history.latest.iter().chain(&history.previous).chain(defaults).filter(|it| it.finished_runs() > 0);
+        let matches = |results: &Results| results.experiment.to_script() == script;
         let results = match is_running {
             true => history.latest.as_ref()?,
-            false => all().filter(|it| matches(it)).max_by_key(|it| it.finished()).or_else(|| all().next())?,
+            false => candidates().filter(|it| matches(it)).max_by_key(|it| it.finished_runs()).or_else(|| candidates().next())?,
         };
         let is_stale = !matches(results);
         let previous = history.previous.as_deref().filter(|_| !is_stale);
@@ -44,10 +44,10 @@ impl<'a> Outcome<'a> {
         let settings = |results: &'a Results, variant| {
             results.experiment.settings(variant).into_iter().map(|(parameter, value)| (&parameter.name, value))
         };
-        let older = self.previous.filter(|_| self.results.of(variant).is_empty()).and_then(|previous| {
+        let older = self.previous.filter(|_| self.results.runs_of(variant).is_empty()).and_then(|previous| {
             let is_same = |other: &usize| settings(previous, *other).eq(settings(self.results, variant));
             let variant = (0..previous.experiment.variants()).find(is_same)?;
-            (!previous.of(variant).is_empty()).then_some(Source { results: previous, variant, is_previous: true })
+            (!previous.runs_of(variant).is_empty()).then_some(Source { results: previous, variant, is_previous: true })
         });
         older.unwrap_or(Source { results: self.results, variant, is_previous: false })
     }
@@ -68,7 +68,7 @@ impl<'a> Outcome<'a> {
 
     /// Whether these results are for the form's numbers, but some simulations are missing.
     pub(super) fn can_continue(&self) -> bool {
-        !self.is_stale && self.results.finished() < self.results.runs.len()
+        !self.is_stale && self.results.finished_runs() < self.results.runs.len()
     }
 
     pub(super) fn winners(&self) -> Vec<usize> {

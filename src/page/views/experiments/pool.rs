@@ -23,16 +23,15 @@ pub(super) struct Pool {
     started_ms: f64,
 }
 
-fn workers(runs: usize) -> usize {
+fn worker_count(runs: usize) -> usize {
     let navigator = Reflect::get(&gloo::utils::window(), &"navigator".into());
     let cores =
         navigator.and_then(|it| Reflect::get(&it, &"hardwareConcurrency".into())).ok().and_then(|it| it.as_f64());
     (cores.unwrap_or(2.0) as usize).min(runs).clamp(1, MAX_WORKERS)
 }
 
-/// Estimates how long an experiment takes.
-pub(super) fn seconds(experiment: &Experiment) -> u64 {
-    1 + experiment.cost_ms * SLOWDOWN / 1_000 / workers(experiment.runs()) as u64
+pub(super) fn estimated_seconds(experiment: &Experiment) -> u64 {
+    1 + experiment.cost_ms * SLOWDOWN / 1_000 / worker_count(experiment.runs()) as u64
 }
 
 impl Pool {
@@ -42,9 +41,9 @@ impl Pool {
             let send = send.clone();
             Some((Host::start(move |message| send.emit((worker, message)), false).ok()?, None, Diagnosis::default()))
         };
-        let queue: Vec<_> = (0..results.runs.len()).filter(|nth| results.runs[*nth].is_none()).collect();
-        let workers = (0..workers(queue.len())).map(start).collect::<Option<_>>()?;
-        Some(Self { workers, queue: queue.into_iter(), skipped: results.finished(), started_ms: Date::now() })
+        let queue: Vec<_> = (0..results.runs.len()).filter(|run| results.runs[*run].is_none()).collect();
+        let workers = (0..worker_count(queue.len())).map(start).collect::<Option<_>>()?;
+        Some(Self { workers, queue: queue.into_iter(), skipped: results.finished_runs(), started_ms: Date::now() })
     }
 
     /// Stores a worker's result, and gives it the next run.
@@ -56,12 +55,12 @@ impl Pool {
                 *diagnosis = received;
                 return Ok(());
             }
-            (ToPage::Measured(Ok(result)), Some(nth)) => results.runs[nth] = Some((*result, std::mem::take(diagnosis))),
-            (ToPage::Measured(Err(message)), Some(nth)) => {
-                return Err(format!("{} failed: {message}", results.name(results.experiment.run(nth).0)));
+            (ToPage::Measured(Ok(result)), Some(run)) => results.runs[run] = Some((*result, std::mem::take(diagnosis))),
+            (ToPage::Measured(Err(message)), Some(run)) => {
+                return Err(format!("{} failed: {message}", results.name(results.experiment.run(run).0)));
             }
-            (ToPage::Failed { message }, Some(nth)) => {
-                let name = results.name(results.experiment.run(nth).0);
+            (ToPage::Failed { message }, Some(run)) => {
+                let name = results.name(results.experiment.run(run).0);
                 return Err(format!(
                     "{message} It was running “{name}”. Try again with smaller numbers or a shorter run."
                 ));
@@ -70,19 +69,19 @@ impl Pool {
             _ => return Ok(()),
         }
         *running = self.queue.next();
-        if let Some(nth) = *running {
-            let (variant, seed) = results.experiment.run(nth);
-            host.ask(&ToWorker::Measure { script: results.experiment.variant_script(variant), seed });
+        if let Some(run) = *running {
+            let (variant, seed) = results.experiment.run(run);
+            host.send(&ToWorker::Measure { script: results.experiment.variant_script(variant), seed });
         }
         Ok(())
     }
 
     /// Estimates the remaining time, based on the finished runs once there are enough of them.
     pub(super) fn seconds_left(&self, results: &Results) -> u64 {
-        let (done, all) = (results.finished() - self.skipped, results.runs.len() - self.skipped);
+        let (done, total) = (results.finished_runs() - self.skipped, results.runs.len() - self.skipped);
         match done < self.workers.len() {
-            true => (seconds(&results.experiment) * all as u64).div_ceil(results.runs.len() as u64),
-            false => 1 + ((Date::now() - self.started_ms) / 1e3 * (all - done) as f64 / done as f64) as u64,
+            true => (estimated_seconds(&results.experiment) * total as u64).div_ceil(results.runs.len() as u64),
+            false => 1 + ((Date::now() - self.started_ms) / 1e3 * (total - done) as f64 / done as f64) as u64,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The pane next to the form: the finding or the run's state, the results, and the assumptions.
 
-use super::controls::{button, duration, run_button};
+use super::controls::{button, format_estimate, run_button};
 use super::opening::Link;
 use super::outcome::Outcome;
 use super::pool::{self, Pool};
@@ -16,14 +16,14 @@ use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 /// Below this window width, the form is above the results instead of next to them.
-pub(super) const NARROW: f64 = 900.0;
+pub(super) const NARROW_WIDTH: f64 = 900.0;
 
 pub(super) fn report(view: &Experiments, page: &ViewProps) -> Html {
     let workspace = view.current();
-    let question = match workspace.described() {
+    let question = match workspace.described_experiment() {
         Some(experiment) if experiment.question.is_empty() => experiment.title.as_str(),
         Some(experiment) => experiment.question.as_str(),
-        None => QUESTION_TEXTS.get(view.place.question).copied().unwrap_or_default(),
+        None => QUESTION_TEXTS.get(view.location.question).copied().unwrap_or_default(),
     };
     let (title, body) = match (view.opening_link(), &workspace.form.editor) {
         (Some(Link::Pending(_)), _) => ("Opening the experiment", waiting("Loading the simulator…")),
@@ -33,12 +33,12 @@ pub(super) fn report(view: &Experiments, page: &ViewProps) -> Html {
             ("Cannot open this experiment", body)
         }
         (None, Some((kind, text))) => editor(*kind, text, workspace, &view.send),
-        (None, None) => (question, answer(view, page.size.0)),
+        (None, None) => (question, results_pane(view, page.size.0)),
     };
     let is_busy = matches!(workspace.defaults, Defaults::Loading);
     // The key makes each question start at the top.
     html! {
-        <section id="results" key={view.place.question} aria-label="Results" aria-busy={is_busy.to_string()}>
+        <section id="results" key={view.location.question} aria-label="Results" aria-busy={is_busy.to_string()}>
             <header><h1 tabindex="-1">{ title }</h1>{ tools_button(&page.shell) }</header>
             if let Some(message) = &view.failure {
                 <div class="notice failure" role="alert">
@@ -52,7 +52,7 @@ pub(super) fn report(view: &Experiments, page: &ViewProps) -> Html {
 
 /// Returns an editor's title and content.
 fn editor(kind: Editor, text: &str, workspace: &Workspace, send: &Callback<Action>) -> (&'static str, Html) {
-    let (title, about, apply) = match kind {
+    let (title, description, apply) = match kind {
         Editor::Script => (
             "Script",
             "Each param line is a form field. To run this script in CI, save it and pass it to terrarium experiment.",
@@ -69,7 +69,7 @@ fn editor(kind: Editor, text: &str, workspace: &Workspace, send: &Callback<Actio
         send.reform(|event: InputEvent| Action::Type(event.target_unchecked_into::<HtmlTextAreaElement>().value()));
     let content = html! {
         <div class="editor">
-            <p>{ about }</p>
+            <p>{ description }</p>
             <textarea class="mono" aria-label={title} spellcheck="false" wrap="off" value={text.to_owned()} {oninput} />
             if let Some(message) = &workspace.editor_error { <p class="wrong" role="alert">{ message }</p> }
             { button(send, "btn line", apply, Action::ApplyText) }
@@ -79,10 +79,10 @@ fn editor(kind: Editor, text: &str, workspace: &Workspace, send: &Callback<Actio
     (title, content)
 }
 
-fn answer(view: &Experiments, window_width: f64) -> Html {
+fn results_pane(view: &Experiments, window_width: f64) -> Html {
     let (workspace, outcome) = (view.current(), Outcome::of(view.current()));
-    let judged = outcome.as_ref().filter(|it| it.has_finding()).map(|it| it.results);
-    let (finding, notes) = judged.map(|results| (results.finding(), results.notes())).unwrap_or_default();
+    let final_results = outcome.as_ref().filter(|it| it.has_finding()).map(|it| it.results);
+    let (finding, notes) = final_results.map(|results| (results.finding(), results.notes())).unwrap_or_default();
     let state = match (&outcome, &workspace.pool) {
         (Some(outcome), Some(pool)) => running(view, outcome, pool),
         _ if workspace.wants_run => waiting("Waiting for the simulator…"),
@@ -106,7 +106,7 @@ fn answer(view: &Experiments, window_width: f64) -> Html {
                 <p class="status">{ "This browser can’t store your results. Export them before you reload." }</p>
             }
             if let Some(outcome) = &outcome { { results(view, outcome, window_width) } }
-            if let Some(experiment) = workspace.described() { { assumptions(workspace, experiment) } }
+            if let Some(experiment) = workspace.described_experiment() { { assumptions(workspace, experiment) } }
         </>
     }
 }
@@ -122,13 +122,13 @@ fn waiting(text: &'static str) -> Html {
 }
 
 fn form_button(view: &Experiments, class: &'static str) -> Html {
-    html! { if !view.place.is_form_open { { button(&view.send, class, "Use your own numbers", Action::ShowForm(true)) } } }
+    html! { if !view.location.is_form_open { { button(&view.send, class, "Use your own numbers", Action::ShowForm(true)) } } }
 }
 
 /// Renders Run or Stop, unless the form has it.
 fn actions(view: &Experiments) -> Html {
     html! {
-        if !view.place.is_form_open && view.current().draft().is_some() {
+        if !view.location.is_form_open && view.current().draft().is_some() {
             <div class="run-actions">{ run_button(view.current(), &view.send) }{ form_button(view, "btn line") }</div>
         }
     }
@@ -137,22 +137,22 @@ fn actions(view: &Experiments) -> Html {
 /// Says which numbers the faded results are for.
 fn faded_note(workspace: &Workspace, outcome: &Outcome) -> Option<String> {
     let (faded, draft) = (&outcome.faded()?.experiment, workspace.cleaned_draft()?);
-    let other = if faded.written() == draft.written() { "the same settings" } else { "other settings" };
+    let other = if faded.to_script() == draft.to_script() { "the same settings" } else { "other settings" };
     Some(format!("The faded results are for {}.", differing_numbers(faded, &draft).as_deref().unwrap_or(other)))
 }
 
 fn finished(view: &Experiments, outcome: &Outcome) -> Html {
     let (workspace, results) = (view.current(), outcome.results);
-    let (done, all) = (results.finished(), results.runs.len());
+    let (done, total) = (results.finished_runs(), results.runs.len());
     let numbers = main_numbers(&results.experiment, workspace.original().unwrap_or(&results.experiment));
     let sentences = [
-        (done < all).then(|| format!("Stopped after {done} of {all} simulations. Run again to finish the rest.")),
+        (done < total).then(|| format!("Stopped after {done} of {total} simulations. Run again to finish the rest.")),
         numbers.map(|numbers| format!("These results are for {numbers}.")),
         faded_note(workspace, outcome),
     ];
     html! {
         <div class="run-actions">
-            { if done < all { actions(view) } else { form_button(view, "btn primary") } }
+            { if done < total { actions(view) } else { form_button(view, "btn primary") } }
             <p>{ sentences.into_iter().flatten().collect::<Vec<_>>().join(" ") }</p>
         </div>
     }
@@ -160,7 +160,7 @@ fn finished(view: &Experiments, outcome: &Outcome) -> Html {
 
 fn running(view: &Experiments, outcome: &Outcome, pool: &Pool) -> Html {
     let (workspace, results) = (view.current(), outcome.results);
-    let (done, all) = (results.finished(), results.runs.len());
+    let (done, total) = (results.finished_runs(), results.runs.len());
     let changes =
         workspace.history.previous.as_ref().and_then(|it| differing_numbers(&results.experiment, &it.experiment));
     let changes = changes.map(|numbers| format!(" with {numbers}")).unwrap_or_default();
@@ -172,10 +172,10 @@ fn running(view: &Experiments, outcome: &Outcome, pool: &Pool) -> Html {
     html! {
         <div class="result run-state">
             <header>
-                <h2>{ format!("Running simulation {} of {all}{changes}", done + 1) }</h2>
-                <span class="q">{ format!("About {} left", duration(pool.seconds_left(results))) }</span>
+                <h2>{ format!("Running simulation {} of {total}{changes}", done + 1) }</h2>
+                <span class="q">{ format!("About {} left", format_estimate(pool.seconds_left(results))) }</span>
             </header>
-            <progress aria-label="Simulations" value={done.to_string()} max={all.to_string()} />
+            <progress aria-label="Simulations" value={done.to_string()} max={total.to_string()} />
             <p>{ note }</p>
             { actions(view) }
         </div>
@@ -187,7 +187,7 @@ fn not_run(view: &Experiments, outcome: Option<&Outcome>) -> Html {
     let workspace = view.current();
     let is_missing = matches!(workspace.defaults, Defaults::Missing) && workspace.form.draft.is_none();
     let title = if is_missing { "Cannot load the default results" } else { "No results for these settings yet" };
-    let advice = match workspace.described().map(|experiment| duration(pool::seconds(experiment))) {
+    let advice = match workspace.described_experiment().map(|experiment| format_estimate(pool::estimated_seconds(experiment))) {
         None => "You can run them here once the simulator has started.".into(),
         Some(_) if !workspace.errors().is_empty() => "Correct the marked fields, and then run the simulations.".into(),
         Some(time) if is_missing => format!("You can run them here. It takes about {time}."),
@@ -205,7 +205,7 @@ fn not_run(view: &Experiments, outcome: Option<&Outcome>) -> Html {
 fn results(view: &Experiments, outcome: &Outcome, window_width: f64) -> Html {
     let (send, is_heat_map) = (&view.send, outcome.results.is_heat_map());
     // The panel, the rail, the padding, and a scroll bar take the rest.
-    let width = window_width - if window_width < NARROW { 62.0 } else { 499.0 };
+    let width = window_width - if window_width < NARROW_WIDTH { 62.0 } else { 499.0 };
     let is_beside = is_heat_map && width > 880.0;
     let failures = outcome.results.failures().into_iter().take(5);
     html! {
@@ -230,7 +230,7 @@ fn assumptions(workspace: &Workspace, experiment: &Experiment) -> Html {
         let (heading, rest) = text.split_at(text.find(". ").map_or(text.len(), |at| at + 1));
         html! { <p><b>{ heading }</b>{ rest }</p> }
     };
-    let is_behind = workspace.script() != Some(experiment.written());
+    let is_outdated = workspace.script() != Some(experiment.to_script());
     html! {
         <aside aria-label="Assumptions">
             { paragraph(SIMULATED) }
@@ -238,7 +238,7 @@ fn assumptions(workspace: &Workspace, experiment: &Experiment) -> Html {
                 <details>
                     <summary>{ "All assumptions" }</summary>
                     { for experiment.assumptions.iter().map(|text| paragraph(text)) }
-                    if is_behind && !workspace.errors().is_empty() {
+                    if is_outdated && !workspace.errors().is_empty() {
                         <p class="wrong">{ "These use the default value for each invalid field." }</p>
                     }
                 </details>

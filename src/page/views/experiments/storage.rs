@@ -1,22 +1,22 @@
 //! Keeps the view's state in the browser tab, so that a reload restores it.
 
-use super::opening::{Place, name_of};
+use super::opening::{Location, workspace_name};
 use super::workspace::{Form, History};
-use super::{Experiments, LINKED};
+use super::{Experiments, LINKED_INDEX};
 use crate::browser::tab_storage;
 use std::rc::Rc;
 use terrarium_model::experiment::Results;
 
-const FORMS: &str = "terrarium-experiments";
+const FORMS_KEY: &str = "terrarium-experiments";
 
 fn history_key(question: usize) -> String {
-    format!("terrarium-results-{}", name_of(question))
+    format!("terrarium-results-{}", workspace_name(question))
 }
 
 impl Experiments {
     pub(super) fn load(&mut self) {
-        let Some((place, forms)) = tab_storage::get::<(Place, [Form; LINKED + 1])>(FORMS) else { return };
-        self.place = place;
+        let Some((location, forms)) = tab_storage::get::<(Location, [Form; LINKED_INDEX + 1])>(FORMS_KEY) else { return };
+        self.location = location;
         for (question, (workspace, form)) in self.workspaces.iter_mut().zip(forms).enumerate() {
             let stored: [Option<String>; 2] = tab_storage::get(&history_key(question)).unwrap_or_default();
             let [latest, previous] = stored.map(|text| Results::unpack(&text?).map(Rc::new));
@@ -27,8 +27,8 @@ impl Experiments {
 
     pub(super) fn save_forms(&self) {
         // A visitor who never opened the view has nothing to restore.
-        if self.place != Place::default() || self.workspaces.iter().any(|workspace| workspace.draft().is_some()) {
-            tab_storage::set(FORMS, (&self.place, self.workspaces.each_ref().map(|workspace| &workspace.form)));
+        if self.location != Location::default() || self.workspaces.iter().any(|workspace| workspace.draft().is_some()) {
+            tab_storage::set(FORMS_KEY, (&self.location, self.workspaces.each_ref().map(|workspace| &workspace.form)));
         }
     }
 
@@ -41,7 +41,7 @@ impl Experiments {
 
     /// Saves the runs in progress. Compressing them after every simulation would take too long.
     pub(super) fn save_unfinished_runs(&mut self) {
-        for question in 0..=LINKED {
+        for question in 0..=LINKED_INDEX {
             if self.workspaces[question].pool.is_some() {
                 self.save_history(question);
             }

@@ -26,8 +26,7 @@ fn badge(source: Source, is_winner: bool) -> Html {
     }
 }
 
-/// Renders a median and its range.
-fn numbers(outcome: &Outcome, source: Source, measure: Measure) -> Html {
+fn median_and_range(outcome: &Outcome, source: Source, measure: Measure) -> Html {
     let Some(spread) = source.results.spread(source.variant, measure) else {
         return html! { <small>{ outcome.placeholder() }</small> };
     };
@@ -41,8 +40,8 @@ fn run_link(outcome: &Outcome, variant: usize, measure: Measure, send: &Callback
     let (source, onclick) = (outcome.source(variant), send.reform(move |_| Action::Watch(variant, measure)));
     html! {
         <button class={source.is_previous.then_some("stale")} title="Watch this run" {onclick}
-            disabled={source.results.of(source.variant).is_empty()}>
-            { numbers(outcome, source, measure) }
+            disabled={source.results.runs_of(source.variant).is_empty()}>
+            { median_and_range(outcome, source, measure) }
         </button>
     }
 }
@@ -92,15 +91,15 @@ pub(super) fn heat_map(outcome: &Outcome, metric: usize, send: &Callback<Action>
     let (measure, parameters) = (measures[metric], experiment.settings(0));
     let winners = if metric == 0 { outcome.winners() } else { Vec::new() };
     let runs = outcome.sources().flat_map(|source| source.results.metrics(source.variant));
-    let top = runs.map(|run| run.total(measure)).filter(|total| *total != NEVER).fold(1, u64::max);
-    let tab = |(nth, it): (usize, &Measure)| {
-        toggle(send, "", nth == metric, outcome.results.column_heading(*it), Action::Metric(nth))
+    let max_total = runs.map(|run| run.total(measure)).filter(|total| *total != NEVER).fold(1, u64::max);
+    let tab = |(nth, candidate): (usize, &Measure)| {
+        toggle(send, "", nth == metric, outcome.results.column_heading(*candidate), Action::Metric(nth))
     };
     let cell = |variant: usize| {
         let source = outcome.source(variant);
-        let level = source.results.spread(source.variant, measure).map(|it| (it.median.min(top + 1) * 3).div_ceil(top));
+        let level = source.results.spread(source.variant, measure).map(|it| (it.median.min(max_total + 1) * 3).div_ceil(max_total));
         let class = level.map_or("", |level| ["heat-0", "heat-1", "heat-2", "heat-3", "heat-4"][level.min(4) as usize]);
-        let content = html! { <>{ numbers(outcome, source, measure) }{ badge(source, winners.contains(&variant)) }</> };
+        let content = html! { <>{ median_and_range(outcome, source, measure) }{ badge(source, winners.contains(&variant)) }</> };
         let button = toggle(send, class, charted.contains(&variant), content, Action::Select(variant));
         html! { <td class={source.is_previous.then_some("stale")}>{ button }</td> }
     };
@@ -136,7 +135,7 @@ pub(super) fn all_metrics(outcome: &Outcome, send: &Callback<Action>) -> Html {
         charted.iter().filter_map(|it| errors(*it)).flatten().map(|(kind, _)| &**kind).collect();
     let count = |variant, kind: &str| {
         let Some(errors) = errors(variant) else { return html! { <small>{ outcome.placeholder() }</small> } };
-        let count = errors.iter().find(|(it, _)| it == kind).map_or(0, |(_, count)| *count);
+        let count = errors.iter().find(|(error_kind, _)| error_kind == kind).map_or(0, |(_, count)| *count);
         html! { <><b>{ Unit::Count.format(count) }</b>{ " " }<small>{ "median run" }</small></> }
     };
     let heading = |variant: &usize| html! { <th><b>{ results.name(*variant) }</b></th> };

@@ -18,7 +18,7 @@ pub(super) fn rail(view: &Experiments, shell: &Shell) -> Html {
     let workspace = view.current();
     let has_draft = view.opening_link().is_none() && workspace.draft().is_some();
     // A file can't show that its results are faded.
-    let can_export = has_draft && Outcome::of(workspace).is_some_and(|it| !it.is_stale && it.results.finished() > 0);
+    let can_export = has_draft && Outcome::of(workspace).is_some_and(|it| !it.is_stale && it.results.finished_runs() > 0);
     let tool = |icon, label, description, action: Action| {
         Tool::new(icon, label, description, view.send.reform(move |()| action.clone())).enabled(has_draft)
     };
@@ -36,7 +36,7 @@ pub(super) fn rail(view: &Experiments, shell: &Shell) -> Html {
 
 pub(super) fn export_csv(workspace: &Workspace) {
     if let Some(Outcome { results, .. }) = Outcome::of(workspace) {
-        download::offer(&export::file_name(&results.experiment.title, "csv"), results.csv().as_bytes());
+        download::save_bytes(&export::file_name(&results.experiment.title, "csv"), results.csv().as_bytes());
     }
 }
 
@@ -50,22 +50,22 @@ pub(super) fn export_png(workspace: &Workspace) {
 pub(super) fn share(workspace: &Workspace, shell: &Shell) {
     let Some(script) = workspace.script() else { return };
     if !workspace.errors().is_empty() {
-        return shell.error("Cannot share this experiment until you correct the marked fields.".into());
+        return shell.show_error("Cannot share this experiment until you correct the marked fields.".into());
     }
-    let page = url::page_at(&View::Experiments(String::new()).into());
+    let page = url::route_url(&View::Experiments(String::new()).into());
     let (link, shell) = (format!("{page}#experiment={}", packed(script.as_bytes())), shell.clone());
     wasm_bindgen_futures::spawn_local(async move {
         if clipboard::copy(&link).await {
             let text = "Copied a link that reruns this experiment.".into();
             shell.send(ShellAction::Notify(Toast { text, is_error: false, button: None }));
         } else {
-            shell.error(format!("Cannot use the clipboard. Copy this link instead: {link}"));
+            shell.show_error(format!("Cannot use the clipboard. Copy this link instead: {link}"));
         }
     });
 }
 
 /// Opens a variant's median run in a detour, just before its first fault.
-pub(super) fn watch(workspace: &Workspace, variant: usize, measure: Measure, page: &ViewProps) {
+pub(super) fn watch_run(workspace: &Workspace, variant: usize, measure: Measure, page: &ViewProps) {
     let Some(Source { results, variant, .. }) = Outcome::of(workspace).map(|it| it.source(variant)) else { return };
     let Some((seed, run)) = results.median_run(variant, measure) else { return };
     let title = format!("{}: {}", results.experiment.title, results.name(variant));

@@ -52,7 +52,7 @@ pub(super) struct Workspace {
     pub(super) built_in: Option<Experiment>,
     pub(super) form: Form,
     /// The latest script that was checked, and the result.
-    pub(super) checked: Option<(String, FormCheck)>,
+    pub(super) last_check: Option<(String, FormCheck)>,
     /// Whether to run as soon as the form has been checked.
     pub(super) wants_run: bool,
     pub(super) history: History,
@@ -98,23 +98,23 @@ impl Workspace {
     }
 
     pub(super) fn script(&self) -> Option<String> {
-        self.cleaned_draft().map(|draft| draft.written())
+        self.cleaned_draft().map(|draft| draft.to_script())
     }
 
     /// The result of checking the form, unless it has changed since.
     pub(super) fn current_check(&self) -> Option<&FormCheck> {
-        let (script, check) = self.checked.as_ref()?;
+        let (script, check) = self.last_check.as_ref()?;
         (*script == self.script()?).then_some(check)
     }
 
     /// The form's errors. They stay until the next check, so that they don't flicker while the user types.
     pub(super) fn errors(&self) -> &[(Field, String)] {
-        self.checked.as_ref().map_or(&[], |(_, check)| &check.errors)
+        self.last_check.as_ref().map_or(&[], |(_, check)| &check.errors)
     }
 
     /// The experiment whose question, assumptions, and cost describe the form.
-    pub(super) fn described(&self) -> Option<&Experiment> {
-        self.checked.as_ref().map(|(_, check)| &check.experiment).or(self.draft())
+    pub(super) fn described_experiment(&self) -> Option<&Experiment> {
+        self.last_check.as_ref().map(|(_, check)| &check.experiment).or(self.draft())
     }
 
     pub(super) fn fill_in_cluster(&mut self) {

@@ -22,7 +22,7 @@ pub(super) fn badge(marker: &Marker) -> Html {
 }
 
 /// Places `content` a number of thousandths from the plot's left or top edge.
-fn placed(class: &'static str, edge: &str, thousandths: u32, content: Html) -> Html {
+fn positioned(class: &'static str, edge: &str, thousandths: u32, content: Html) -> Html {
     html! { <span {class} style={format!("{edge}: {}.{}%", thousandths / 10, thousandths % 10)}>{ content }</span> }
 }
 
@@ -32,13 +32,13 @@ pub(super) fn chart(view: &IncidentView, ctx: &Ctx, chart: &Chart, markers: &[Ma
         let width = event.target_unchecked_into::<Element>().client_width().max(1) as u32;
         Msg::Logs(LogsAction::Jump(event.offset_x().max(0) as u32 * end / width))
     });
-    let mut labels = vec![placed("level", "top", 1_000, "0".into())];
+    let mut labels = vec![positioned("level", "top", 1_000, "0".into())];
     labels
-        .extend(chart.ticks.iter().zip([0, 500]).map(|(text, top)| placed("level", "top", top, text.as_str().into())));
-    labels.extend(chart.threshold.map(|top| placed("threshold", "top", top, "Alert".into())));
+        .extend(chart.ticks.iter().zip([0, 500]).map(|(text, top)| positioned("level", "top", top, text.as_str().into())));
+    labels.extend(chart.threshold.map(|top| positioned("threshold", "top", top, "Alert".into())));
     let first_minute = (60 - view.briefing.start_of_day % 60) % 60;
     for at in (first_minute..end * 19 / 20).step_by(end.div_ceil(240) as usize * 60) {
-        labels.push(placed("minute", "left", at * 1_000 / end, view.briefing.clock(at)[..5].into()));
+        labels.push(positioned("minute", "left", at * 1_000 / end, view.briefing.clock(at)[..5].into()));
     }
     // A badge that would cover the previous one goes below it.
     let mut free_from = [0; 4];
@@ -46,7 +46,7 @@ pub(super) fn chart(view: &IncidentView, ctx: &Ctx, chart: &Chart, markers: &[Ma
         let x = marker.at * 1_000 / end;
         let row = free_from.iter().position(|free| *free <= x).unwrap_or(0);
         free_from[row] = x + BADGE_WIDTH;
-        labels.push(placed("moment", &format!("--row: {row}; left"), x, badge(marker)));
+        labels.push(positioned("moment", &format!("--row: {row}; left"), x, badge(marker)));
     }
     let latest = |line: &ChartLine| html! { <span><b>{ &line.latest }</b>{ " " }{ plain_prose(&line.label) }</span> };
     html! {

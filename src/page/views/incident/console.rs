@@ -6,7 +6,7 @@ use crate::browser::icons::icon;
 use crate::widgets::links::playlist_bar;
 use crate::widgets::rail::tools_button;
 use crate::widgets::text::plain_prose;
-use terrarium_model::incident::{AlertState, Console, Marker, stopwatch};
+use terrarium_model::incident::{AlertState, Console, Marker, format_stopwatch};
 use terrarium_model::route::Dialog;
 use yew::prelude::*;
 
@@ -40,7 +40,7 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
             <section class="incident-charts" aria-label="Charts" tabindex="0">
                 <header><h2>{ "Charts" }</h2><small>{ "Now: " }{ now }</small></header>
                 <p>{ plain_prose(&view.briefing.background) }</p>
-                <ol class="changes">{ for console.markers.iter().map(|marker| change(view, marker)) }</ol>
+                <ol class="changes">{ for console.markers.iter().map(|marker| marker_item(view, marker)) }</ol>
                 { for charts.iter().map(|it| chart(view, ctx, it, &console.markers)) }
                 <small>{ icon("lock", 14) }{ " You’ll see inside the cluster in the postmortem." }</small>
             </section>
@@ -49,11 +49,11 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     }
 }
 
-fn control(ctx: &Ctx, name: &str, label: &str, is_pressed: Option<bool>, msg: Msg) -> Html {
-    toggle(ctx, "btn line", is_pressed, html! { <>{ icon(name, 16) }<span>{ label }</span></> }, msg)
+fn control(ctx: &Ctx, icon_name: &str, label: &str, is_pressed: Option<bool>, msg: Msg) -> Html {
+    toggle(ctx, "btn line", is_pressed, html! { <>{ icon(icon_name, 16) }<span>{ label }</span></> }, msg)
 }
 
-fn change(view: &IncidentView, marker: &Marker) -> Html {
+fn marker_item(view: &IncidentView, marker: &Marker) -> Html {
     html! {
         <li>
             { badge(marker) }<time>{ view.briefing.clock(marker.at) }</time>
@@ -75,7 +75,7 @@ pub(super) fn banner(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html 
     let figure = |label: &str, value: &str, is_rising: bool| {
         html! { <li class={is_rising.then_some("rising")}><b>{ value }{ if is_rising { " ↑" } else { "" } }</b>{ " " }{ label }</li> }
     };
-    let (name, label) = if view.is_paused { ("play", "Resume") } else { ("pause", "Pause") };
+    let (icon_name, label) = if view.is_paused { ("play", "Resume") } else { ("pause", "Pause") };
     html! {
         <header class={classes!("alert-banner", class)}>
             <div>
@@ -87,11 +87,11 @@ pub(super) fn banner(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html 
             </div>
             <ul translate="no">
                 { for console.impact.iter().map(|(label, value, is_rising)| figure(label, value, *is_rising && is_live)) }
-                { figure(if view.is_paused && is_live { "Paused" } else { since }, &stopwatch(view.progress.attempt.elapsed), false) }
+                { figure(if view.is_paused && is_live { "Paused" } else { since }, &format_stopwatch(view.progress.attempt.elapsed), false) }
             </ul>
             if is_live {
                 <div class="clock-buttons">
-                    { control(ctx, name, label, None, Msg::TogglePause) }{ control(ctx, "live", "Skip 1 minute", None, Msg::Skip) }
+                    { control(ctx, icon_name, label, None, Msg::TogglePause) }{ control(ctx, "live", "Skip 1 minute", None, Msg::Skip) }
                 </div>
             }
         </header>

@@ -7,7 +7,7 @@ use terrarium_model::incident::IncidentRequest;
 use terrarium_model::logs::{LogFilter, LogPage, LogRow};
 use yew::prelude::*;
 
-const LIST: &str = ".incident .log-lines";
+const LIST_SELECTOR: &str = ".incident .log-lines";
 
 #[derive(Clone)]
 pub(crate) enum LogsAction {
@@ -42,9 +42,9 @@ impl Logs {
     }
 
     /// Scrolls to the latest line, or to the moment. Call this after rendering.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn after_render(&mut self) {
         if std::mem::take(&mut self.is_new) || !self.is_frozen {
-            dom::center(".incident .log-lines .moment, .incident .log-lines > :last-child", LIST);
+            dom::scroll_to_center(".incident .log-lines .moment, .incident .log-lines > :last-child", LIST_SELECTOR);
         }
     }
 }
@@ -84,10 +84,10 @@ fn second(row: &LogRow) -> u32 {
 
 pub(super) fn view(view: &IncidentView, ctx: &Ctx) -> Html {
     let Logs { page, filter, is_frozen, at, expanded, .. } = &view.logs;
-    let act = ctx.link().callback(Msg::Logs);
+    let on_action = ctx.link().callback(Msg::Logs);
     let moment = at.and_then(|at| page.rows.iter().position(|row| second(row) >= at));
     let item = |(index, row): (usize, &LogRow)| {
-        let (time, onclick) = (view.briefing.clock(second(row)), act.reform(move |_| LogsAction::Expand(index)));
+        let (time, onclick) = (view.briefing.clock(second(row)), on_action.reform(move |_| LogsAction::Expand(index)));
         html! { <li class={(moment == Some(index)).then_some("moment")}>{ line_button(&row.line, time, *expanded == Some(index), onclick) }</li> }
     };
     let jump = |label, at| button(ctx, "link", label, Msg::Logs(LogsAction::Jump(at)));
@@ -101,13 +101,13 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx) -> Html {
     let end = page.rows.last().filter(|_| page.has_later).map(|last| jump("Show later lines", second(last) + 1));
     let is_following = !is_frozen;
     let onscroll = ctx.link().batch_callback(move |_| {
-        let list = dom::find(LIST).filter(|_| is_following)?;
+        let list = dom::find(LIST_SELECTOR).filter(|_| is_following)?;
         (list.scroll_top() + list.client_height() + 4 < list.scroll_height()).then_some(Msg::Logs(LogsAction::Freeze))
     });
     html! {
         <section class="incident-logs" aria-label="Logs">
             <header>
-                <h2>{ "Logs" }</h2>{ filters(filter, &page.processes, &act.reform(LogsAction::Filter)) }
+                <h2>{ "Logs" }</h2>{ filters(filter, &page.processes, &on_action.reform(LogsAction::Filter)) }
                 if *is_frozen { { button(ctx, "link", "Show the latest lines", Msg::Logs(LogsAction::Follow)) } }
                 else if view.is_live() { <small>{ "Following new lines" }</small> }
             </header>

@@ -2,23 +2,23 @@
 
 use super::chart::{badge, chart};
 use super::replay::Replay;
-use super::{CAUSE, Ctx, IncidentView, Msg, Pane, REPLAY, button, console, logs, presenting, send, toggle, tools};
+use super::{CAUSE_STEP, Ctx, IncidentView, Msg, Pane, REPLAY_STEP, button, console, logs, presenting, send, toggle, tools};
 use crate::store::incidents;
-use crate::widgets::links::{error_link, next_in_playlist, playlist_crumb};
+use crate::widgets::links::{error_link, next_in_playlist, playlist_breadcrumb};
 use crate::widgets::rail::tools_button;
 use crate::widgets::text::{lesson_link, plain_prose};
 use std::rc::Rc;
 use terrarium_course::INCIDENTS;
 use terrarium_model::incident::{AREAS, Console, Marker, MarkerKind, Postmortem};
 use terrarium_model::route::{Route, View};
-use terrarium_model::text::capital;
+use terrarium_model::text::capitalize;
 use yew::prelude::*;
 
 pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     let (class, [body, buttons, main]) = match (view.progress.step, &view.postmortem) {
-        (CAUSE, _) => ("naming", cause(view, ctx, console)),
-        (_, None) => return tools::waiting(view, ctx),
-        (REPLAY, Some(postmortem)) => return replay(view, ctx, postmortem),
+        (CAUSE_STEP, _) => ("naming", cause_step(view, ctx, console)),
+        (_, None) => return tools::loading_screen(view, ctx),
+        (REPLAY_STEP, Some(postmortem)) => return replay(view, ctx, postmortem),
         (_, Some(postmortem)) => ("reviewing", review(view, ctx, postmortem)),
     };
     let main =
@@ -48,7 +48,7 @@ fn navigation(view: &IncidentView, ctx: &Ctx) -> Html {
         };
         html! { <li {class}>{ if is_open { button(ctx, "", label, Msg::Step(step)) } else { label.into() } }</li> }
     };
-    let back = playlist_crumb(shell, &ctx.props().route)
+    let back = playlist_breadcrumb(shell, &ctx.props().route)
         .unwrap_or_else(|| shell.link(View::OnCall.into(), "link", "Incidents".into()));
     html! {
         <nav aria-label="Postmortem">
@@ -58,8 +58,8 @@ fn navigation(view: &IncidentView, ctx: &Ctx) -> Html {
     }
 }
 
-fn cause(view: &IncidentView, ctx: &Ctx, console: &Console) -> [Html; 3] {
-    let area = |(n, name): (usize, &str)| toggle(ctx, "", Some(n == view.area), capital(name).into(), Msg::Area(n));
+fn cause_step(view: &IncidentView, ctx: &Ctx, console: &Console) -> [Html; 3] {
+    let area = |(n, name): (usize, &str)| toggle(ctx, "", Some(n == view.area), capitalize(name).into(), Msg::Area(n));
     let option = |cause: &String| {
         toggle(
             ctx,
@@ -114,10 +114,10 @@ fn verdict(view: &IncidentView, postmortem: &Postmortem) -> Html {
 
 fn replay(view: &IncidentView, ctx: &Ctx, postmortem: &Rc<Postmortem>) -> Html {
     let mut page = ctx.props().clone();
-    page.route.dialog.take_if(|dialog| tools::is_own_dialog(dialog));
+    page.route.dialog.take_if(|dialog| tools::is_incident_dialog(dialog));
     html! {
         <Replay {page} postmortem={postmortem.clone()} seed={view.progress.attempt.seed} start_of_day={view.briefing.start_of_day}
-            starts_at={view.watches_fix.then_some(view.briefing.paged_at)} navigation={navigation(view, ctx)}
+            starts_at={view.is_watching_fix.then_some(view.briefing.paged_at)} navigation={navigation(view, ctx)}
             verdict={verdict(view, postmortem)} go_to={ctx.link().callback(Msg::Step)} />
     }
 }

@@ -1,10 +1,10 @@
 //! An incident in presenter mode: the clicker's keys, the bottom bar, and the show of hands.
 
 use super::terminal::TerminalAction;
-use super::{CAUSE, Ctx, IncidentView, Msg, Pane, REPLAY, REVIEW, button, toggle};
+use super::{CAUSE_STEP, Ctx, IncidentView, Msg, Pane, REPLAY_STEP, REVIEW_STEP, button, toggle};
 use crate::browser::dom;
 use crate::store::incidents;
-use crate::widgets::dialog::compose::value;
+use crate::widgets::dialog::add_form::input_value;
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{Buttons, Overlay, Presented, neighbor};
 use terrarium_model::incident::AREAS;
@@ -59,19 +59,19 @@ pub(super) fn shortcut(event: &KeyboardEvent) -> Option<String> {
     // A clicker has to work while the prompt has the focus.
     let key =
         dom::shortcut(event).or_else(|| Some(event.key()).filter(|key| key.starts_with("Page") || key == "Escape"))?;
-    let is_own = match key.as_str() {
+    let is_shortcut = match key.as_str() {
         "f" | "F" => is_presented || !dom::is_in(event, ".incident-terminal"),
         " " => is_presented && !dom::is_in(event, ":is(a, button, summary):focus-visible"),
         key => is_presented && ["PageDown", "PageUp", "Escape", "h", "H"].contains(&key),
     };
-    is_own.then_some(key)
+    is_shortcut.then_some(key)
 }
 
 pub(super) fn on_key(view: &IncidentView, ctx: &Ctx, key: &str) {
     let (page, is_next) = (ctx.props(), !matches!(key, "PageUp" | "ArrowLeft"));
     let is_browsing = view.choice.is_empty() && view.progress.answer.is_none();
     let msg = match key {
-        "f" | "F" if !page.preferences.letters => return,
+        "f" | "F" if !page.preferences.letter_shortcuts => return,
         "Escape" if view.is_voting => Msg::Vote(VoteAction::Toggle),
         "f" | "F" | "Escape" => Msg::Present(!page.route.present),
         "h" | "H" => Msg::Vote(VoteAction::Toggle),
@@ -80,19 +80,19 @@ pub(super) fn on_key(view: &IncidentView, ctx: &Ctx, key: &str) {
             let charts = view.console.as_ref().map_or(0, |console| console.charts.len());
             let panes: Vec<Pane> = (0..charts).map(Pane::Chart).chain([Pane::Logs, Pane::Terminal]).collect();
             match panes.iter().position(|pane| *pane == view.pane).unwrap_or(0) {
-                0 if !is_next => return turn(ctx, false),
-                at => Msg::Show(panes[if is_next { (at + 1) % panes.len() } else { at - 1 }]),
+                0 if !is_next => return go_to_neighbor(ctx, false),
+                index => Msg::Show(panes[if is_next { (index + 1) % panes.len() } else { index - 1 }]),
             }
         }
         _ => match (view.progress.step, is_next) {
-            _ if key == NEXT_ITEM || view.console.is_none() => return turn(ctx, is_next),
-            (REVIEW, _) if scroll(".account", is_next) || scroll(".evidence", is_next) => return,
-            (CAUSE, _) if is_browsing && scroll(".account", is_next) => return,
-            (CAUSE, true) if is_browsing && view.area + 1 < AREAS.len() => Msg::Area(view.area + 1),
-            (CAUSE, false) if view.progress.answer.is_none() && view.area > 0 => Msg::Area(view.area - 1),
-            (CAUSE, true) => Msg::Answer(view.choice.clone()),
-            (REVIEW, false) => Msg::Step(REPLAY),
-            _ => return turn(ctx, is_next),
+            _ if key == NEXT_ITEM || view.console.is_none() => return go_to_neighbor(ctx, is_next),
+            (REVIEW_STEP, _) if scroll(".account", is_next) || scroll(".evidence", is_next) => return,
+            (CAUSE_STEP, _) if is_browsing && scroll(".account", is_next) => return,
+            (CAUSE_STEP, true) if is_browsing && view.area + 1 < AREAS.len() => Msg::Area(view.area + 1),
+            (CAUSE_STEP, false) if view.progress.answer.is_none() && view.area > 0 => Msg::Area(view.area - 1),
+            (CAUSE_STEP, true) => Msg::Answer(view.choice.clone()),
+            (REVIEW_STEP, false) => Msg::Step(REPLAY_STEP),
+            _ => return go_to_neighbor(ctx, is_next),
         },
     };
     ctx.link().send_message(msg);
@@ -111,26 +111,26 @@ fn scroll(selector: &str, is_down: bool) -> bool {
 const NEXT_ITEM: &str = "Next item";
 
 /// Goes to the playlist's next or previous item.
-fn turn(ctx: &Ctx, is_next: bool) {
+fn go_to_neighbor(ctx: &Ctx, is_next: bool) {
     if let Some(route) = neighbor(&ctx.props().route, is_next) {
         ctx.props().shell.visit(route);
     }
 }
 
 /// The speaker notes have the hints or the answer, which the class doesn't see.
-pub(super) fn notes(view: &IncidentView, ctx: &Ctx) -> Presented {
+pub(super) fn speaker_notes(view: &IncidentView, ctx: &Ctx) -> Presented {
     let hints = view.briefing.hints.iter().zip(1..).map(|(hint, n)| format!("Hint {n}: {hint} "));
-    let said = match &view.postmortem {
-        Some(it) if view.progress.step == REVIEW => (it.headline.replace('*', ""), it.explanation.clone()),
-        Some(it) => ("What caused it?".into(), format!("The answer: {}. {}", it.cause, it.explanation)),
+    let text = match &view.postmortem {
+        Some(postmortem) if view.progress.step == REVIEW_STEP => (postmortem.headline.replace('*', ""), postmortem.explanation.clone()),
+        Some(postmortem) => ("What caused it?".into(), format!("The answer: {}. {}", postmortem.cause, postmortem.explanation)),
         None => (view.briefing.goal.clone(), hints.collect()),
     };
-    presented(&ctx.props().route, said)
+    presented_content(&ctx.props().route, text)
 }
 
-pub(super) fn presented(route: &Route, said: (String, String)) -> Presented {
+pub(super) fn presented_content(route: &Route, text: (String, String)) -> Presented {
     let id = incidents::id(&route.view).unwrap_or_default();
-    let cues = Cues { title: incidents::title(id).unwrap_or_default(), said, ..Cues::default() };
+    let cues = Cues { title: incidents::title(id).unwrap_or_default(), said: text, ..Cues::default() };
     Presented { content: PresentedContent::Caption(cues), item: Some(format!("{INCIDENT_PREFIX}{id}")) }
 }
 
@@ -166,20 +166,20 @@ pub(super) fn controls(view: &IncidentView, ctx: &Ctx) -> Html {
 
 fn vote(view: &IncidentView, ctx: &Ctx) -> Html {
     let suggestions = &view.progress.suggestions;
-    let most = suggestions.iter().map(|(_, hands)| *hands).max().unwrap_or(0);
+    let max_hands = suggestions.iter().map(|(_, hands)| *hands).max().unwrap_or(0);
     let row = |(n, (text, hands)): (usize, &(String, u32))| {
         let field = |label: &str, list: Option<&'static str>, text: String, action: fn(usize, String) -> VoteAction| {
-            let oninput = ctx.link().callback(move |event: InputEvent| Msg::Vote(action(n, value(event.target()))));
+            let oninput = ctx.link().callback(move |event: InputEvent| Msg::Vote(action(n, input_value(event.target()))));
             html! { <input aria-label={format!("{label} {}", letter(n))} placeholder={if list.is_some() { "Pick from the list" } else { "Hands" }} {list} value={text} {oninput} /> }
         };
         html! {
-            <li style={format!("--share: {}%", u64::from(*hands) * 100 / u64::from(most.max(1)))}>
+            <li style={format!("--share: {}%", u64::from(*hands) * 100 / u64::from(max_hands.max(1)))}>
                 <b>{ letter(n) }</b>{ field("Suggestion", Some("suggestions"), text.clone(), VoteAction::Text) }
                 { field("Hands", None, if *hands > 0 { hands.to_string() } else { String::new() }, VoteAction::Hands) }
             </li>
         }
     };
-    let winners = suggestions.iter().enumerate().filter(|(_, (text, hands))| *hands == most && !text.is_empty());
+    let winners = suggestions.iter().enumerate().filter(|(_, (text, hands))| *hands == max_hands && !text.is_empty());
     let labels = view.briefing.menus.iter().flat_map(|(_, items)| items);
     html! {
         <section class="vote" aria-label="Show of hands">

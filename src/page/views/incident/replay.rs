@@ -1,7 +1,7 @@
 //! The replay: the incident and its best fix on the stage, step by step.
 
 use super::postmortem::layout;
-use super::{CAUSE, REVIEW};
+use super::{CAUSE_STEP, REVIEW_STEP};
 use crate::base::SimTime;
 use crate::browser::{dom, tab_storage};
 use crate::session::Session;
@@ -18,7 +18,7 @@ use terrarium_model::tour::TourStep;
 use yew::prelude::*;
 
 /// The key for the replay's session, which always starts over.
-const SESSION: &str = "terrarium-incident-replay";
+const SESSION_KEY: &str = "terrarium-incident-replay";
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -47,8 +47,8 @@ impl Component for Replay {
 
     fn create(ctx: &Context<Self>) -> Self {
         let props = ctx.props();
-        tab_storage::remove(SESSION);
-        let session = Session::in_tab(SESSION.into(), None, props.postmortem.replay.clone(), Some(props.seed));
+        tab_storage::remove(SESSION_KEY);
+        let session = Session::in_tab(SESSION_KEY.into(), None, props.postmortem.replay.clone(), Some(props.seed));
         session.stop_at_last_step();
         let mut cluster = Cluster::new(session, &props.page, ctx.link().callback(|action: Action| action));
         cluster.start_of_day = Some(props.start_of_day);
@@ -65,12 +65,12 @@ impl Component for Replay {
         let (session, props) = (self.cluster.session.clone(), ctx.props());
         let has_opened = matches!(action, Action::Opened);
         match action {
-            Action::Time(PlaybackAction::Slide(true)) if self.is_at_end() => props.go_to.emit(REVIEW),
-            Action::Time(PlaybackAction::Slide(false)) if session.current_step().is_none_or(|step| step == 0) => {
-                props.go_to.emit(CAUSE);
+            Action::Playback(PlaybackAction::Slide(true)) if self.is_at_end() => props.go_to.emit(REVIEW_STEP),
+            Action::Playback(PlaybackAction::Slide(false)) if session.current_step().is_none_or(|step| step == 0) => {
+                props.go_to.emit(CAUSE_STEP);
             }
             // On a phone, the stage is below the verdict.
-            Action::Time(PlaybackAction::Slide(_) | PlaybackAction::Seek(_))
+            Action::Playback(PlaybackAction::Slide(_) | PlaybackAction::Seek(_))
                 if let Some(stage) = dom::find(".replaying .lesson-stage") =>
             {
                 stage.scroll_into_view()
@@ -80,15 +80,15 @@ impl Component for Replay {
         let mut has_changed = self.cluster.update(action);
         if has_opened && let Some(tour) = session.tour() {
             let start = props.starts_at.map_or(tour.steps[0].key, |second| SimTime(u64::from(second) * 1_000_000));
-            PlaybackAction::Seek(start).pass(&session, true);
+            PlaybackAction::Seek(start).perform(&session, true);
         }
         self.is_rewinding |= has_opened;
         if !session.is_seeking() && std::mem::take(&mut self.is_rewinding) {
             self.has_rewound = true;
             has_changed = true;
-            self.cluster.parts.all();
+            self.cluster.parts.invalidate_all();
             if props.starts_at.is_some() {
-                PlaybackAction::Slide(true).pass(&session, props.page.preferences.still);
+                PlaybackAction::Slide(true).perform(&session, props.page.preferences.reduced_motion);
             }
         }
         self.cluster.commit();
@@ -98,7 +98,7 @@ impl Component for Replay {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let (cluster, props) = (&self.cluster, ctx.props());
         let review =
-            |class, label: &str| html! { <button {class} onclick={props.go_to.reform(|_| REVIEW)}>{ label }</button> };
+            |class, label: &str| html! { <button {class} onclick={props.go_to.reform(|_| REVIEW_STEP)}>{ label }</button> };
         if cluster.route.present {
             let heading = || html! { <><div class={classes!("root-cause", (!self.has_rewound).then_some("rewinding"))}>{ props.verdict.clone() }</div>{ presentation::headline(cluster) }</> };
             return cluster.view(|| presentation::slide(cluster, heading, || review("btn line", "Review")));
@@ -137,8 +137,8 @@ impl Component for Replay {
         self.cluster.rendered();
         let Cluster { route, shell, is_shown, .. } = &self.cluster;
         if route.present && *is_shown {
-            let said = (caption::current(&self.cluster).headline, ctx.props().postmortem.explanation.clone());
-            shell.to.presenter.send(super::presenting::presented(route, said));
+            let text = (caption::current(&self.cluster).headline, ctx.props().postmortem.explanation.clone());
+            shell.inboxes.presenter.send(super::presenting::presented_content(route, text));
         }
     }
 }

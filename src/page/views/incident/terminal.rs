@@ -1,16 +1,16 @@
 //! The console's terminal, and the menus that insert commands into it.
 
 use super::{Ctx, IncidentView, Msg, Pane, button, send, toggle};
-use crate::base::syntax::source::goes_on;
+use crate::base::syntax::source::is_incomplete;
 use crate::browser::{clipboard, dom};
 use crate::widgets::rail::use_popup;
 use terrarium_model::incident::{Console, IncidentRequest, as_list, placeholder};
-use terrarium_model::lesson::commands_in;
+use terrarium_model::lesson::split_commands;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-pub(super) const PROMPT: &str = ".incident-terminal textarea";
+pub(super) const PROMPT_SELECTOR: &str = ".incident-terminal textarea";
 
 #[derive(Clone)]
 pub(crate) enum TerminalAction {
@@ -34,39 +34,39 @@ pub(super) struct Terminal {
     note: String,
     /// What to put in the prompt once it's on screen.
     inserted: Option<String>,
-    pub(super) has_news: bool,
+    pub(super) needs_scroll: bool,
 }
 
 fn prompt() -> Option<HtmlTextAreaElement> {
-    dom::find(PROMPT).map(JsCast::unchecked_into)
+    dom::find(PROMPT_SELECTOR).map(JsCast::unchecked_into)
 }
 
 impl Terminal {
     pub(super) fn show(&mut self, entries: Vec<(String, String)>) {
         self.entries = entries;
-        self.has_news = true;
+        self.needs_scroll = true;
     }
 
-    pub(super) fn complete(&mut self, line: &str, words: &[String]) {
+    pub(super) fn complete(&mut self, line: &str, completions: &[String]) {
         // The player may have kept typing.
         if prompt().is_some_and(|prompt| !prompt.value().is_empty() && line.starts_with(&prompt.value())) {
             self.inserted = Some(line.into());
-            self.note = words.join("  ");
+            self.note = completions.join("  ");
         }
     }
 
     /// Updates the prompt and the scroll position. Call this after rendering.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn after_render(&mut self) {
         if let Some((line, prompt)) = self.inserted.take().zip(prompt()) {
             prompt.set_value(&line);
-            dom::focus(PROMPT);
+            dom::focus(PROMPT_SELECTOR);
             let range = placeholder(&line).unwrap_or(line.len()..line.len());
             // This fails only for fields that aren't text.
             let _ = prompt.set_selection_range(range.start as u32, range.end as u32);
         }
-        if std::mem::take(&mut self.has_news) {
+        if std::mem::take(&mut self.needs_scroll) {
             // Long output starts at its top, where a table has its headings.
-            dom::center(".transcript > :last-child", ".transcript");
+            dom::scroll_to_center(".transcript > :last-child", ".transcript");
             if let Some(transcript) = dom::find(".transcript") {
                 transcript.set_scroll_left(0);
             }
@@ -83,7 +83,7 @@ impl IncidentView {
             TerminalAction::Run(text) if text.trim() == "clear" => terminal.hidden = terminal.entries.len(),
             TerminalAction::Run(text) if placeholder(&text).is_none() => {
                 terminal.recalled = 0;
-                for command in commands_in(&text) {
+                for command in split_commands(&text) {
                     self.request(IncidentRequest::Command(command));
                 }
             }
@@ -118,7 +118,7 @@ fn on_key(event: &KeyboardEvent, is_tool_running: bool) -> Option<Msg> {
     let text = prompt()?.value();
     let action = match event.key().as_str() {
         _ if event.shift_key() || event.is_composing() => return None,
-        "Enter" if !goes_on(&text) => submit()?,
+        "Enter" if !is_incomplete(&text) => submit()?,
         "Tab" if !text.is_empty() => TerminalAction::Complete(text),
         key @ ("ArrowUp" | "ArrowDown") if !text.contains('\n') => TerminalAction::Recall(key == "ArrowUp"),
         "c" if event.ctrl_key() && is_tool_running && !clipboard::has_selection() => {
@@ -136,7 +136,7 @@ fn on_key(event: &KeyboardEvent, is_tool_running: bool) -> Option<Msg> {
 
 pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     let (terminal, menus, is_tool_running) = (&view.terminal, &view.briefing.menus, console.is_tool_running);
-    let opener = |(n, (name, _)): (usize, &(String, _))| {
+    let menu_button = |(n, (name, _)): (usize, &(String, _))| {
         toggle(
             ctx,
             "btn",
@@ -158,7 +158,7 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     html! {
         <section class="incident-terminal" aria-label="Terminal">
             <header>
-                <h2>{ "Terminal" }</h2>{ for menus.iter().enumerate().map(opener) }
+                <h2>{ "Terminal" }</h2>{ for menus.iter().enumerate().map(menu_button) }
                 <small>{ "Commands take effect. There’s no undo." }</small>
                 if let Some(n) = terminal.menu {
                     <Menu close={send(ctx, Msg::Terminal(TerminalAction::Menu(None)))}>{ for menus[n].1.iter().map(item) }</Menu>
@@ -192,6 +192,6 @@ struct MenuProps {
 
 #[function_component(Menu)]
 fn menu(MenuProps { close, children }: &MenuProps) -> Html {
-    let shade = use_popup(true, ".incident-terminal .item", close.clone());
-    html! { <>{ shade }<div class="popup">{ children.clone() }</div></> }
+    let backdrop = use_popup(true, ".incident-terminal .item", close.clone());
+    html! { <>{ backdrop }<div class="popup">{ children.clone() }</div></> }
 }

@@ -1,6 +1,6 @@
 //! What surrounds an incident: its rail, its dialogs, and the screen that shows while it opens.
 
-use super::{Ctx, IncidentView, Msg, REPLAY, button, presenting, send};
+use super::{Ctx, IncidentView, Msg, REPLAY_STEP, button, presenting, send};
 use crate::browser::download;
 use crate::store::{incidents, playlist};
 use crate::widgets::dialog::{frame, share::Link};
@@ -10,7 +10,7 @@ use crate::widgets::text::plain_prose;
 use terrarium_model::route::{Dialog, Route, View};
 use yew::prelude::*;
 
-pub(super) fn waiting(view: &IncidentView, ctx: &Ctx) -> Html {
+pub(super) fn loading_screen(view: &IncidentView, ctx: &Ctx) -> Html {
     html! {
         <main class="incident waiting">
             <div>
@@ -39,12 +39,12 @@ pub(super) fn rail(view: &IncidentView, ctx: &Ctx) -> Html {
     let share = send(ctx, Msg::Dialog(Some(Dialog::Share)));
     let mut footer = vec![Tool::share("Share a link to this incident", share)];
     footer.extend(playlist::can_present(&page.route).then(|| Tool::present(send(ctx, Msg::Present(true)))));
-    let detail = (view.progress.step == REPLAY).then_some(page.preferences.detail);
+    let detail = (view.progress.step == REPLAY_STEP).then_some(page.preferences.detail);
     html! { if !page.route.present && !page.route.embed && incidents::title(super::id(ctx)).is_some() { <Rail shell={page.shell.clone()} {detail} {tools} {footer} /> } }
 }
 
 /// The hints use the URL keyword of a task's instructions.
-pub(super) fn is_own_dialog(dialog: &Dialog) -> bool {
+pub(super) fn is_incident_dialog(dialog: &Dialog) -> bool {
     matches!(dialog, Dialog::Task | Dialog::Share)
 }
 
@@ -59,18 +59,18 @@ pub(super) fn dialog(view: &IncidentView, ctx: &Ctx) -> Html {
 }
 
 fn hints(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
-    let (all, taken) = (&view.briefing.hints, view.progress.hints as usize);
-    let hint = |(text, n): (&String, usize)| html! { <p class="lesson-hint"><b>{ format!("Hint {n} of {}", all.len()) }</b>{ plain_prose(text) }</p> };
-    let label = if taken + 1 == all.len() { "Show the fix" } else { "Show a hint" };
-    let body = html! { <><p>{ "Only the last hint gives the fix. Time is paused while you read." }</p>{ for all.iter().zip(1..=taken).map(hint) }</> };
-    ("Hints", body, html! { if taken < all.len() { { button(ctx, "btn primary", label, Msg::Hint) } } })
+    let (hints, taken) = (&view.briefing.hints, view.progress.hints as usize);
+    let hint = |(text, n): (&String, usize)| html! { <p class="lesson-hint"><b>{ format!("Hint {n} of {}", hints.len()) }</b>{ plain_prose(text) }</p> };
+    let label = if taken + 1 == hints.len() { "Show the fix" } else { "Show a hint" };
+    let body = html! { <><p>{ "Only the last hint gives the fix. Time is paused while you read." }</p>{ for hints.iter().zip(1..=taken).map(hint) }</> };
+    ("Hints", body, html! { if taken < hints.len() { { button(ctx, "btn primary", label, Msg::Hint) } } })
 }
 
 fn share(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
     let route = Route { seed: Some(view.progress.attempt.seed), ..ctx.props().route.view.clone().into() };
     let (name, file) = (format!("{}.incident", super::id(ctx)), view.file.clone().unwrap_or_default());
-    let save = Callback::from(move |()| download::offer(&name, file.as_bytes()));
+    let save = Callback::from(move |()| download::save_bytes(&name, file.as_bytes()));
     let opens = "It opens this incident at the alert, with the same names and numbers. The file contains the answer.";
-    let link = html! { <Link address={playlist::shared_link(&route)} {opens} save={save.clone()} what="incident" /> };
+    let link = html! { <Link url={playlist::shared_link(&route)} description={opens} save={save.clone()} noun="incident" /> };
     ("Share", link, html! { <button class="btn line" onclick={save.reform(drop)}>{ "Download the file" }</button> })
 }

@@ -1,22 +1,22 @@
 //! An assessment's page: its introduction, and then its results with the production checklist.
 
 use super::{LearnView, Msg, home, print_button};
-use crate::browser::files::course_file;
+use crate::browser::files::fetch_course_file;
 use crate::browser::icons::icon;
 use crate::store::progress::{lesson_route, question_route};
 use crate::widgets::text::{lesson_link, plain_prose};
-use terrarium_course::{Answered, Exam, ExamKind, ItemKind, Path, lesson, with_titles};
+use terrarium_course::{AnsweredQuestion, Exam, ExamKind, ItemKind, Path, lesson, with_titles};
 use yew::prelude::*;
 
 /// The page.
 pub(crate) fn exam(view: &LearnView, ctx: &Context<LearnView>, kind: ExamKind) -> Html {
     let exam = view.exams.get(kind);
-    let content = if exam.next().is_some() { introduction(view, ctx, &exam) } else { results(view, ctx, &exam) };
+    let content = if exam.next_question().is_some() { introduction(view, ctx, &exam) } else { results(view, ctx, &exam) };
     html! { <div class="course exam"><main><h1>{ kind.title() }</h1>{ content }</main></div> }
 }
 
 fn introduction(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
-    let (pass, most) = exam.kind.points();
+    let (pass_points, max_points) = exam.kind.points();
     let parts = match exam.kind {
         ExamKind::Final => {
             "You’ll make eight predictions, fix two incidents, and design a topic. It takes about 30 minutes."
@@ -34,37 +34,37 @@ fn introduction(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html
     html! {
         <>
             <p class="text">{ "Apply what you’ve learned to a different business. " }{ parts }</p>
-            <p class="text">{ format!("There’s no timer, and you can leave and come back. You’ll get feedback at the end. You need {pass} of {most} points to pass.") }</p>
-            <div class="ways">{ ctx.props().shell.link(view.exams.next(exam.kind), "btn big primary", html! { <>{ label }{ icon("right", 16) }</> }) }</div>
+            <p class="text">{ format!("There’s no timer, and you can leave and come back. You’ll get feedback at the end. You need {pass_points} of {max_points} points to pass.") }</p>
+            <div class="ways">{ ctx.props().shell.link(view.exams.next_route(exam.kind), "btn big primary", html! { <>{ label }{ icon("right", 16) }</> }) }</div>
         </>
     }
 }
 
 fn results(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
-    let (kind, points, (pass, most)) = (exam.kind, exam.points(), exam.kind.points());
-    let one = |Answered { id, points, .. }: &Answered| {
-        let (item, most) = (lesson(id)?, ItemKind::of(id)?.points());
-        let review = |see: &str| {
-            let label = plain_prose(&with_titles(&format!("Review lesson {see}")));
-            ctx.props().shell.link(lesson_route(see, kind.path()), "link review", label)
+    let (kind, points, (pass_points, max_points)) = (exam.kind, exam.points(), exam.kind.points());
+    let answer_row = |AnsweredQuestion { id, points, .. }: &AnsweredQuestion| {
+        let (item, max_points) = (lesson(id)?, ItemKind::from_id(id)?.points());
+        let review = |lesson_id: &str| {
+            let label = plain_prose(&with_titles(&format!("Review lesson {lesson_id}")));
+            ctx.props().shell.link(lesson_route(lesson_id, kind.path()), "link review", label)
         };
         Some(html! {
             <li>
                 <span>{ plain_prose(&item.title) }</span>
-                <small class={if *points == most { "right" } else { "wrong" }}>{ format!("{points} of {most}") }</small>
+                <small class={if *points == max_points { "right" } else { "wrong" }}>{ format!("{points} of {max_points}") }</small>
                 { ctx.props().shell.link(question_route(kind, id), "link", html! { "Replay" }) }
-                { for item.see.iter().filter(|_| *points < most).flat_map(|see| see.split(',')).map(review) }
+                { for item.see.iter().filter(|_| *points < max_points).flat_map(|see| see.split(',')).map(review) }
             </li>
         })
     };
-    let track = |path: Path| html! { <p class="text">{ format!("{}: ", path.title()) }{ home::start(view, ctx, path, "link") }</p> };
+    let track = |path: Path| html! { <p class="text">{ format!("{}: ", path.title()) }{ home::start_link(view, ctx, path, "link") }</p> };
     html! {
         <>
-            <div class={classes!("verdict", if points >= pass { "right" } else { "wrong" })}>
-                <strong>{ if points >= pass { "You passed!" } else { "Not passed yet" } }</strong>
-                <p>{ format!("You earned {points} of {most} points. You need {pass} to pass.") }</p>
+            <div class={classes!("verdict", if points >= pass_points { "right" } else { "wrong" })}>
+                <strong>{ if points >= pass_points { "You passed!" } else { "Not passed yet" } }</strong>
+                <p>{ format!("You earned {points} of {max_points} points. You need {pass_points} to pass.") }</p>
             </div>
-            <ol class="results">{ for exam.answers.iter().filter_map(one) }</ol>
+            <ol class="results">{ for exam.answers.iter().filter_map(answer_row) }</ol>
             <div class="ways"><button class="btn line" onclick={ctx.link().callback(move |_| Msg::Retake(kind))}>{ "Retake with different settings" }</button></div>
             if kind == ExamKind::Core { <h2>{ "Choose a track" }</h2>{ track(Path::Build) }{ track(Path::Run) } }
             <Checklist path={kind.path()} />
@@ -83,7 +83,7 @@ fn checklist(ChecklistProps { path }: &ChecklistProps) -> Html {
     let file = use_state(String::new);
     let loaded = file.clone();
     use_effect_with((), move |()| {
-        course_file("checklist.txt", move |text| loaded.set(text.unwrap_or_else(|it| format!("# {it}"))))
+        fetch_course_file("checklist.txt", move |text| loaded.set(text.unwrap_or_else(|it| format!("# {it}"))))
     });
     let item = |line: &str| {
         let (id, text) = line.split_once(": ").filter(|(id, _)| path.covers(id))?;

@@ -7,10 +7,10 @@ use crate::browser::icons::icon;
 use crate::browser::qr;
 use crate::browser::url;
 use crate::session::{Event, Phase, Session};
-use crate::store::{own, playlist};
+use crate::store::{custom_lessons, playlist};
 use crate::widgets::dialog::scenarios::thumbnail;
 use crate::widgets::presentation::local_warning;
-use crate::widgets::stage::screen::{Casting, Look};
+use crate::widgets::stage::screen::{CastSource, StageOptions};
 use crate::widgets::text::plain_prose;
 use gloo::utils::window;
 use std::rc::Rc;
@@ -25,10 +25,10 @@ use yew::prelude::*;
 const SEED: u64 = 1;
 
 /// The size of a picture in its own units.
-const PICTURE: (f64, f64) = (780.0, 390.0);
+const PICTURE_SIZE: (f64, f64) = (780.0, 390.0);
 
 /// The longest link that can be scanned from a lesson's small QR code.
-const LONGEST_LINK: usize = 200;
+const MAX_LINK_LEN: usize = 200;
 
 /// The optional parts: each one's keyword in the `omit` parameter, and its label.
 const PARTS: [(&str, &str); 3] = [("name", "Name line"), ("qr", "QR codes"), ("answers", "Answer key")];
@@ -39,7 +39,7 @@ struct PrintedLesson {
     before: Html,
     after: Html,
     /// The captions of the run's steps.
-    run: String,
+    run_captions: String,
 }
 
 #[derive(Properties, PartialEq)]
@@ -62,7 +62,7 @@ pub(crate) enum Msg {
 pub(crate) struct Handout {
     list: Playlist,
     /// Whether each of [`PARTS`] is included.
-    has: [bool; 3],
+    included_parts: [bool; 3],
     /// Runs the lessons one at a time.
     session: Rc<Session>,
     /// One entry for each item so far. A scenario has no run, and neither does a lesson that fails.
@@ -81,41 +81,41 @@ impl Component for Handout {
             title: format!("{number} {}", module.title),
             items: module.lessons.iter().map(|lesson| lesson.id.clone()).collect(),
         });
-        let list = module.or_else(|| playlist::of(route)).unwrap_or_default();
-        let has = PARTS.map(|(part, _)| !route.other("omit").is_some_and(|omitted| omitted.contains(part)));
-        let mut handout = Self { list, has, session: session(ctx), ready: Vec::new(), before: None };
-        handout.begin();
+        let list = module.or_else(|| playlist::for_route(route)).unwrap_or_default();
+        let included_parts = PARTS.map(|(part, _)| !route.extra_param("omit").is_some_and(|omitted| omitted.contains(part)));
+        let mut handout = Self { list, included_parts, session: new_session(ctx), ready: Vec::new(), before: None };
+        handout.start_next_lesson();
         handout
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         let lesson = self.session.lesson().filter(|_| self.session.is_lesson_open());
         match (msg, lesson) {
-            (Msg::Toggle(part), _) => self.has[part] = !self.has[part],
+            (Msg::Toggle(part), _) => self.included_parts[part] = !self.included_parts[part],
             _ if matches!(self.session.phase(), Phase::Failed(_)) => {
-                self.session = session(ctx);
+                self.session = new_session(ctx);
                 self.ready.push(None);
-                self.begin();
+                self.start_next_lesson();
             }
             (_, None) => {}
             (Msg::Opened, Some(lesson)) => {
-                self.before = self.session.with(|player| picture(player, &lesson, lesson.asks_why));
-                self.session.rest_at(lesson.moments.end);
+                self.before = self.session.with_player(|player| picture(player, &lesson, lesson.asks_why));
+                self.session.pause_at(lesson.moments.end);
             }
             (Msg::Changed, Some(lesson)) => {
                 let end = |player: &Player| {
-                    let is_there = SimTime(player.now() as u64) >= lesson.moments.end;
-                    is_there.then(|| picture(player, &lesson, false))
+                    let is_at_end = SimTime(player.now() as u64) >= lesson.moments.end;
+                    is_at_end.then(|| picture(player, &lesson, false))
                 };
                 if self.before.is_some()
-                    && let Some(after) = self.session.with(end).flatten()
+                    && let Some(after) = self.session.with_player(end).flatten()
                     && let Some(before) = self.before.take()
                 {
                     let steps =
-                        self.session.with(|player| Some(player.tour()?.steps.clone())).flatten().unwrap_or_default();
+                        self.session.with_player(|player| Some(player.tour()?.steps.clone())).flatten().unwrap_or_default();
                     let run = steps.iter().map(|step| step.caption.replace('*', "") + " ").collect();
-                    self.ready.push(Some(PrintedLesson { lesson, before, after, run }));
-                    self.begin();
+                    self.ready.push(Some(PrintedLesson { lesson, before, after, run_captions: run }));
+                    self.start_next_lesson();
                 }
             }
         }
@@ -123,21 +123,21 @@ impl Component for Handout {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let (done, all, [has_name, has_codes, has_answers]) = (self.ready.len(), self.list.items.len(), self.has);
+        let (done, total, [has_name, has_codes, has_answers]) = (self.ready.len(), self.list.items.len(), self.included_parts);
         let print = Callback::from(|_| {
             // This fails only where printing is unavailable.
             let _ = window().print();
         });
         let toggle = |part: usize| {
             let onclick = ctx.link().callback(move |_| Msg::Toggle(part));
-            html! { <label><input type="checkbox" checked={self.has[part]} {onclick} />{ PARTS[part].1 }</label> }
+            html! { <label><input type="checkbox" checked={self.included_parts[part]} {onclick} />{ PARTS[part].1 }</label> }
         };
         let is_playlist = ctx.props().number == 0;
         let mut route = playlist::route_of(&ctx.props().route, None);
         route.rest.retain(|part| !part.starts_with("omit"));
         let link = playlist::class_link(&ctx.props().route).unwrap_or_else(|| playlist::shared_link(&route));
-        let code = (has_codes && is_playlist).then(|| qr::code(&link, "QR code for the playlist"));
-        let says = match () {
+        let code = (has_codes && is_playlist).then(|| qr::render(&link, "QR code for the playlist"));
+        let subtitle = match () {
             () if has_name => "Name: ______________________________",
             () if has_answers => "What will happen? Predict before you turn the page.",
             () => "What will happen?",
@@ -147,18 +147,18 @@ impl Component for Handout {
                 <section class="topbar" aria-label="Print options">
                     { for (0..PARTS.len()).map(toggle) }
                     <span class="grow"></span>
-                    if done < all { <p role="status">{ format!("Drawing lesson {} of {all}…", done + 1) }</p> }
-                    <button class="btn primary" onclick={print} disabled={done < all}>{ icon("print", 18) }{ "Print" }</button>
+                    if done < total { <p role="status">{ format!("Drawing lesson {} of {total}…", done + 1) }</p> }
+                    <button class="btn primary" onclick={print} disabled={done < total}>{ icon("print", 18) }{ "Print" }</button>
                 </section>
                 <main>
                     if has_codes && url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
                     <section class="side" aria-label="Front">
-                        { self.head(if all == 0 { "There’s no such module or playlist." } else { says }, code) }
+                        { self.header(if total == 0 { "There’s no such module or playlist." } else { subtitle }, code) }
                         { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(ctx, id, it.as_ref())) }
                     </section>
                     if has_answers {
                         <section class="side" aria-label="Back">
-                            { self.head("What happened", None) }
+                            { self.header("What happened", None) }
                             { for self.ready.iter().flatten().map(|it| back(&self.list, it)) }
                         </section>
                     }
@@ -168,7 +168,7 @@ impl Component for Handout {
     }
 }
 
-fn session(ctx: &Context<Handout>) -> Rc<Session> {
+fn new_session(ctx: &Context<Handout>) -> Rc<Session> {
     let (session, link) = (Session::for_lessons(), ctx.link().clone());
     session.listen(move |event| link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed }));
     session
@@ -176,27 +176,27 @@ fn session(ctx: &Context<Handout>) -> Rc<Session> {
 
 impl Handout {
     /// Starts the first lesson that has no pictures yet.
-    fn begin(&mut self) {
+    fn start_next_lesson(&mut self) {
         while let Some(id) = self.list.items.get(self.ready.len()) {
             if playlist::is_lesson(id) {
-                return self.session.teach(id, SEED, true);
+                return self.session.start_lesson(id, SEED, true);
             }
             self.ready.push(None);
         }
     }
 
-    fn head(&self, says: &'static str, code: Option<Html>) -> Html {
-        html! { <header><h1>{ &self.list.title }</h1><p>{ says }</p>{ code }</header> }
+    fn header(&self, subtitle: &'static str, code: Option<Html>) -> Html {
+        html! { <header><h1>{ &self.list.title }</h1><p>{ subtitle }</p>{ code }</header> }
     }
 
     /// Renders a lesson's question, with space for the learner's reasoning.
-    fn front(&self, ctx: &Context<Self>, id: &str, it: Option<&PrintedLesson>) -> Html {
-        let route = Route { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Route::default() };
-        let link = Some(playlist::shared_link(&route)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
-        let code = link.map(|link| qr::code(&link, &with_titles(&format!("QR code for lesson {id}"))));
-        let Some(PrintedLesson { lesson, before, .. }) = it else {
-            let (title, _) = own::heading(id).unwrap_or_default();
-            let says = match Scenario::named(id) {
+    fn front(&self, ctx: &Context<Self>, id: &str, printed: Option<&PrintedLesson>) -> Html {
+        let route = Route { view: View::Lesson(id.to_owned()), seed: printed.map(|_| SEED), ..Route::default() };
+        let link = Some(playlist::shared_link(&route)).filter(|link| self.included_parts[1] && link.len() <= MAX_LINK_LEN);
+        let code = link.map(|link| qr::render(&link, &with_titles(&format!("QR code for lesson {id}"))));
+        let Some(PrintedLesson { lesson, before, .. }) = printed else {
+            let (title, _) = custom_lessons::heading(id).unwrap_or_default();
+            let instruction = match Scenario::named(id) {
                 Some(_) => "Watch this scenario. What did you notice?",
                 None if !playlist::is_lesson(id) => "Play this incident. What caused it, and what fixed it?",
                 None => "This lesson can’t run, so it has no question here.",
@@ -204,19 +204,19 @@ impl Handout {
             let picture = Scenario::named(id).map(|_| thumbnail(id, ctx.link().callback(|()| Msg::Changed)));
             return html! {
                 <article class={picture.is_none().then_some("brief")}>
-                    { heading(&self.list, id, &title) }{ picture }<div>{ code }<p>{ says }</p></div><p class="guess"></p>
+                    { heading(&self.list, id, &title) }{ picture }<div>{ code }<p>{ instruction }</p></div><p class="guess"></p>
                 </article>
             };
         };
-        let fair = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
+        let spoiler_free = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
         html! {
             <article>
                 { heading(&self.list, id, &lesson.title) }
                 { before.clone() }
                 <div>
                     { code }
-                    <p>{ fair(&lesson.text.join(" ")) }</p>
-                    <p><b>{ fair(&lesson.question) }</b></p>
+                    <p>{ spoiler_free(&lesson.text.join(" ")) }</p>
+                    <p><b>{ spoiler_free(&lesson.question) }</b></p>
                     <ol>{ for lesson.shown_choices().map(option) }</ol>
                 </div>
                 <p class="guess">{ "My reasoning:" }</p>
@@ -227,11 +227,11 @@ impl Handout {
 
 /// The stage at the player's current moment.
 pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bool) -> Html {
-    let look = Look { casting: Casting::Lesson(lesson.stage.clone()), from_outside, still: true, ..Look::default() };
-    let picture = look.draw(player, PICTURE.0, PICTURE.1, false);
-    let words: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
+    let look = StageOptions { cast_source: CastSource::Lesson(lesson.stage.clone()), hides_causes: from_outside, reduced_motion: true, ..StageOptions::default() };
+    let picture = look.draw(player, PICTURE_SIZE.0, PICTURE_SIZE.1, false);
+    let labels: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
     html! {
-        <div class="on-paper" role="img" aria-label={words.join(", ")}>{ Html::from_html_unchecked(picture.svg().into()) }</div>
+        <div class="on-paper" role="img" aria-label={labels.join(", ")}>{ Html::from_html_unchecked(picture.svg().into()) }</div>
     }
 }
 
@@ -245,18 +245,18 @@ fn option((n, choice): (usize, &ResolvedChoice)) -> Html {
 }
 
 /// Renders a lesson's result and explanation.
-fn back(list: &Playlist, it: &PrintedLesson) -> Html {
-    let lesson = &it.lesson;
-    let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
+fn back(list: &Playlist, printed: &PrintedLesson) -> Html {
+    let lesson = &printed.lesson;
+    let correct = lesson.shown_choices().find(|(_, choice)| choice.holds);
     html! {
         <article>
             { heading(list, &lesson.id, &lesson.result()) }
-            { it.after.clone() }
+            { printed.after.clone() }
             <div>
-                <ol>{ held.map(option) }</ol>
+                <ol>{ correct.map(option) }</ol>
                 { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
             </div>
-            <p class="run"><b>{ "The run: " }</b>{ plain_prose(&it.run) }</p>
+            <p class="run"><b>{ "The run: " }</b>{ plain_prose(&printed.run_captions) }</p>
         </article>
     }
 }

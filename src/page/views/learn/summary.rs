@@ -1,13 +1,13 @@
 //! A module's summary: its takeaways, terms, settings, one symptom, two questions, and the learner's results.
 
 use super::{LearnView, handout, print_button};
-use crate::browser::files::course_file;
+use crate::browser::files::fetch_course_file;
 use crate::browser::icons::icon;
 use crate::session::{Phase, Session};
 use crate::store::progress::lesson_route;
-use crate::widgets::links::{module_title, to_next};
+use crate::widgets::links::{module_title, link_to_next};
 use crate::widgets::notices::reload_button;
-use crate::widgets::terms::named;
+use crate::widgets::terms::term_link;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
 use terrarium_course::{Next, Outline, Path, Question, Summary, Takeaway, lessons};
@@ -17,34 +17,34 @@ use yew::prelude::*;
 
 /// The page.
 pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -> Html {
-    let all = || lessons().iter().filter(move |lesson| lesson.module() == Some(module));
+    let module_lessons = || lessons().iter().filter(move |lesson| lesson.module() == Some(module));
     let mut names: Vec<&str> = Vec::new();
-    for card in all().flat_map(|lesson| &lesson.terms).filter_map(|name| term(name)) {
+    for card in module_lessons().flat_map(|lesson| &lesson.terms).filter_map(|name| term(name)) {
         names.extend((!names.contains(&card.name)).then_some(card.name));
     }
-    let terms = html! { <p class="terms">{ for names.into_iter().map(|name| named(name, name)) }</p> };
-    let (progress, path) = (&view.progress, Path::of(ctx.props().route.path.as_deref()));
+    let terms = html! { <p class="terms">{ for names.into_iter().map(|name| term_link(name, name)) }</p> };
+    let (progress, path) = (&view.progress, Path::from_keyword(ctx.props().route.path.as_deref()));
     let results = progress.results();
     let result = |lesson: &Outline| {
-        let (class, words) = match results.iter().find(|had| had.id == lesson.id) {
+        let (class, label) = match results.iter().find(|result| result.id == lesson.id) {
             None => ("", "Not taken"),
-            Some(had) if had.held => ("right", "Correct"),
+            Some(result) if result.held => ("right", "Correct"),
             Some(_) if progress.was_certain(&lesson.id) => ("wrong", "Missed, though you were certain. Take it again."),
             Some(_) => ("wrong", "Missed"),
         };
         let title = plain_prose(&lesson.title);
         html! {
             <li>{ ctx.props().shell.link(lesson_route(&lesson.id, path), "link", title) }
-                <small {class}>{ words }if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }</small></li>
+                <small {class}>{ label }if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }</small></li>
         }
     };
-    let results = html! { <ul class="results">{ for all().map(result) }</ul> };
+    let results = html! { <ul class="results">{ for module_lessons().map(result) }</ul> };
     html! {
         <div class="course summary">
             <main>
                 <header class="heading">
                     <h1>{ format!("{module}. {}", module_title(module)) }</h1><p>{ "Summary" }</p>
-                    { print_button("Print") }{ to_next(&ctx.props().shell, path, Next::Task(module), "btn big primary next") }
+                    { print_button("Print") }{ link_to_next(&ctx.props().shell, path, Next::Task(module), "btn big primary next") }
                 </header>
                 <Sheet key={module} {module} {terms} {results} />
             </main>
@@ -83,7 +83,7 @@ impl Component for Sheet {
     fn create(ctx: &Context<Self>) -> Self {
         let (session, link, loaded) = (Session::for_lessons(), ctx.link().clone(), ctx.link().callback(Msg::Loaded));
         session.listen(move |_| link.send_message(Msg::Changed));
-        course_file(&format!("module-{}.summary", ctx.props().module), move |text| loaded.emit(text));
+        fetch_course_file(&format!("module-{}.summary", ctx.props().module), move |text| loaded.emit(text));
         Self { summary: Err("Loading…".into()), session, stills: Vec::new(), chosen: Vec::new() }
     }
 
@@ -105,7 +105,7 @@ impl Component for Sheet {
             Ok(summary) => summary,
             Err(message) => return html! { <p class="notice" role="status">{ message }</p> },
         };
-        let takeaway = |(n, it): (usize, &Takeaway)| html! { <li><div>{ self.stills.get(n).cloned() }</div><p>{ plain_prose(&it.text) }</p></li> };
+        let takeaway = |(n, takeaway): (usize, &Takeaway)| html! { <li><div>{ self.stills.get(n).cloned() }</div><p>{ plain_prose(&takeaway.text) }</p></li> };
         let setting = |[name, rest @ ..]: &[String; 4]| {
             html! { <tr><th scope="row"><code translate="no">{ name }</code></th>{ for rest.iter().map(|cell| html! { <td>{ plain_prose(cell) }</td> }) }</tr> }
         };
@@ -146,19 +146,19 @@ impl Sheet {
     }
 
     fn run_next(&self) {
-        self.pending().into_iter().for_each(|takeaway| self.session.teach(&takeaway.lesson, 1, true));
+        self.pending().into_iter().for_each(|takeaway| self.session.start_lesson(&takeaway.lesson, 1, true));
     }
 
     /// Goes to the pending takeaway's step, and draws it once it's there.
     fn draw(&mut self) -> Option<()> {
         let lesson = self.session.lesson().filter(|_| self.session.is_lesson_open() && !self.session.is_seeking())?;
         let step = self.pending()?.step;
-        let key = self.session.with(|player| Some(player.tour()?.steps.get(step)?.key))??;
+        let key = self.session.with_player(|player| Some(player.tour()?.steps.get(step)?.key))??;
         if self.session.playhead() < key.0 as f64 {
-            self.session.rest_at(key);
+            self.session.pause_at(key);
             return None;
         }
-        self.stills.push(self.session.with(|player| handout::picture(player, &lesson, false))?);
+        self.stills.push(self.session.with_player(|player| handout::picture(player, &lesson, false))?);
         self.run_next();
         Some(())
     }
@@ -175,7 +175,7 @@ impl Sheet {
             }
         };
         let feedback = |index: usize| match question.answers[index].1 {
-            true => html! { <><b>{ "Correct! " }</b>{ plain_prose(&question.because) }</> },
+            true => html! { <><b>{ "Correct! " }</b>{ plain_prose(&question.explanation) }</> },
             false => html! { <b>{ "Not quite. Try another answer." }</b> },
         };
         html! {

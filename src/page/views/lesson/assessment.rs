@@ -5,7 +5,7 @@ use super::{LessonView, Msg};
 use crate::session::Session;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
-use terrarium_course::{Answered, ItemKind};
+use terrarium_course::{AnsweredQuestion, ItemKind};
 use terrarium_model::lesson::{ResolvedLesson, Step, Variable, variables};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
@@ -13,8 +13,8 @@ use yew::prelude::*;
 impl Learner {
     /// Submits a prediction, a diagnosis, a fix, or a design.
     pub(super) fn submit(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
-        let is_right = u32::from(self.bet.is_some() && self.bet == lesson.right());
-        match ItemKind::of(&lesson.id) {
+        let is_right = u32::from(self.prediction.is_some() && self.prediction == lesson.correct_choice());
+        match ItemKind::from_id(&lesson.id) {
             Some(ItemKind::Design) => {
                 // The variant's columns are stored with the learner's choices.
                 let file = session.lesson_file().unwrap_or_default();
@@ -23,10 +23,10 @@ impl Learner {
                     None => lesson.seed as usize - 1,
                 };
                 self.picks = variables(&file).iter().enumerate().map(pick).collect();
-                self.wanted = Some(Step::Run);
-                session.teach_with(&self.picks);
+                self.pending_step = Some(Step::Run);
+                session.reopen_lesson_with(&self.picks);
             }
-            _ if self.bet.is_none() => {}
+            _ if self.prediction.is_none() => {}
             Some(ItemKind::Incident) if self.step == Step::Bet => self.visit(Step::Task, lesson, session),
             // A fix from the stage or the terminal gets the rest of the time limit, as the prepared moves do.
             Some(ItemKind::Incident)
@@ -36,7 +36,7 @@ impl Learner {
                 self.moves.queue(["run 1m".into()]);
                 self.moves.advance(lesson, session);
             }
-            _ => self.record(lesson, self.bet.into_iter().collect(), is_right + 2 * u32::from(self.moves.is_solved())),
+            _ => self.record(lesson, self.prediction.into_iter().collect(), is_right + 2 * u32::from(self.moves.is_solved())),
         }
     }
 
@@ -45,12 +45,12 @@ impl Learner {
         let met = lesson.tasks.iter().flat_map(|task| &task.goals).filter(|goal| goal.holds).count();
         self.record(lesson, self.picks.clone(), met as u32);
         self.exam = None;
-        self.run(lesson, session, false);
+        self.start_run(lesson, session, false);
     }
 
     fn record(&mut self, lesson: &ResolvedLesson, picks: Vec<usize>, points: u32) {
         if let Some(kind) = self.exam {
-            self.exams.record(kind, Answered { id: lesson.id.clone(), picks, points });
+            self.exams.record(kind, AnsweredQuestion { id: lesson.id.clone(), picks, points });
         }
     }
 

@@ -3,13 +3,13 @@
 use super::LearnerAction;
 use super::LessonView;
 use super::explain::verdict;
-use super::panel::act;
+use super::panel::action_callback;
 use crate::browser::icons::icon;
 use crate::widgets::terminal;
 use crate::widgets::text::plain_prose;
 use crate::widgets::text::prose;
 use terrarium_model::lesson::{
-    Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, case_seed, commands_in,
+    Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, case_seed, split_commands,
 };
 use terrarium_model::scene::GroupView;
 use yew::prelude::*;
@@ -29,11 +29,11 @@ pub(super) fn challenge(
     // An assessment gives no feedback.
     let attempt = learner.moves.attempts.get(index).filter(|_| learner.exam.is_none()).unwrap_or(&fresh);
     let is_busy = learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
-    let is_over = (attempt.solved || attempt.broken.is_some()) && !is_busy;
-    let one = |(label, commands): &(String, String)| {
+    let is_finished = (attempt.solved || attempt.broken.is_some()) && !is_busy;
+    let move_button = |(label, commands): &(String, String)| {
         let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
         // A button that became `disabled` would lose the focus.
-        let onclick = (!is_busy).then(|| act(ctx, LearnerAction::Do(commands.clone())));
+        let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
         let is_latest = (*commands == learner.moves.latest).then_some("true");
         html! {
             <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
@@ -46,20 +46,20 @@ pub(super) fn challenge(
     let has_hint_moves = hidden.contains(&true);
     let hints = task.hints.len() + usize::from(has_hint_moves);
     let moves = |is_hint: bool| {
-        let own = order.iter().filter(|n| (hidden.get(**n) == Some(&true)) == is_hint);
-        let buttons: Vec<Html> = own.map(|n| one(&task.offers[*n])).collect();
-        html! { if !is_over && !buttons.is_empty() { <div class="offers" role="group" aria-label="Moves">{ buttons }</div> } }
+        let indexes = order.iter().filter(|n| (hidden.get(**n) == Some(&true)) == is_hint);
+        let buttons: Vec<Html> = indexes.map(|n| move_button(&task.offers[*n])).collect();
+        html! { if !is_finished && !buttons.is_empty() { <div class="offers" role="group" aria-label="Moves">{ buttons }</div> } }
     };
     let hint = |n: usize| {
         let text = task.hints.get(n).map_or("Some of these moves help, and some don’t.", String::as_str);
         html! { <p class="lesson-hint"><b>{ format!("Hint {} of {hints}", n + 1) }</b>{ prose(text, lesson) }</p> }
     };
     let wait = |label: &'static str, line: &str| {
-        let is_busy = is_busy && view.cluster.session.playing();
-        let onclick = (!is_busy).then(|| act(ctx, LearnerAction::Do(line.into())));
+        let is_busy = is_busy && view.cluster.session.is_playing();
+        let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(line.into())));
         html! { <button class="btn line" {onclick} aria-disabled={is_busy.then_some("true")}>{ icon("live", 16) }{ label }</button> }
     };
-    let outcome = match attempt.setback(task) {
+    let outcome = match attempt.failure_message(task) {
         _ if attempt.solved && !is_busy => verdict(true, "Solved!", html! { <p>{ prose(&task.success, lesson) }</p> }),
         Some(text) if !is_busy => verdict(false, "Not yet", html! { <p>{ prose(text, lesson) }</p> }),
         _ if learner.progress.has_solved(&lesson.id) && !learner.moves.has_started() && learner.exam.is_none() => {
@@ -71,16 +71,16 @@ pub(super) fn challenge(
         <>
             <h1 class="small" tabindex="-1">{ plain_prose(&task.goal) }</h1>
             <div role="status">{ outcome }</div>
-            if learner.exam.is_none() { { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, state(attempt, n, goal)))) } }
-            if (has_hint_moves || case_seed(&lesson.id).is_some()) && !is_over { { directions(view, ctx) } }
+            if learner.exam.is_none() { { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, goal_state(attempt, n, goal)))) } }
+            if (has_hint_moves || case_seed(&lesson.id).is_some()) && !is_finished { { directions(view, ctx) } }
             { moves(false) }
-            if !attempt.solved { { for (0..learner.hints.min(if is_over { task.hints.len() } else { hints })).map(hint) } }
+            if !attempt.solved { { for (0..learner.hints.min(if is_finished { task.hints.len() } else { hints })).map(hint) } }
             if learner.hints >= hints { { moves(true) } }
             if !attempt.solved && learner.exam.is_none() {
                 <div class="helps">
-                    if learner.hints < if is_over { task.hints.len() } else { hints } { <button class="btn line" onclick={act(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
-                    else if learner.homework.is_none() { <button class="btn line" onclick={act(ctx, LearnerAction::Show)}>{ "Show solution" }</button> }
-                    if !is_over { { wait("Wait 10 s", "run 10s") }{ wait("Wait a minute", "run 1m") } }
+                    if learner.hints < if is_finished { task.hints.len() } else { hints } { <button class="btn line" onclick={action_callback(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
+                    else if learner.homework.is_none() { <button class="btn line" onclick={action_callback(ctx, LearnerAction::ShowSolution)}>{ "Show solution" }</button> }
+                    if !is_finished { { wait("Wait 10 s", "run 10s") }{ wait("Wait a minute", "run 1m") } }
                 </div>
             }
         </>
@@ -97,8 +97,8 @@ fn hint_moves(view: &LessonView, lesson: &ResolvedLesson) -> Vec<bool> {
 /// Says how to act on the stage.
 fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     html! {
-        if super::panel::takes_turns(view) {
-            <button class="btn line wide" onclick={act(ctx, LearnerAction::Flip)}>{ icon("eye", 16) }{ "Change something in the cluster" }</button>
+        if super::panel::is_single_pane(view) {
+            <button class="btn line wide" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 16) }{ "Change something in the cluster" }</button>
         } else {
             <p class="directions">
                 <b>{ "Click anything in the picture" }</b>{ " to change it, or use the terminal." }
@@ -109,7 +109,7 @@ fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
 }
 
 /// A goal's CSS class, and its state in words for screen readers.
-pub(super) fn state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static str, &'static str) {
+pub(super) fn goal_state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static str, &'static str) {
     match goal.lasts {
         _ if attempt.broken == Some(n) => ("missed", "Failed"),
         _ if attempt.solved || attempt.done.iter().any(|(done, _)| *done == n) => ("done", "Done"),
@@ -119,16 +119,16 @@ pub(super) fn state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static str, 
 }
 
 /// A checklist. Each goal comes with its class, and with its state in words.
-pub(super) fn goals<'a>(all: impl Iterator<Item = (&'a Goal, (&'static str, &'static str))>) -> Html {
-    let one = |(goal, (class, words)): (&Goal, (&'static str, &'static str))| {
+pub(super) fn goals<'a>(states: impl Iterator<Item = (&'a Goal, (&'static str, &'static str))>) -> Html {
+    let goal_item = |(goal, (class, label)): (&Goal, (&'static str, &'static str))| {
         html! {
             <li {class}>
                 <i>if class != "open" { { icon(if class == "missed" { "x" } else { "check" }, 13) } }</i>
-                <span>{ plain_prose(&goal.text) }<span class="vh">{ format!(" ({words})") }</span></span>
+                <span>{ plain_prose(&goal.text) }<span class="vh">{ format!(" ({label})") }</span></span>
             </li>
         }
     };
-    let items: Vec<Html> = all.map(one).collect();
+    let items: Vec<Html> = states.map(goal_item).collect();
     html! { if !items.is_empty() { <ul class="goals" aria-label="Goals">{ items }</ul> } }
 }
 
@@ -140,7 +140,7 @@ pub(super) fn has_console(view: &LessonView, lesson: &ResolvedLesson) -> bool {
 
 /// The terminal, with commands that work in this lesson. In a challenge, it shows only its prompt until there's output.
 pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
-    let tool = view.cluster.session.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
+    let tool = view.cluster.session.with_player(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
     commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
     for line in view.cluster.session.lesson_details().commands {
@@ -157,10 +157,10 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             "logs" => tool.to_owned(),
             _ => format!("{tool} {}", if line.contains("--list") { "--list" } else { "--describe" }),
         };
-        html! { <button class="btn line mono" onclick={act(ctx, LearnerAction::Do(line.clone()))} title={line.clone()}>{ label }</button> }
+        html! { <button class="btn line mono" onclick={action_callback(ctx, LearnerAction::RunCommand(line.clone()))} title={line.clone()}>{ label }</button> }
     };
     let is_prepared = |line: &String| {
-        let is_offered = |(_, commands): &(String, String)| commands_in(commands).contains(line);
+        let is_offered = |(_, commands): &(String, String)| split_commands(commands).contains(line);
         view.cluster
             .session
             .lesson()
@@ -168,15 +168,15 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             .flat_map(|lesson| &lesson.tasks)
             .any(|task| task.solution.contains(line) || task.offers.iter().any(is_offered))
     };
-    let has_output = view.cluster.session.typed().last().is_some_and(|typed| {
-        let is_question = ["kafka-", "show ", "expect "].iter().any(|start| typed.line.starts_with(start));
+    let has_output = view.cluster.session.terminal_entries().last().is_some_and(|entry| {
+        let is_question = ["kafka-", "show ", "expect "].iter().any(|start| entry.line.starts_with(start));
         // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
-        if typed.line.contains(" -d ") && is_prepared(&typed.line) && !matches!(typed.answer, Some(Err(_))) {
+        if entry.line.contains(" -d ") && is_prepared(&entry.line) && !matches!(entry.result, Some(Err(_))) {
             return false;
         }
         is_question
-            || typed.started
-            || typed.answer.as_ref().is_some_and(|it| it.as_ref().map_or(true, |text| text.contains('\n')))
+            || entry.is_started
+            || entry.result.as_ref().is_some_and(|it| it.as_ref().map_or(true, |text| text.contains('\n')))
     });
     let is_diagnosis = view.learner.step == Step::Bet;
     html! {

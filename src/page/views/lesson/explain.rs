@@ -1,14 +1,14 @@
 //! The Explain step: the verdict, the explanation, its causes, and "In real Kafka".
 
-use super::panel::act;
-use super::panel::tools;
+use super::panel::action_callback;
+use super::panel::tool_outputs;
 use super::{LearnerAction, challenge};
 use super::{LessonView, Msg};
 use crate::browser::icons::icon;
-use crate::browser::{clipboard, keep};
+use crate::browser::{clipboard, local_storage};
 use crate::widgets::cluster::Action;
 use crate::widgets::links::{error_link, use_error_fragments};
-use crate::widgets::terms::marked;
+use crate::widgets::terms::link_terms;
 use crate::widgets::text::plain_prose;
 use crate::widgets::text::prose;
 use std::rc::Rc;
@@ -22,16 +22,16 @@ use terrarium_model::tour::TourStep;
 use yew::prelude::*;
 
 /// The label of the language that the learner chose last.
-const LANGUAGE: &str = "terrarium-language";
+const LANGUAGE_KEY: &str = "terrarium-language";
 
 /// Whether the learner's Kafka is older than 4.2.
-const OLDER_FLAGS: &str = "terrarium-older-flags";
+const OLDER_FLAGS_KEY: &str = "terrarium-older-flags";
 
 /// A box that says clearly whether something went right.
-pub(super) fn verdict(is_good: bool, title: &'static str, more: Html) -> Html {
+pub(super) fn verdict(is_good: bool, title: &'static str, details: Html) -> Html {
     html! {
         <div class={classes!("verdict", if is_good { "right" } else { "wrong" })}>
-            <strong><i>{ icon(if is_good { "check" } else { "x" }, 18) }</i>{ title }</strong>{ more }
+            <strong><i>{ icon(if is_good { "check" } else { "x" }, 18) }</i>{ title }</strong>{ details }
         </div>
     }
 }
@@ -48,10 +48,10 @@ pub(super) fn explain(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
             { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             // In a troubleshooting case, the tools show the cause.
             if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(view, ctx, lesson) } }
-            { tools(lesson, f64::MAX) }
+            { tool_outputs(lesson, f64::MAX) }
             if lesson.has_zookeeper { <button class="btn line wide" onclick={modes}>{ icon("split", 16) }{ "Compare this run with KRaft" }</button> }
             if let Some(example) = lab {
-                <button class="btn line wide" onclick={ctx.props().shell.go(View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
+                <button class="btn line wide" onclick={ctx.props().shell.visit_callback(View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
             }
         </>
     }
@@ -59,33 +59,33 @@ pub(super) fn explain(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
 
 /// The verdict on the learner's prediction, with its feedback.
 fn prediction(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
-    let Some((n, bet)) = view.learner.bet.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
+    let Some((n, choice)) = view.learner.prediction.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
         return Html::default();
     };
     let compare = ctx.link().callback(move |_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Bet(n)))));
-    let more = html! {
+    let details = html! {
         <>
-            <p>{ if lesson.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(bet.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
-            if let Some(right) = lesson.right().filter(|_| !bet.holds) {
+            <p>{ if lesson.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(choice.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
+            if let Some(right) = lesson.correct_choice().filter(|_| !choice.holds) {
                 <p>{ "The answer is “" }<b>{ plain_prose(lesson.choices[right].answer.trim_end_matches('.')) }</b>{ ".”" }</p>
             }
-            <p>{ for bet.reply.iter().chain(bet.elsewhere.iter().filter(|_| !bet.holds)).map(|text| html! { <>{ prose(text, lesson) }{ " " }</> }) }</p>
-            if bet.holds_elsewhere && !bet.holds { <button class="link" onclick={compare}>{ "See when you’d be right" }</button> }
+            <p>{ for choice.reply.iter().chain(choice.elsewhere.iter().filter(|_| !choice.holds)).map(|text| html! { <>{ prose(text, lesson) }{ " " }</> }) }</p>
+            if choice.holds_elsewhere && !choice.holds { <button class="link" onclick={compare}>{ "See when you’d be right" }</button> }
         </>
     };
-    verdict(bet.holds, if bet.holds { "You called it" } else { "Not quite" }, more)
+    verdict(choice.holds, if choice.holds { "You called it" } else { "Not quite" }, details)
 }
 
 /// Which requirements a design met.
 fn requirements(lesson: &ResolvedLesson) -> Html {
-    let all = || {
-        lesson.tasks.iter().flat_map(|task| &task.goals).filter(|_| ItemKind::of(&lesson.id) == Some(ItemKind::Design))
+    let design_goals = || {
+        lesson.tasks.iter().flat_map(|task| &task.goals).filter(|_| ItemKind::from_id(&lesson.id) == Some(ItemKind::Design))
     };
     let state = |goal: &Goal| if goal.holds { ("done", "Met") } else { ("missed", "Not met") };
     html! {
         <>
-            { challenge::goals(all().map(|goal| (goal, state(goal)))) }
-            { for all().filter(|goal| !goal.holds).map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, lesson) }</p> }) }
+            { challenge::goals(design_goals().map(|goal| (goal, state(goal)))) }
+            { for design_goals().filter(|goal| !goal.holds).map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, lesson) }</p> }) }
         </>
     }
 }
@@ -96,19 +96,19 @@ fn causes(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format!("{:.1} s", at as f64 / 1e6) }</span> };
     let step = |(n, step): (usize, &TourStep)| {
         let current = (view.cluster.session.current_step() == Some(n)).then_some("step");
-        html! { <li><button onclick={act(ctx, LearnerAction::Replay(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }
+        html! { <li><button onclick={action_callback(ctx, LearnerAction::ReplayStep(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }
     };
-    let cause = |it: &Cause| {
+    let cause_item = |cause: &Cause| {
         html! {
-            <li class={it.kind.word()}>
-                <button class="link" onclick={act(ctx, LearnerAction::See(it.at))} title="Go to this moment">{ time(it.at.0) }</button>
-                <span>{ marked(&it.text) }if let Some(setting) = &it.setting { <code translate="no">{ setting.to_string() }</code> }</span>
+            <li class={cause.kind.css_class()}>
+                <button class="link" onclick={action_callback(ctx, LearnerAction::Seek(cause.at))} title="Go to this moment">{ time(cause.at.0) }</button>
+                <span>{ link_terms(&cause.text) }if let Some(setting) = &cause.setting { <code translate="no">{ setting.to_string() }</code> }</span>
             </li>
         }
     };
     match view.cluster.session.tour().filter(|_| lesson.format > 1) {
         Some(tour) => html! { <ol class="tour-steps">{ for tour.steps.iter().enumerate().map(step) }</ol> },
-        None => html! { <ol class="causes">{ for lesson.causes.iter().map(cause) }</ol> },
+        None => html! { <ol class="causes">{ for lesson.causes.iter().map(cause_item) }</ol> },
     }
 }
 
@@ -136,7 +136,7 @@ pub(super) struct Props {
 /// "In real Kafka": the terms, settings, and log lines, next to commands and code.
 #[function_component(RealKafka)]
 pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
-    let (language, copied) = (use_state(|| keep::get::<String>(LANGUAGE).unwrap_or_default()), use_state(String::new));
+    let (language, copied) = (use_state(|| local_storage::get::<String>(LANGUAGE_KEY).unwrap_or_default()), use_state(String::new));
     let matcher = Matcher::new(&use_error_fragments(true));
     let (code, facts): (Vec<&Real>, Vec<&Real>) = lesson.real.iter().partition(|real| real.kind.is_runnable());
     let paragraphs =
@@ -147,19 +147,19 @@ pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
     let tab = |real: &&Real| {
         let (label, language) = (real.kind.label(), language.clone());
         let choose = move |_| {
-            keep::set(LANGUAGE, label);
+            local_storage::set(LANGUAGE_KEY, label);
             language.set(label.to_owned());
         };
         html! { <button onclick={choose} aria-pressed={(Some(*real) == shown).to_string()}>{ label }</button> }
     };
-    let is_older = use_state(|| keep::get::<bool>(OLDER_FLAGS).unwrap_or(false));
+    let is_older = use_state(|| local_storage::get::<bool>(OLDER_FLAGS_KEY).unwrap_or(false));
     let older = shown.filter(|real| real.kind == RealKind::Shell).map(|real| with_older_flags(&real.code));
     let older = older.filter(|older| shown.is_some_and(|real| real.code != *older));
     let sample = older.clone().filter(|_| *is_older).or(shown.map(|real| real.code.clone())).unwrap_or_default();
     let version = |(value, label): (bool, &'static str)| {
         let state = is_older.clone();
         let onclick = move |_| {
-            keep::set(OLDER_FLAGS, value);
+            local_storage::set(OLDER_FLAGS_KEY, value);
             state.set(value);
         };
         html! { <button {onclick} aria-pressed={(*is_older == value).to_string()}>{ label }</button> }

@@ -24,7 +24,7 @@ pub(super) struct Hands {
 impl Hands {
     /// `in_tab` has the counts of a presentation that doesn't belong to a class.
     pub(super) fn load(route: &Route, id: &str, in_tab: [[u32; 4]; 2]) -> Self {
-        let Some(class) = classes::of(route) else { return Self { votes: in_tab, ..Self::default() } };
+        let Some(class) = classes::for_route(route) else { return Self { votes: in_tab, ..Self::default() } };
         let votes = class.hands.iter().find(|count| count.item == id).map(|count| count.votes).unwrap_or_default();
         Self { votes, counting: None, class: Some(class.id) }
     }
@@ -40,12 +40,12 @@ impl Hands {
     pub(super) fn toggle(&mut self, vote: usize) {
         self.counting = self.counting.is_none().then_some(vote);
         Timeout::new(0, || {
-            select(".hands input");
+            select_field(".hands input");
         })
         .forget();
     }
 
-    pub(super) fn count(&mut self, option: usize, hands: u32, lesson: &ResolvedLesson) {
+    pub(super) fn set_count(&mut self, option: usize, hands: u32, lesson: &ResolvedLesson) {
         let Some(count) = self.counting.and_then(|vote| self.votes[vote].get_mut(option)) else { return };
         *count = hands;
         let Some(class) = self.class else { return };
@@ -60,24 +60,24 @@ impl Hands {
         });
     }
 
-    /// Renders a row for each vote. `reveals` marks the correct option.
-    pub(super) fn view(&self, ctx: &Context<LessonView>, lesson: &ResolvedLesson, reveals: bool) -> Html {
+    /// Renders a row for each vote. `shows_answer` marks the correct option.
+    pub(super) fn view(&self, ctx: &Context<LessonView>, lesson: &ResolvedLesson, shows_answer: bool) -> Html {
         let row = |vote: usize| match self.counting == Some(vote) {
             true => self.fields(ctx, vote, lesson.choices.len()),
-            false => self.bars(vote, lesson, reveals),
+            false => self.bars(vote, lesson, shows_answer),
         };
         html! { <>{ row(0) }{ row(1) }</> }
     }
 
-    fn bars(&self, vote: usize, lesson: &ResolvedLesson, reveals: bool) -> Html {
+    fn bars(&self, vote: usize, lesson: &ResolvedLesson, shows_answer: bool) -> Html {
         let (counts, mut bars) = (self.votes[vote].map(u64::from), Vec::new());
-        let all: u64 = counts.iter().sum();
-        if all == 0 {
+        let total: u64 = counts.iter().sum();
+        if total == 0 {
             return Html::default();
         }
         for ((n, choice), hands) in lesson.shown_choices().zip(counts) {
-            let (class, mark) = if reveals && choice.holds { ("right", " ✓") } else { ("", "") };
-            let percent = (200 * hands + all) / (2 * all);
+            let (class, mark) = if shows_answer && choice.holds { ("right", " ✓") } else { ("", "") };
+            let percent = (200 * hands + total) / (2 * total);
             let round = if self.has_vote(1) { ["1st · ", "2nd · "][vote] } else { "" };
             let text = format!("{round}{}{mark}: {hands} ({percent}%)", letter(n));
             bars.push(html! { <div {class} style={format!("--part: {percent}%")}>{ text }</div> });
@@ -98,7 +98,7 @@ impl Hands {
         let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| {
             let key = event.key();
             matches!(&*key, "Enter" | "Escape" | "PageDown" | "PageUp" | "h" | "H").then(|| event.prevent_default())?;
-            let has_moved_on = key == "Enter" && select(".hands :focus-within + label input");
+            let has_moved_on = key == "Enter" && select_field(".hands :focus-within + label input");
             (!has_moved_on).then_some(Msg::Learn(LearnerAction::Hands(vote)))
         });
         let fields = self.votes[vote].into_iter().enumerate().take(options).map(field);
@@ -107,7 +107,7 @@ impl Hands {
 }
 
 /// Selects a field's text, and returns whether the field exists.
-fn select(selector: &str) -> bool {
+fn select_field(selector: &str) -> bool {
     let Some(field) = dom::find(selector) else { return false };
     // A removed element doesn't need focus.
     let _ = field.focus();

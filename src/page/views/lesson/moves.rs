@@ -9,10 +9,10 @@ use crate::session::Session;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times, verdict_time};
-use terrarium_model::terminal::Pacing;
+use terrarium_model::terminal::TimeCommand;
 
 /// For this many milliseconds, a wait slows down to show what happens in it. Then it rushes to its end.
-const PATIENCE_MS: f64 = 3_500.0;
+const RUSH_AFTER_MS: f64 = 3_500.0;
 
 /// What the current command is waiting for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -51,7 +51,7 @@ pub(super) struct Moves {
     /// What each undo removed from the log.
     undone: Vec<Vec<LogEntry>>,
     /// The part of an earlier visit's log that has yet to be repeated.
-    earlier: VecDeque<LogEntry>,
+    to_repeat: VecDeque<LogEntry>,
     /// Whether time keeps running after that.
     resumes_playing: bool,
     /// The commands of the learner's latest move.
@@ -73,22 +73,22 @@ impl Moves {
     /// Continues a wait that the learner has paused, because their next move has to come after it.
     pub(super) fn unpause(&self, session: &Session) {
         if let Waiting::Time(until) = self.waiting
-            && !session.playing()
+            && !session.is_playing()
             && session.playhead() < until.0 as f64
         {
-            session.pass_until(until);
+            session.fast_forward_to(until);
         }
     }
 
     /// Returns an attempt that repeats a log up to `end` without slowing down, and then runs the `queued` commands.
     pub(super) fn resume(log: Vec<LogEntry>, queued: Vec<String>, end: Option<SimTime>, resumes_playing: bool) -> Self {
         let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(|at| LogEntry { at, command: None });
-        Self { earlier: log.into_iter().chain(end).collect(), lines: queued.into(), resumes_playing, ..Self::default() }
+        Self { to_repeat: log.into_iter().chain(end).collect(), lines: queued.into(), resumes_playing, ..Self::default() }
     }
 
     /// The log that repeats this attempt.
     pub(super) fn log(&self) -> Vec<LogEntry> {
-        self.log.iter().chain(&self.earlier).cloned().collect()
+        self.log.iter().chain(&self.to_repeat).cloned().collect()
     }
 
     /// The commands that have yet to run.
@@ -122,7 +122,7 @@ impl Moves {
 
     /// Whether a move is still playing.
     pub(super) fn is_busy(&self) -> bool {
-        !self.lines.is_empty() || !self.earlier.is_empty() || self.waiting != Waiting::Nothing
+        !self.lines.is_empty() || !self.to_repeat.is_empty() || self.waiting != Waiting::Nothing
     }
 
     /// A verdict waits for the end of its move, where the picture has all of its evidence.
@@ -137,42 +137,42 @@ impl Moves {
     /// Checks the goals, and runs the next command if the last one is done.
     pub(super) fn advance(&mut self, lesson: &ResolvedLesson, session: &Session) {
         if session.is_lesson_open() && !session.is_seeking() {
-            let is_judged = self.judge(lesson, session);
-            if self.is_done(session) && (is_judged || session.playing()) {
+            let is_checked = self.check_goals(lesson, session);
+            if self.is_done(session) && (is_checked || session.is_playing()) {
                 self.run_next(lesson, session);
                 self.record(session);
             }
             if self.is_solved() && !std::mem::replace(&mut self.has_settled, true) {
                 let now = SimTime(session.playhead() as u64);
-                if let Some(until) = session.with(|player| verdict_time(player.scene(), now)).flatten() {
-                    self.wait(until, PATIENCE_MS, session);
+                if let Some(until) = session.with_player(|player| verdict_time(player.scene(), now)).flatten() {
+                    self.wait(until, RUSH_AFTER_MS, session);
                 }
             }
         }
     }
 
     /// Returns whether the goals have been checked at the current moment.
-    fn judge(&mut self, lesson: &ResolvedLesson, session: &Session) -> bool {
+    fn check_goals(&mut self, lesson: &ResolvedLesson, session: &Session) -> bool {
         self.attempts.resize_with(lesson.tasks.len(), Attempt::default);
         while let Some((at, results)) = session.take_sample() {
-            let was_over = self.is_broken() || self.is_solved();
+            let was_finished = self.is_broken() || self.is_solved();
             let holds = |predicate: &str| results.iter().any(|(text, holds)| text == predicate && *holds);
             self.attempts.iter_mut().zip(&lesson.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
             // A move plays to its end, so that the learner sees what it costs.
-            if (self.is_broken() || self.is_solved()) && !was_over && !self.is_busy() {
-                session.play(false);
+            if (self.is_broken() || self.is_solved()) && !was_finished && !self.is_busy() {
+                session.set_playing(false);
             }
         }
         let predicates = || lesson.task_predicates().cloned().collect();
         while let Some(at) = self.due.pop_front_if(|at| at.0 as f64 <= session.playhead()) {
-            session.ask_whether_at(at, predicates());
+            session.request_sample_at(at, predicates());
         }
         if matches!(self.waiting, Waiting::Time(until) if session.playhead() < until.0 as f64) {
             return false;
         }
         // Every response refreshes the page, so asking about an unchanged moment would loop forever.
-        let moment = session.with(|player| (player.version(), player.now()));
-        if self.checked != moment && session.ask_whether(predicates()) {
+        let moment = session.with_player(|player| (player.version(), player.now()));
+        if self.checked != moment && session.request_sample(predicates()) {
             self.checked = moment;
         }
         self.checked == moment && !session.is_sampling()
@@ -182,28 +182,28 @@ impl Moves {
     fn is_done(&mut self, session: &Session) -> bool {
         match self.waiting {
             Waiting::Nothing => true,
-            Waiting::Result if session.waits_for_answer() => {
+            Waiting::Result if session.has_pending_command() => {
                 // A tool needs time to pass.
-                if !session.playing() && session.runner().is_some() {
-                    session.play_on();
+                if !session.is_playing() && session.running_tool().is_some() {
+                    session.resume();
                 }
                 false
             }
-            Waiting::Result if session.playing() && !self.lines.is_empty() => {
-                session.play(false);
+            Waiting::Result if session.is_playing() && !self.lines.is_empty() => {
+                session.set_playing(false);
                 false
             }
             Waiting::Result => true,
             Waiting::End => {
-                if let Some(until) = session.take_until() {
+                if let Some(until) = session.take_until_time() {
                     self.lines.pop_front();
-                    self.wait(until, PATIENCE_MS, session);
+                    self.wait(until, RUSH_AFTER_MS, session);
                 }
                 false
             }
             Waiting::Time(until) => {
                 if self.rush_at.take_if(|at| js_sys::Date::now() >= *at).is_some() {
-                    session.rush(until);
+                    session.rush_fast_forward(until);
                 }
                 session.playhead() >= until.0 as f64
             }
@@ -218,23 +218,23 @@ impl Moves {
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
             let is_tool =
-                lesson.format > 1 && session.typed().last().is_some_and(|typed| typed.line.starts_with("kafka-"));
-            if last == Waiting::Result && is_tool == session.playing() {
-                session.play(!is_tool);
+                lesson.format > 1 && session.terminal_entries().last().is_some_and(|entry| entry.line.starts_with("kafka-"));
+            if last == Waiting::Result && is_tool == session.is_playing() {
+                session.set_playing(!is_tool);
             }
             return;
         };
-        match Pacing::of(&line) {
-            Some(Pacing::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, PATIENCE_MS, session),
-            Some(Pacing::Until(_)) => {
-                session.play(false);
-                session.ask_until(&line);
+        match TimeCommand::parse(&line) {
+            Some(TimeCommand::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session),
+            Some(TimeCommand::Until(_)) => {
+                session.set_playing(false);
+                session.request_until_time(&line);
                 // The line stays queued until its wait is in the log.
                 self.lines.push_front(line);
                 self.waiting = Waiting::End;
             }
             _ => {
-                session.command(&line);
+                session.run_command(&line);
                 (self.waiting, self.checked) = (Waiting::Result, None);
             }
         }
@@ -242,33 +242,33 @@ impl Moves {
 
     /// Repeats the next wait or command of an earlier visit. Returns `false` if there are none left.
     fn repeat_next(&mut self, session: &Session) -> bool {
-        while let Some(entry) = self.earlier.pop_front() {
+        while let Some(entry) = self.to_repeat.pop_front() {
             if session.playhead() < entry.at.0 as f64 {
                 self.wait(entry.at, 0.0, session);
-                self.earlier.push_front(entry);
+                self.to_repeat.push_front(entry);
                 return true;
             }
             if let Some(command) = entry.command {
-                session.command(&command);
+                session.run_command(&command);
                 self.checked = None;
-                if self.earlier.is_empty() && !self.lines.is_empty() {
+                if self.to_repeat.is_empty() && !self.lines.is_empty() {
                     self.waiting = Waiting::Result;
                 }
                 return true;
             }
         }
         if std::mem::take(&mut self.resumes_playing) {
-            session.play(true);
+            session.set_playing(true);
         }
         false
     }
 
-    fn wait(&mut self, until: SimTime, patience_ms: f64, session: &Session) {
+    fn wait(&mut self, until: SimTime, rush_after_ms: f64, session: &Session) {
         let now = SimTime(session.playhead() as u64);
         self.log.extend([now, until].map(|at| LogEntry { at, command: None }));
         self.waiting = Waiting::Time(until);
-        self.rush_at = Some(js_sys::Date::now() + patience_ms);
+        self.rush_at = Some(js_sys::Date::now() + rush_after_ms);
         self.due = sample_times(now, until).collect();
-        session.pass_until(until);
+        session.fast_forward_to(until);
     }
 }

@@ -2,11 +2,11 @@
 
 use super::explain::{RealKafka, explain, verdict};
 use super::watch;
-use super::{Learner, LearnerAction, assessment, challenge, is_over, place, preview};
+use super::{Learner, LearnerAction, assessment, challenge, is_run_finished, bookmark, preview};
 use super::{LessonView, Msg};
 use crate::browser::icons::icon;
 use crate::session::Phase;
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::store::progress::{exam_route, lesson_route};
 use crate::widgets::cluster::Cluster;
 use crate::widgets::cluster::parts::Part;
@@ -15,10 +15,10 @@ use crate::widgets::rail::{tools_button, use_popup};
 use crate::widgets::shell::Shell;
 use crate::widgets::stage::legend::legend;
 use crate::widgets::stage::lesson::stage;
-use crate::widgets::terms::named;
+use crate::widgets::terms::term_link;
 use crate::widgets::text::{plain_prose, prose};
 use terrarium_course::{ExamKind, ItemKind, Outline, Path};
-use terrarium_model::lesson::{Confidence, ResolvedLesson, ResolvedToolOutput, SETS, Step, case_seed, letter};
+use terrarium_model::lesson::{Confidence, ResolvedLesson, ResolvedToolOutput, NAME_SET_COUNT, Step, case_seed, letter};
 use terrarium_model::playback::Player;
 use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
@@ -26,27 +26,26 @@ use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 /// In a narrower window, the text and the stage take turns.
-const SIDE_BY_SIDE: f64 = 1260.0;
+const MIN_SIDE_BY_SIDE_WIDTH: f64 = 1260.0;
 
 /// Whether the window shows either the text or the stage.
-pub(crate) fn takes_turns(view: &LessonView) -> bool {
-    view.cluster.canvas.width < SIDE_BY_SIDE
+pub(crate) fn is_single_pane(view: &LessonView) -> bool {
+    view.cluster.canvas.width < MIN_SIDE_BY_SIDE_WIDTH
 }
 
 /// Whether a narrow window shows the picture inside the text that describes it.
 fn has_inline_picture(view: &LessonView) -> bool {
-    takes_turns(view) && !view.cluster.route.embed && matches!(view.learner.step, Step::SetUp | Step::Bet | Step::Look)
+    is_single_pane(view) && !view.cluster.route.embed && matches!(view.learner.step, Step::SetUp | Step::Bet | Step::Look)
 }
 
-/// A callback for a learner's action.
-pub(super) fn act(ctx: &Context<LessonView>, action: LearnerAction) -> Callback<MouseEvent> {
+pub(super) fn action_callback(ctx: &Context<LessonView>, action: LearnerAction) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| Msg::Learn(action.clone()))
 }
 
 pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> Html {
     let lesson =
         view.cluster.session.lesson().filter(|lesson| lesson.id == id && view.cluster.session.phase() == Phase::Open);
-    let (state, is_narrow) = (view.learner.step.word(), takes_turns(view));
+    let (state, is_narrow) = (view.learner.step.css_class(), is_single_pane(view));
     let on_stage = lesson.is_some() && is_narrow && view.learner.shows_stage();
     let turn = is_narrow.then_some(if on_stage { "stage-turn" } else { "text-turn" });
     let inline = (lesson.is_some() && !on_stage && has_inline_picture(view)).then_some("inline-picture");
@@ -58,9 +57,9 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
         html! {
             <>
                 <main class="lesson-panel">
-                    { place_name(view) }{ steps(view, ctx, Some(lesson)) }
+                    { breadcrumb(view) }{ steps(view, ctx, Some(lesson)) }
                     <div class="lesson-body" key={state}>{ body(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
-                    { foot(view, ctx, lesson) }
+                    { footer(view, ctx, lesson) }
                 </main>
                 <>if !is_inside { { real(lesson) }{ console(lesson) } }</>
             </>
@@ -71,10 +70,10 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
             if let Some(lesson) = &lesson {
                 // The panel contains the terminal.
                 { view.cluster.part(Part::Terminal, || panel(lesson)) }
-                { stage(&view.cluster, on_stage.then(|| to_text(view, ctx))) }
+                { stage(&view.cluster, on_stage.then(|| back_to_text_button(view, ctx))) }
             } else {
                 <main class="lesson-panel">
-                    { place_name(view) }{ steps(view, ctx, None) }
+                    { breadcrumb(view) }{ steps(view, ctx, None) }
                     { preview::panel(view, ctx) }
                 </main>
                 { preview::stage(view) }
@@ -84,28 +83,28 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
 }
 
 /// The button that goes from the stage back to the text.
-fn to_text(view: &LessonView, ctx: &Context<LessonView>) -> Html {
-    let (name, label) = match view.learner.step {
+fn back_to_text_button(view: &LessonView, ctx: &Context<LessonView>) -> Html {
+    let (icon_name, label) = match view.learner.step {
         Step::Run => ("list", "Steps"),
         Step::Task if view.learner.moves.is_solved() && view.learner.exam.is_none() => ("check", "Continue"),
         Step::Task => ("book", "Goals"),
         _ => ("book", "Text"),
     };
-    html! { <button class="flip" onclick={act(ctx, LearnerAction::Flip)}>{ icon(name, 18) }{ label }</button> }
+    html! { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon(icon_name, 18) }{ label }</button> }
 }
 
 /// Says where the lesson is in its playlist, module, or assessment.
-fn place_name(view: &LessonView) -> Html {
+fn breadcrumb(view: &LessonView) -> Html {
     let (Cluster { shell, route, .. }, id) = (&view.cluster, &view.id);
     let items = view.learner.exams.get(exam_kind(view)).items();
     let name = match () {
         () if route.embed => return Html::default(),
-        () if let Some(crumb) = links::playlist_crumb(shell, route) => crumb,
+        () if let Some(crumb) = links::playlist_breadcrumb(shell, route) => crumb,
         () if let Some(n) = items.iter().position(|item| item == id) => {
             html! { <span class="crumb">{ format!("Question {} of {}", n + 1, items.len()) }</span> }
         }
         () if let Some(seed) = case_seed(id) => html! { <span class="crumb">{ "Incident " }<b>{ seed }</b></span> },
-        () => html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::of(route.path.as_deref())} /> },
+        () => html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::from_keyword(route.path.as_deref())} /> },
     };
     html! { <div class="place">{ name }</div> }
 }
@@ -123,8 +122,8 @@ fn lesson_menu(MenuProps { shell, id, path }: &MenuProps) -> Html {
     let is_open = use_state_eq(|| false);
     let setter = is_open.setter();
     let set_open = Callback::from(move |open| setter.set(open));
-    let shade = use_popup(*is_open, ".place .current", set_open.reform(|()| false));
-    let Some(((title, lessons), (position, count))) = path.list_of(id).zip(path.position(id)) else {
+    let backdrop = use_popup(*is_open, ".place .current", set_open.reform(|()| false));
+    let Some(((title, lessons), (position, count))) = path.containing_list(id).zip(path.position(id)) else {
         return html! { <span class="crumb">{ "Custom lesson" }</span> };
     };
     let entry = |(n, lesson): (usize, &&Outline)| {
@@ -136,7 +135,7 @@ fn lesson_menu(MenuProps { shell, id, path }: &MenuProps) -> Html {
             <button class="crumb" onclick={set_open.reform(|_| true)} aria-expanded={is_open.to_string()}>
                 { title }{ " · " }<b>{ format!("Lesson {position} of {count}") }</b>{ icon("down", 14) }
             </button>
-            { shade }
+            { backdrop }
             if *is_open {
                 <nav class="popup" aria-label={title} onclick={set_open.reform(|_| false)}>
                     { for lessons.iter().enumerate().map(entry) }
@@ -150,38 +149,38 @@ fn lesson_menu(MenuProps { shell, id, path }: &MenuProps) -> Html {
 pub(super) fn par(view: &LessonView) -> Html {
     let session = &view.cluster.session;
     let Some(par) = session.lesson_details().par else { return Html::default() };
-    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", session.commands_before_bet()) }</p> }
+    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", session.commands_before_prediction()) }</p> }
 }
 
 fn exam_kind(view: &LessonView) -> ExamKind {
-    ExamKind::of(view.cluster.route.path.as_deref().unwrap_or_default())
+    ExamKind::from_keyword(view.cluster.route.path.as_deref().unwrap_or_default())
 }
 
 /// The step bar. The steps that the learner has reached are buttons.
 fn steps(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedLesson>) -> Html {
     let learner = &view.learner;
-    let is_there = |step: &Step| match (step, lesson) {
+    let is_listed = |step: &Step| match (step, lesson) {
         (Step::Run | Step::Look, _) if case_seed(&view.id).is_some() => *step == learner.step,
-        (Step::Look, Some(lesson)) => ItemKind::of(&lesson.id).is_none(),
+        (Step::Look, Some(lesson)) => ItemKind::from_id(&lesson.id).is_none(),
         (Step::Run | Step::Why, _) => learner.exam.is_none(),
         (Step::Task, Some(lesson)) => learner.has_challenge(lesson),
         _ => true,
     };
-    let one = |step: Step| {
-        let name = Step::ALL.iter().find(|(own, _)| *own == step).map_or("Challenge", |(_, name)| *name);
+    let step_item = |step: Step| {
+        let name = Step::ALL.iter().find(|(other, _)| *other == step).map_or("Challenge", |(_, name)| *name);
         let is_open = learner.can_visit(step, &view.id) || step <= learner.reached && learner.reached == Step::Bet;
         let class = if step == learner.step { Some("now") } else { (step <= learner.reached).then_some("done") };
         html! {
             <li {class} aria-current={(step == learner.step).then_some("step")}>
-                if is_open && step != learner.step { <button onclick={act(ctx, LearnerAction::Visit(step))}>{ name }</button> } else { { name } }
+                if is_open && step != learner.step { <button onclick={action_callback(ctx, LearnerAction::Visit(step))}>{ name }</button> } else { { name } }
             </li>
         }
     };
-    html! { <ol class="steps" aria-label="Steps of the lesson">{ for place::STEPS.into_iter().filter(is_there).map(one) }</ol> }
+    html! { <ol class="steps" aria-label="Steps of the lesson">{ for bookmark::STEPS.into_iter().filter(is_listed).map(step_item) }</ol> }
 }
 
 fn has_other_names(lesson: &ResolvedLesson) -> bool {
-    lesson.seed % SETS as u64 != 1 && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
+    lesson.seed % NAME_SET_COUNT as u64 != 1 && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
 }
 
 fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
@@ -190,7 +189,7 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
         lesson.text.iter().map(|text| html! { <p {class}>{ prose(text, lesson) }</p> }).collect()
     };
     let mark =
-        |(term, text): &(String, String)| html! { <li><b>{ named(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
+        |(term, text): &(String, String)| html! { <li><b>{ term_link(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
     match learner.step {
         Step::SetUp => html! {
             <>
@@ -205,22 +204,22 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
                 <h1 class="small" tabindex="-1">{ plain_prose(&lesson.question) }</h1>
                 // A troubleshooting case starts here.
                 if case_seed(&lesson.id).is_some() { { setup("text less") }{ par(view) } }
-                if ItemKind::of(&lesson.id).is_some() { { setup("text less") } }
-                if ItemKind::of(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(view, ctx) } }
+                if ItemKind::from_id(&lesson.id).is_some() { { setup("text less") } }
+                if ItemKind::from_id(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(view, ctx) } }
                 else { { choices(ctx, lesson, learner) } }
-                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { sure(ctx, learner.sure) } }
-                if ItemKind::of(&lesson.id).is_none() && case_seed(&lesson.id).is_none() && !view.cluster.route.embed {
+                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { confidence_picker(ctx, learner.confidence) } }
+                if ItemKind::from_id(&lesson.id).is_none() && case_seed(&lesson.id).is_none() && !view.cluster.route.embed {
                     <h2>{ "The setup" }</h2>{ setup("recap") }
                 }
             </>
         },
-        Step::Run => running(view, ctx, lesson),
+        Step::Run => run_body(view, ctx, lesson),
         Step::Look => html! {
             <>
                 <h1 class="small" tabindex="-1">{ plain_prose(&lesson.look) }</h1>
                 { choices(ctx, lesson, learner) }
-                <div role="status">{ checked(ctx, lesson, learner) }</div>
-                { tools(lesson, f64::MAX) }
+                <div role="status">{ check_feedback(ctx, lesson, learner) }</div>
+                { tool_outputs(lesson, f64::MAX) }
                 { legend(&view.cluster) }
             </>
         },
@@ -237,60 +236,60 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
 fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
     let is_check = learner.step == Step::Look;
     let is_locked = !is_check && learner.reached > Step::Bet;
-    let one = |(shown, n): (usize, usize)| {
-        let is_chosen = if is_check { learner.seen } else { learner.bet } == Some(n);
+    let option_button = |(position, n): (usize, usize)| {
+        let is_chosen = if is_check { learner.check_answer } else { learner.prediction } == Some(n);
         let (answer, reason) = match is_check {
             true => (&lesson.check.answers[n].0, None),
             false => {
                 (&lesson.choices[n].answer, Some(&lesson.choices[n].reason).filter(|_| case_seed(&lesson.id).is_none()))
             }
         };
-        choice(ctx, shown, answer, reason.map(String::as_str), is_chosen, is_locked)
+        choice(ctx, position, answer, reason.map(String::as_str), is_chosen, is_locked)
     };
-    let options = lesson.order(learner.step).into_iter().enumerate().map(one);
+    let options = lesson.order(learner.step).into_iter().enumerate().map(option_button);
     let is_wrong = is_check
         && !learner.has_ungraded_check(&lesson.id)
-        && learner.seen.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
-    html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
+        && learner.check_answer.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
+    html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrow_key_handler()}>{ for options }</div> }
 }
 
-/// The option at position `shown` on screen.
+/// The option at position `position` on screen.
 pub(super) fn choice(
     ctx: &Context<LessonView>,
-    shown: usize,
+    position: usize,
     answer: &str,
     reason: Option<&str>,
     is_chosen: bool,
     is_locked: bool,
 ) -> Html {
     html! {
-        <button key={shown} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
-            disabled={is_locked} onclick={act(ctx, LearnerAction::Choose(shown))}>
-            <kbd translate="no">{ letter(shown) }</kbd>
+        <button key={position} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
+            disabled={is_locked} onclick={action_callback(ctx, LearnerAction::Choose(position))}>
+            <kbd translate="no">{ letter(position) }</kbd>
             <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
         </button>
     }
 }
 
 /// Says whether the answer to the check is right, and where to look if it isn't.
-fn checked(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
+fn check_feedback(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
     let (replay, label) = match lesson.check.step {
-        Some(step) => (LearnerAction::Replay(step), format!("Replay step {}", step + 1)),
-        None => (LearnerAction::Again, "Replay the run".to_owned()),
+        Some(step) => (LearnerAction::ReplayStep(step), format!("Replay step {}", step + 1)),
+        None => (LearnerAction::ReplayRun, "Replay the run".to_owned()),
     };
-    match learner.seen.and_then(|n| lesson.check.answers.get(n)).filter(|_| !learner.has_ungraded_check(&lesson.id)) {
+    match learner.check_answer.and_then(|n| lesson.check.answers.get(n)).filter(|_| !learner.has_ungraded_check(&lesson.id)) {
         None => Html::default(),
         Some((_, true)) => verdict(true, "That’s right", Html::default()),
         Some((_, false)) => verdict(
             false,
             "Take another look",
-            html! { <button class="link" onclick={act(ctx, replay)}>{ label }</button> },
+            html! { <button class="link" onclick={action_callback(ctx, replay)}>{ label }</button> },
         ),
     }
 }
 
 /// Makes the arrow keys move between the answers and select them, as in any radio group.
-pub(super) fn arrows() -> Callback<KeyboardEvent> {
+pub(super) fn arrow_key_handler() -> Callback<KeyboardEvent> {
     Callback::from(|event: KeyboardEvent| {
         let forward = match event.key().as_str() {
             "ArrowDown" | "ArrowRight" => true,
@@ -314,20 +313,20 @@ pub(super) fn arrows() -> Callback<KeyboardEvent> {
     })
 }
 
-fn sure(ctx: &Context<LessonView>, chosen: Option<Confidence>) -> Html {
-    let one = |(sure, name): &(Confidence, &'static str)| {
-        html! { <button onclick={act(ctx, LearnerAction::Sure(*sure))} aria-pressed={(Some(*sure) == chosen).to_string()}>{ *name }</button> }
+fn confidence_picker(ctx: &Context<LessonView>, chosen: Option<Confidence>) -> Html {
+    let option_button = |(confidence, name): &(Confidence, &'static str)| {
+        html! { <button onclick={action_callback(ctx, LearnerAction::SetConfidence(*confidence))} aria-pressed={(Some(*confidence) == chosen).to_string()}>{ *name }</button> }
     };
-    html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(one) }</div></div> }
+    html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(option_button) }</div></div> }
 }
 
-fn running(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
-    let now = view.cluster.session.with(Player::now).unwrap_or_default();
+fn run_body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+    let now = view.cluster.session.with_player(Player::now).unwrap_or_default();
     let (heading, tour) = (lesson.watch.first().map_or("", String::as_str), view.cluster.session.tour());
     html! {
         <>
             <h1 class="small" tabindex="-1">{ plain_prose(heading) }</h1>
-            if let Some(choice) = view.learner.bet.and_then(|n| lesson.choices.get(n)) {
+            if let Some(choice) = view.learner.prediction.and_then(|n| lesson.choices.get(n)) {
                 <p class="your-bet">{ if lesson.asks_why { "Your answer: " } else { "Your prediction: " } }<b>{ plain_prose(&choice.answer) }</b></p>
             }
             if let Some(tour) = &tour { { watch::steps(view, ctx, tour) } }
@@ -335,7 +334,7 @@ fn running(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson
             if !tour.as_ref().is_some_and(|tour| tour.is_declared) {
                 { for lesson.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             }
-            { tools(lesson, now) }
+            { tool_outputs(lesson, now) }
             { watch::log_lines(&view.cluster, lesson) }
             { legend(&view.cluster) }
         </>
@@ -343,8 +342,8 @@ fn running(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson
 }
 
 /// Renders the output of the Kafka tools that have run up to `now`.
-pub(super) fn tools(lesson: &ResolvedLesson, now: f64) -> Html {
-    let one = |tool: &ResolvedToolOutput| {
+pub(super) fn tool_outputs(lesson: &ResolvedLesson, now: f64) -> Html {
+    let output_figure = |tool: &ResolvedToolOutput| {
         html! {
             <figure class="tool-said">
                 <figcaption><code translate="no">{ format!("$ {}", tool.line) }</code></figcaption>
@@ -352,74 +351,74 @@ pub(super) fn tools(lesson: &ResolvedLesson, now: f64) -> Html {
             </figure>
         }
     };
-    lesson.tools.iter().filter(|tool| tool.at.0 as f64 <= now).map(one).collect()
+    lesson.tools.iter().filter(|tool| tool.at.0 as f64 <= now).map(output_figure).collect()
 }
 
-fn foot(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
-    let button = |action, label: Html, disabled: bool| html! { <button class="btn big primary" onclick={act(ctx, action)} {disabled}>{ label }</button> };
+    let button = |action, label: Html, disabled: bool| html! { <button class="btn big primary" onclick={action_callback(ctx, action)} {disabled}>{ label }</button> };
     let next = |label: Html, disabled: bool| button(LearnerAction::Next, label, disabled);
-    let onward = |label: &'static str| html! { <>{ label }{ icon("right", 16) }</> };
-    let again = |class| html! { <button class={classes!("btn", "big", class)} onclick={act(ctx, LearnerAction::Try)}>{ icon("restart", 16) }{ "Start over" }</button> };
-    let kind = ItemKind::of(&lesson.id).filter(|_| learner.exam.is_some());
+    let with_arrow = |label: &'static str| html! { <>{ label }{ icon("right", 16) }</> };
+    let restart_button = |class| html! { <button class={classes!("btn", "big", class)} onclick={action_callback(ctx, LearnerAction::StartChallenge)}>{ icon("restart", 16) }{ "Start over" }</button> };
+    let kind = ItemKind::from_id(&lesson.id).filter(|_| learner.exam.is_some());
     let content = match learner.step {
-        Step::SetUp if kind.is_some() || lesson.asks_why => next(onward("See the question"), false),
+        Step::SetUp if kind.is_some() || lesson.asks_why => next(with_arrow("See the question"), false),
         Step::SetUp => {
-            let minutes = own::heading(&lesson.id).map_or(0, |(_, minutes)| minutes);
-            html! { <>{ next(onward("Make a prediction"), false) }<span>{ format!("{minutes} minutes") }</span></> }
+            let minutes = custom_lessons::heading(&lesson.id).map_or(0, |(_, minutes)| minutes);
+            html! { <>{ next(with_arrow("Make a prediction"), false) }<span>{ format!("{minutes} minutes") }</span></> }
         }
         Step::Bet if kind == Some(ItemKind::Design) => {
-            next(onward("Submit and run"), !view.cluster.session.is_lesson_open())
+            next(with_arrow("Submit and run"), !view.cluster.session.is_lesson_open())
         }
-        Step::Bet if kind.is_some() => next(onward("Submit answer"), learner.bet.is_none()),
+        Step::Bet if kind.is_some() => next(with_arrow("Submit answer"), learner.prediction.is_none()),
         Step::Bet => {
             let label = html! { <><span>{ plain_prose(&lesson.deed) }</span><kbd translate="no" aria-hidden="true">{ "Space" }</kbd></> };
-            next(label, learner.bet.is_none() && learner.reached == Step::Bet)
+            next(label, learner.prediction.is_none() && learner.reached == Step::Bet)
         }
-        Step::Run if is_over(lesson, &view.cluster.session) => next(html! { "Continue" }, false),
+        Step::Run if is_run_finished(lesson, &view.cluster.session) => next(html! { "Continue" }, false),
         Step::Run => next(html! { <>{ "Next step" }<kbd translate="no" aria-hidden="true">{ "→" }</kbd></> }, false),
         Step::Look => html! {
             <>
-                { next(onward(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }), learner.seen.is_none()) }
-                <button class="btn big line" onclick={act(ctx, LearnerAction::Again)}>{ icon("restart", 16) }{ "Replay" }</button>
+                { next(with_arrow(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }), learner.check_answer.is_none()) }
+                <button class="btn big line" onclick={action_callback(ctx, LearnerAction::ReplayRun)}>{ icon("restart", 16) }{ "Replay" }</button>
             </>
         },
-        Step::Task if kind.is_some() => next(onward("Submit my fix"), learner.moves.is_busy()),
-        Step::Why if learner.has_challenge(lesson) && ItemKind::of(&lesson.id).is_none() => {
-            html! { <>{ button(LearnerAction::Try, onward("Start the challenge"), false) }{ following(view, ctx, &lesson.id, false) }</> }
+        Step::Task if kind.is_some() => next(with_arrow("Submit my fix"), learner.moves.is_busy()),
+        Step::Why if learner.has_challenge(lesson) && ItemKind::from_id(&lesson.id).is_none() => {
+            html! { <>{ button(LearnerAction::StartChallenge, with_arrow("Start the challenge"), false) }{ next_link(view, ctx, &lesson.id, false) }</> }
         }
-        Step::Why => following(view, ctx, &lesson.id, true),
+        Step::Why => next_link(view, ctx, &lesson.id, true),
         Step::Task if learner.moves.is_solved() => {
-            html! { <>{ following(view, ctx, &lesson.id, true) }{ again("line") }</> }
+            html! { <>{ next_link(view, ctx, &lesson.id, true) }{ restart_button("line") }</> }
         }
         Step::Task => {
-            html! { <>{ again(if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" }) }{ following(view, ctx, &lesson.id, false) }</> }
+            html! { <>{ restart_button(if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" }) }{ next_link(view, ctx, &lesson.id, false) }</> }
         }
     };
     html! {
         <div class="lesson-foot">
             { content }
-            if takes_turns(view) && !has_inline_picture(view) { <button class="flip" onclick={act(ctx, LearnerAction::Flip)}>{ icon("eye", 18) }{ "Cluster" }</button> }
+            if is_single_pane(view) && !has_inline_picture(view) { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 18) }{ "Cluster" }</button> }
             { tools_button(&view.cluster.shell) }
         </div>
     }
 }
 
 /// The link to whatever comes after this lesson: the main button, or a link that skips the challenge.
-fn following(view: &LessonView, ctx: &Context<LessonView>, id: &str, is_main: bool) -> Html {
+fn next_link(view: &LessonView, ctx: &Context<LessonView>, id: &str, is_main: bool) -> Html {
     let (class, path) =
-        (if is_main { "btn big primary next" } else { "link skip" }, Path::of(view.cluster.route.path.as_deref()));
+        (if is_main { "btn big primary next" } else { "link skip" }, Path::from_keyword(view.cluster.route.path.as_deref()));
     match path.after(id) {
         _ if let Some(next) = links::next_in_playlist(&view.cluster.shell, &view.cluster.route, class) => next,
         // The page around an embedded lesson decides what comes next.
         _ if view.cluster.route.embed => html! { <a {class} href="?course" target="_blank">{ "More lessons" }</a> },
         _ if case_seed(id).is_some() => view.cluster.shell.link(View::OnCall.into(), class, "Go on call".into()),
-        _ if ItemKind::of(id).is_some() => {
+        _ if ItemKind::from_id(id).is_some() => {
             view.cluster.shell.link(exam_route(exam_kind(view)), class, html! { "Back to the assessment" })
         }
-        Some(next) => links::to_next(&view.cluster.shell, path, next, class),
+        Some(next) => links::link_to_next(&view.cluster.shell, path, next, class),
         None => {
-            html! { <button {class} onclick={ctx.props().shell.go(View::Course)}>{ "Back to the course" }</button> }
+            html! { <button {class} onclick={ctx.props().shell.visit_callback(View::Course)}>{ "Back to the course" }</button> }
         }
     }
 }

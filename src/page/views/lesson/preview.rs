@@ -1,10 +1,10 @@
 //! A lesson before the engine has run it: its setup, a still picture, and its prediction, from `www/previews`.
 
-use super::panel::{act, arrows, choice};
+use super::panel::{action_callback, arrow_key_handler, choice};
 use super::{LearnerAction, LessonView};
-use crate::browser::files::{static_file, version};
+use crate::browser::files::{fetch_static_file, version_query};
 use crate::browser::icons::icon;
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::widgets::text::plain_prose;
 use gloo::utils::{document, window};
 use js_sys::{JSON, Reflect};
@@ -40,11 +40,11 @@ pub(super) fn exists(id: &str) -> bool {
 }
 
 /// Downloads a lesson's preview. If that fails, the prediction just waits for the engine.
-pub(super) fn load(id: &str, loaded: Callback<Preview>) {
-    static_file(&format!("previews/{id}.json"), move |text| {
+pub(super) fn load(id: &str, on_loaded: Callback<Preview>) {
+    fetch_static_file(&format!("previews/{id}.json"), move |text| {
         let value = text.ok().and_then(|text| JSON::parse(&text).ok());
         if let Some(preview) = value.and_then(|value| serde_wasm_bindgen::from_value(value).ok()) {
-            loaded.emit(preview);
+            on_loaded.emit(preview);
         }
     });
 }
@@ -63,21 +63,21 @@ pub(super) fn panel(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let setup = |paragraphs: &[String]| {
         html! {
             <>
-                <h1>{ own::heading(&view.id).map(|(title, _)| plain_prose(&title)) }</h1>
+                <h1>{ custom_lessons::heading(&view.id).map(|(title, _)| plain_prose(&title)) }</h1>
                 { for paragraphs.iter().map(|text| html! { <p class="text">{ plain_prose(text) }</p> }) }
             </>
         }
     };
-    let option = |(shown, option): (usize, &PreviewOption)| {
-        choice(ctx, shown, &option.answer, Some(&option.reason), view.learner.bet == Some(option.index), false)
+    let option = |(position, option): (usize, &PreviewOption)| {
+        choice(ctx, position, &option.answer, Some(&option.reason), view.learner.prediction == Some(option.index), false)
     };
     let (body, foot) = match &view.preview {
-        None => (setup(&view.cluster.session.early_text()), None),
+        None => (setup(&view.cluster.session.early_setup_text()), None),
         Some(preview) if view.learner.step == Step::Bet => (
             html! {
                 <>
                     <h1 class="small" tabindex="-1">{ plain_prose(&preview.question) }</h1>
-                    <div class="choices" role="radiogroup" aria-label="Answers" onkeydown={arrows()}>
+                    <div class="choices" role="radiogroup" aria-label="Answers" onkeydown={arrow_key_handler()}>
                         { for preview.options.iter().enumerate().map(option) }
                     </div>
                 </>
@@ -92,7 +92,7 @@ pub(super) fn panel(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         Some(preview) => (
             setup(&preview.setup),
             Some(html! {
-                <button class="btn big primary" onclick={act(ctx, LearnerAction::Next)}>
+                <button class="btn big primary" onclick={action_callback(ctx, LearnerAction::Next)}>
                     { if preview.asks_why { "See the question" } else { "Make a prediction" } }{ icon("right", 16) }
                 </button>
             }),
@@ -103,12 +103,12 @@ pub(super) fn panel(view: &LessonView, ctx: &Context<LessonView>) -> Html {
 
 /// What takes the stage's place: the download's progress or failure, and a picture of the setup.
 pub(super) fn stage(view: &LessonView) -> Html {
-    let theme = if view.cluster.preferences.dark { "dark" } else { "light" };
+    let theme = if view.cluster.preferences.is_dark { "dark" } else { "light" };
     html! {
         <section class="stage-placeholder" aria-label="Lesson stage">
             { view.cluster.notices() }
             if view.learner.has_preview {
-                <img class="setup-picture" alt="" src={format!("lessons/{}.svg{}#{theme}", view.id, version())} />
+                <img class="setup-picture" alt="" src={format!("lessons/{}.svg{}#{theme}", view.id, version_query())} />
             }
         </section>
     }

@@ -4,7 +4,7 @@ use super::LearnerAction;
 use super::{LessonView, Msg};
 use crate::widgets::cluster::Cluster;
 use crate::widgets::panels::logs;
-use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::ResolvedLesson;
 use terrarium_model::tour::{Tour, TourStep};
@@ -13,28 +13,28 @@ use yew::prelude::*;
 /// The list of steps. Those that the learner hasn't reached are blank.
 pub(super) fn steps(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -> Html {
     let current = view.cluster.session.current_step();
-    let one = |(n, step): (usize, &TourStep)| {
-        if Some(n) > view.learner.furthest.max(current) {
+    let step_item = |(n, step): (usize, &TourStep)| {
+        if Some(n) > view.learner.furthest_tour_step.max(current) {
             return html! { <li class="unseen"><i>{ n + 1 }</i><span><span class="vh">{ "Not reached yet" }</span></span></li> };
         }
         let key = step.key;
-        let see = ctx.link().callback(move |_| Msg::Learn(LearnerAction::See(key)));
+        let seek = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Seek(key)));
         html! {
-            <li><button onclick={see} aria-current={(current == Some(n)).then_some("step")}><i>{ n + 1 }</i><span>{ plain_prose(&step.title) }</span></button></li>
+            <li><button onclick={seek} aria-current={(current == Some(n)).then_some("step")}><i>{ n + 1 }</i><span>{ plain_prose(&step.title) }</span></button></li>
         }
     };
-    html! { <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(one) }</ol> }
+    html! { <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(step_item) }</ol> }
 }
 
 /// The run's log lines, behind a button.
 pub(super) fn log_lines(cluster: &Cluster, lesson: &ResolvedLesson) -> Html {
-    let is_open = cluster.choice.shows_logs;
+    let is_open = cluster.selection.shows_logs;
     html! {
         <>
             <button class="btn line wide" onclick={cluster.sender.callback(|_| SelectAction::ToggleLogs)}>
                 { if is_open { "Hide the logs" } else { "Show the logs" } }
             </button>
-            if is_open { { logs::so_far(cluster, lesson.moments.bet) } }
+            if is_open { { logs::lines_so_far(cluster, lesson.moments.bet) } }
         </>
     }
 }

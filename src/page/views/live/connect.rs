@@ -1,6 +1,6 @@
 //! The steps for connecting an application, which are shown until the first client arrives.
 
-use super::{Connection, Live, LiveMsg, on, toggle};
+use super::{Connection, Live, LiveMsg, click_callback, toggle};
 use crate::browser::url::manual;
 use crate::widgets::text::plain_prose;
 use yew::prelude::*;
@@ -14,17 +14,17 @@ const EXAMPLES: [(&str, &str); 4] = [
 ];
 
 impl Live {
-    pub(super) fn steps(&self, ctx: &Context<Self>) -> Html {
+    pub(super) fn connection_steps(&self, ctx: &Context<Self>) -> Html {
         let addresses = &self.player.addresses;
         let server = addresses.bootstrap.split(',').find(|it| !it.is_empty()).unwrap_or("127.0.0.1:9092");
         let language =
-            |(n, (name, _)): (usize, &(&str, &str))| toggle(name, n == self.language, on(ctx, LiveMsg::Language(n)));
+            |(n, (name, _)): (usize, &(&str, &str))| toggle(name, n == self.language, click_callback(ctx, LiveMsg::Language(n)));
         let link = |anchor: &str, label: &'static str| {
             let href = manual().map(|index| index.replace("index.html", "guides/live-view.html") + anchor);
             html! { if let Some(href) = href { <a class="link" {href} target="_blank">{ label }</a> } }
         };
         let start = html! { <>{ self.copyable(ctx, "", "terrarium gateway --open") }{ link("#installing", "Installing the terrarium command") }</> };
-        let point = html! {
+        let client_setup = html! {
             <>
                 <div class="languages">{ for EXAMPLES.iter().enumerate().map(language) }</div>
                 { self.copyable(ctx, "", &EXAMPLES[self.language].1.replace("SERVER", server)) }
@@ -38,7 +38,7 @@ impl Live {
                 { note("The gateway speaks the Kafka protocol on your machine, so any client library can use it.") }
                 <ol>
                     { step("Start the local cluster", self.connection == Connection::Open, start) }
-                    { step("Point your client at it", false, point) }
+                    { step("Point your client at it", false, client_setup) }
                     { step("Crash a broker", false, note("Click one, and watch your client recover.")) }
                 </ol>
                 { note("The cluster has no TLS, and it keeps everything in memory.") }

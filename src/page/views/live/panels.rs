@@ -1,10 +1,10 @@
 //! The live view's panels, and the bar with its clock and scrubber.
 
 use super::connect::note;
-use super::{Connection, Live, LiveMsg, button, on, toggle};
+use super::{Connection, Live, LiveMsg, button, click_callback, toggle};
 use crate::base::SimTime;
 use crate::widgets::panels::metrics::by_source;
-use crate::widgets::stage::guarantees::law;
+use crate::widgets::stage::guarantees::guarantee_item;
 use crate::widgets::text::plain_prose;
 use terrarium_model::live::Health;
 use terrarium_model::scene::RealClient;
@@ -33,32 +33,32 @@ const COLUMNS: [&str; 8] =
     ["client.id", "Role", "Library", "Connected to", "Rate", "Committed lag", "Last error response", "Details"];
 
 /// The scrubber's resolution, in microseconds.
-const STEP: u64 = 100_000;
+const SCRUBBER_STEP_MICROS: u64 = 100_000;
 
 impl Live {
     pub(super) fn bottom(&self, ctx: &Context<Self>) -> Html {
-        let (shown, (start, end)) = (self.player.shown(), self.player.span());
+        let (shown, (start, end)) = (self.player.shown(), self.player.time_range());
         let panel = TABS.iter().find(|(tab, _)| Some(*tab) == self.tab).map(|(tab, name)| {
             let content = match tab {
                 Tab::Clients => self.clients(ctx),
                 Tab::Metrics => by_source(&self.player.metrics, shown.now),
-                Tab::Guarantees => html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(law) }</ul> },
+                Tab::Guarantees => html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(guarantee_item) }</ul> },
                 Tab::Terminal => self.terminal(ctx),
                 Tab::Log => lines(&shown.log, true),
             };
             html! { <section class="live-panel" aria-label={*name} tabindex="0">{ content }</section> }
         });
-        let percent = |at: u64| (at.clamp(start.0, end.0) - start.0) * 1_000 / (end.0 - start.0).max(1);
-        let place = |at: u64| format!("{}.{}%", percent(at) / 10, percent(at) % 10);
+        let permille = |at: u64| (at.clamp(start.0, end.0) - start.0) * 1_000 / (end.0 - start.0).max(1);
+        let css_percent = |at: u64| format!("{}.{}%", permille(at) / 10, permille(at) % 10);
         let mut stops = String::new();
-        for (at, health) in self.player.changes() {
+        for (at, health) in self.player.health_changes() {
             let color = match health {
                 Health::Fine => "accent",
                 Health::Rebalancing => "gold",
                 Health::Degraded => "amber",
                 Health::Offline => "bad",
             };
-            stops += &format!(" {}, var(--{color}) 0", place(at.0));
+            stops += &format!(" {}, var(--{color}) 0", css_percent(at.0));
         }
         let (is_live, now) = (self.player.is_live(), shown.now as u64);
         let now = if is_live { end.0 } else { now };
@@ -68,7 +68,7 @@ impl Live {
             if input.value() == input.max() {
                 LiveMsg::GoLive
             } else {
-                LiveMsg::Seek(SimTime(input.value_as_number() as u64 * STEP))
+                LiveMsg::Seek(SimTime(input.value_as_number() as u64 * SCRUBBER_STEP_MICROS))
             }
         });
         let (mode, replay) = match (is_live, self.player.is_replaying()) {
@@ -77,19 +77,19 @@ impl Live {
             _ if self.connection == Connection::Open => ("Real time", "Replay in slow motion"),
             _ => ("Stopped", "Replay in slow motion"),
         };
-        let steps = |us: u64| (us / STEP).to_string();
+        let steps = |us: u64| (us / SCRUBBER_STEP_MICROS).to_string();
         html! {
             <>
                 { for panel }
                 <section class="playbar" aria-label="Playback">
-                    <span class="time"><b>{ clock(now) }</b><small>{ mode }</small></span>
+                    <span class="time"><b>{ format_clock(now) }</b><small>{ mode }</small></span>
                     <div class="scrubber">
                         <i style={format!("background: linear-gradient(90deg, var(--accent){stops})")}></i>
-                        <input type="range" aria-label="Time" aria-valuetext={clock(now)} min={steps(start.0)} max={steps(end.0)} value={steps(now)} {oninput} />
-                        <u style={format!("left: {}", place(now))}></u>
+                        <input type="range" aria-label="Time" aria-valuetext={format_clock(now)} min={steps(start.0)} max={steps(end.0)} value={steps(now)} {oninput} />
+                        <u style={format!("left: {}", css_percent(now))}></u>
                     </div>
-                    { button("btn line", replay, on(ctx, LiveMsg::Replay)) }
-                    <div class="live-tabs">{ for TABS.iter().map(|(tab, name)| toggle(name, Some(*tab) == self.tab, on(ctx, LiveMsg::Tab(*tab)))) }</div>
+                    { button("btn line", replay, click_callback(ctx, LiveMsg::Replay)) }
+                    <div class="live-tabs">{ for TABS.iter().map(|(tab, name)| toggle(name, Some(*tab) == self.tab, click_callback(ctx, LiveMsg::Tab(*tab)))) }</div>
                 </section>
             </>
         }
@@ -112,7 +112,7 @@ impl Live {
                     .map(|_| format!("Broker{} {}", if brokers.len() > 1 { "s" } else { "" }, brokers.join(", "))),
                 has_rate.then(|| client.rate()),
                 scene.real_lag(*host).map(|lag| lag.to_string()),
-                Some(client.error.as_ref().map_or("None".into(), |(error, at)| format!("`{error}` {}", ago(now, *at)))),
+                Some(client.error.as_ref().map_or("None".into(), |(error, at)| format!("`{error}` {}", format_ago(now, *at)))),
             ];
             let cell = |text: Option<String>| html! { <td title={text.clone().map(|it| it.replace('`', ""))}>{ plain_prose(text.as_deref().unwrap_or("–")) }</td> };
             let is_expanded = self.expanded == Some(*host);
@@ -122,7 +122,7 @@ impl Live {
                     <tr>
                         <th scope="row" title={client.client_id.to_string()}>{ &*name }</th>
                         { for cells.map(cell) }
-                        <td>{ toggle("Requests", is_expanded, on(ctx, LiveMsg::Requests(*host))) }</td>
+                        <td>{ toggle("Requests", is_expanded, click_callback(ctx, LiveMsg::Requests(*host))) }</td>
                     </tr>
                     if is_expanded { <tr><td colspan="8" class="requests">{ format!("From {}: ", client.client_id) }{ requests.collect::<Vec<_>>().join(", ") }</td></tr> }
                 </>
@@ -163,22 +163,22 @@ pub(super) fn is_error(line: &Line) -> bool {
 }
 
 /// Renders a log, newest line first.
-fn lines(all: &[Line], has_times: bool) -> Html {
+fn lines(log_lines: &[Line], has_times: bool) -> Html {
     let line = |line: &Line| {
         let class = ["routine", "notable", "alarm"][line.weight as usize];
-        html! { <li {class}>if has_times { <time>{ clock(line.at.0) }</time> }{ &line.text }</li> }
+        html! { <li {class}>if has_times { <time>{ format_clock(line.at.0) }</time> }{ &line.text }</li> }
     };
-    html! { <ol class="log">{ for all.iter().rev().map(line) }</ol> }
+    html! { <ol class="log">{ for log_lines.iter().rev().map(line) }</ol> }
 }
 
 /// Formats microseconds as `04:12` or `1:04:12`.
-fn clock(us: u64) -> String {
+fn format_clock(us: u64) -> String {
     let seconds = us / 1_000_000;
     let hours = if seconds < 3_600 { String::new() } else { format!("{}:", seconds / 3_600) };
     format!("{hours}{:02}:{:02}", seconds / 60 % 60, seconds % 60)
 }
 
-fn ago(now: u64, at: SimTime) -> String {
+fn format_ago(now: u64, at: SimTime) -> String {
     match now.saturating_sub(at.0) / 1_000_000 {
         seconds @ ..60 => format!("{seconds} s ago"),
         seconds @ ..3_600 => format!("{} min ago", seconds / 60),

@@ -13,15 +13,15 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// Connects, and passes each update to `hear`, followed by `None` when the connection closes or fails.
-    pub(super) fn open(token: &str, hear: Callback<Option<Vec<u8>>>) -> Option<Self> {
+    /// Connects, and passes each update to `on_update`, followed by `None` when the connection closes or fails.
+    pub(super) fn open(token: &str, on_update: Callback<Option<Vec<u8>>>) -> Option<Self> {
         let host = window().location().host().ok()?;
         let socket = WebSocket::new(&format!("ws://{host}/live?token={token}")).ok()?;
         socket.set_binary_type(BinaryType::Arraybuffer);
         let listeners = ["message", "close"].map(|name| {
-            let hear = hear.clone();
+            let on_update = on_update.clone();
             EventListener::new(&socket, name, move |event| {
-                hear.emit(event.dyn_ref::<MessageEvent>().map(|event| js_sys::Uint8Array::new(&event.data()).to_vec()));
+                on_update.emit(event.dyn_ref::<MessageEvent>().map(|event| js_sys::Uint8Array::new(&event.data()).to_vec()));
             })
         });
         Some(Self { socket, _listeners: listeners })

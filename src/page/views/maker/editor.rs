@@ -5,7 +5,7 @@
 
 use crate::browser::{dom, download, tab_storage};
 use crate::session::Session;
-use crate::store::own;
+use crate::store::custom_lessons;
 use gloo::timers::callback::Timeout;
 use gloo::utils::document;
 use std::rc::Rc;
@@ -14,14 +14,14 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 
 /// How long after the last keystroke the lesson is run again.
-const PAUSE_MS: u32 = 450;
+const DEBOUNCE_MS: u32 = 450;
 
 /// How many changes can still be undone after a preview or a reload.
-const STORED_CHANGES: usize = 100;
+const MAX_STORED_CHANGES: usize = 100;
 
 /// The form's tabs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
-pub(crate) enum Sheet {
+pub(crate) enum MakerTab {
     #[default]
     SetUp,
     Bet,
@@ -32,7 +32,7 @@ pub(crate) enum Sheet {
     Text,
 }
 
-impl Sheet {
+impl MakerTab {
     pub(super) const ALL: [(Self, &'static str); 6] = [
         (Self::SetUp, "Setup"),
         (Self::Bet, "Predict"),
@@ -59,24 +59,19 @@ impl Sheet {
 /// An action in the lesson maker.
 #[derive(Clone, Debug)]
 pub(crate) enum MakerAction {
-    /// Show a tab.
-    Turn(Sheet),
-    /// Focus a field.
-    Go(Field),
-    /// Type in a field.
-    Write(Field, String),
+    ShowTab(MakerTab),
+    FocusField(Field),
+    TypeInField(Field, String),
     /// Set a field's value with a click.
     Set(Field, String),
     /// The field lost focus.
-    Left,
-    /// Replace the whole source.
-    Text(String),
-    /// Select a command in the list.
-    Choose(usize),
+    Blur,
+    ReplaceSource(String),
+    SelectCommand(usize),
     /// Start a phase at the selected command.
-    Begin(Phase),
+    StartPhase(Phase),
     /// Remove the selected command from the lesson.
-    Remove,
+    RemoveCommand,
     /// Add a command to the run.
     AddCommand(String),
     /// Replace the selected command.
@@ -100,9 +95,9 @@ pub(crate) enum MakerAction {
     /// Search for changes that would make the other options correct.
     Search,
     /// Accept a change that the search found.
-    Take(OptionVariant),
+    AcceptVariant(OptionVariant),
     /// Replace the lesson's commands with those from another source.
-    Commands(String),
+    ReplaceCommands(String),
     /// Download the lesson as a file.
     Export,
     Undo,
@@ -115,13 +110,12 @@ pub(crate) struct Maker {
     /// The name that the lesson is stored under.
     pub(crate) name: String,
     pub(super) draft: Draft,
-    pub(super) sheet: Sheet,
+    pub(super) tab: MakerTab,
     /// The text being typed. Its field shows it verbatim until the field loses focus.
     pub(super) typed: Option<(Option<Field>, String)>,
     /// Whether the current change hasn't altered the source yet, as when it starts with a trailing space.
     is_change_empty: bool,
-    /// The selected command.
-    pub(super) chosen: Option<usize>,
+    pub(super) selected_command: Option<usize>,
     /// The option that the author marked as right.
     pub(super) expected: Option<usize>,
     /// The claims that the author has confirmed.
@@ -129,30 +123,30 @@ pub(crate) struct Maker {
     /// Whether a command was just added, and has to be scrolled into view.
     pub(super) has_new_command: bool,
     /// Whether predicates are typed by hand.
-    pub(super) by_hand: bool,
+    pub(super) is_by_hand: bool,
     /// Whether the browser failed to store the lesson.
     pub(super) is_unstored: bool,
     /// The sources that Undo and Redo go to, nearest last.
-    pub(super) earlier: Vec<String>,
-    pub(super) undone: Vec<String>,
+    pub(super) undo_stack: Vec<String>,
+    pub(super) redo_stack: Vec<String>,
     /// The field to focus once it has been rendered.
-    pub(super) wanted: Option<Field>,
-    later: Option<Timeout>,
+    pub(super) pending_focus: Option<Field>,
+    pending_run: Option<Timeout>,
 }
 
 impl Maker {
     /// Opens one of the user's lessons for editing.
     pub(crate) fn open(name: &str, session: &Session) -> Self {
-        let draft = Draft::read(&own::text(name).unwrap_or_default());
-        let chosen = draft.commands().iter().position(|(phase, _)| *phase == Phase::Act);
-        let sheet = tab_storage::get(&sheet_key(name)).unwrap_or_default();
-        session.make(draft.text(), sheet > Sheet::Run, true);
+        let draft = Draft::read(&custom_lessons::text(name).unwrap_or_default());
+        let selected_command = draft.commands().iter().position(|(phase, _)| *phase == Phase::Act);
+        let tab = tab_storage::get(&tab_key(name)).unwrap_or_default();
+        session.run_draft(draft.text(), tab > MakerTab::Run, true);
         let history = tab_storage::get::<[Vec<String>; 2]>(&history_key(name));
         // The history ends with the source that it belongs to, which another tab may have changed since.
-        let [mut earlier, undone] = history.filter(|[all, _]| all.last() == Some(&draft.text())).unwrap_or_default();
-        earlier.pop();
+        let [mut undo_stack, redo_stack] = history.filter(|[sources, _]| sources.last() == Some(&draft.text())).unwrap_or_default();
+        undo_stack.pop();
         let expected = tab_storage::get(&expected_key(name));
-        Self { name: name.to_owned(), draft, chosen, sheet, expected, earlier, undone, ..Self::default() }
+        Self { name: name.to_owned(), draft, selected_command, tab, expected, undo_stack, redo_stack, ..Self::default() }
     }
 
     /// Handles an action. Calls `run` once the user has paused typing.
@@ -162,8 +156,8 @@ impl Maker {
         let is_new_change = match &action {
             MakerAction::Undo | MakerAction::Redo => false,
             _ if self.is_change_empty => true,
-            MakerAction::Write(field, _) => self.typed.as_ref().is_none_or(|(typed, _)| *typed != Some(*field)),
-            MakerAction::Text(_) => self.typed.is_none(),
+            MakerAction::TypeInField(field, _) => self.typed.as_ref().is_none_or(|(typed, _)| *typed != Some(*field)),
+            MakerAction::ReplaceSource(_) => self.typed.is_none(),
             _ => true,
         };
         // A pending run would cancel the check or the search.
@@ -171,12 +165,12 @@ impl Maker {
             self.run_now(session);
         }
         match action {
-            MakerAction::Turn(sheet) => self.turn(sheet, session),
-            MakerAction::Go(field) => {
-                self.turn(Sheet::of(field), session);
-                self.wanted = Some(field);
+            MakerAction::ShowTab(tab) => self.show_tab(tab, session),
+            MakerAction::FocusField(field) => {
+                self.show_tab(MakerTab::of(field), session);
+                self.pending_focus = Some(field);
             }
-            MakerAction::Write(field, text) => {
+            MakerAction::TypeInField(field, text) => {
                 self.draft.set(field, &text);
                 self.typed = Some((Some(field), text));
             }
@@ -184,61 +178,61 @@ impl Maker {
                 self.draft.set(field, &text);
                 self.typed = None;
             }
-            MakerAction::Left => self.typed = None,
-            MakerAction::Text(text) => {
+            MakerAction::Blur => self.typed = None,
+            MakerAction::ReplaceSource(text) => {
                 self.draft = Draft::read(&text);
                 self.typed = Some((None, text));
             }
-            MakerAction::Choose(at) => self.chosen = Some(at),
-            MakerAction::Begin(phase) => self.chosen.into_iter().for_each(|at| self.draft.begin(phase, at)),
-            MakerAction::Remove => self.chosen.into_iter().for_each(|at| self.draft.remove_command(at)),
+            MakerAction::SelectCommand(index) => self.selected_command = Some(index),
+            MakerAction::StartPhase(phase) => self.selected_command.into_iter().for_each(|index| self.draft.begin(phase, index)),
+            MakerAction::RemoveCommand => self.selected_command.into_iter().for_each(|index| self.draft.remove_command(index)),
             MakerAction::AddCommand(line) => self.add_command(line),
             MakerAction::EditCommand(line) => {
-                let mut all = self.draft.commands();
-                if let Some(command) = self.chosen.and_then(|at| all.get_mut(at)).filter(|_| !line.trim().is_empty()) {
+                let mut commands = self.draft.commands();
+                if let Some(command) = self.selected_command.and_then(|index| commands.get_mut(index)).filter(|_| !line.trim().is_empty()) {
                     command.1 = line;
                 }
-                self.draft.set_commands(all);
+                self.draft.set_commands(commands);
             }
             MakerAction::Expect(option) => self.expected = option,
             MakerAction::KeepCondition(n) => self.confirmed.push(self.claim(n)),
-            MakerAction::AddStep(predicate) => self.add_step(&predicate, &session.made().offers.facts),
+            MakerAction::AddStep(predicate) => self.add_step(&predicate, &session.draft_report().offers.facts),
             MakerAction::RemoveStep(n) => self.draft.remove_step(n),
             MakerAction::AddOption => self.draft.add_option(),
-            MakerAction::RemoveOption(nth) => {
-                self.draft.remove_option(nth);
+            MakerAction::RemoveOption(index) => {
+                self.draft.remove_option(index);
                 self.expected = None;
             }
             MakerAction::RemoveTask => self.draft.remove_task(),
-            MakerAction::ByHand => self.by_hand = true,
+            MakerAction::ByHand => self.is_by_hand = true,
             MakerAction::Run => return self.run_now(session),
             MakerAction::Check => session.check_lesson(before.clone()),
-            MakerAction::Search => session.search(before.clone()),
-            MakerAction::Take(OptionVariant { option, old, new }) => {
+            MakerAction::Search => session.search_lesson_variants(before.clone()),
+            MakerAction::AcceptVariant(OptionVariant { option, old, new }) => {
                 self.draft.set(Field::New(option), &new);
                 self.draft.set(Field::Old(option), &old);
                 if new != LEFT_OUT {
-                    let more = new.strip_prefix(&*old).and_then(|more| more.rsplit(' ').next()).unwrap_or(&new);
-                    self.draft.set(Field::Says(option), &format!("With `{more}`, this would be right."));
+                    let added = new.strip_prefix(&*old).and_then(|added| added.rsplit(' ').next()).unwrap_or(&new);
+                    self.draft.set(Field::Says(option), &format!("With `{added}`, this would be right."));
                 }
             }
-            MakerAction::Commands(text) => self.draft.set_commands(Draft::read(&text).commands()),
+            MakerAction::ReplaceCommands(text) => self.draft.set_commands(Draft::read(&text).commands()),
             MakerAction::Undo | MakerAction::Redo => {
                 let (from, to) = match action {
-                    MakerAction::Undo => (&mut self.earlier, &mut self.undone),
-                    _ => (&mut self.undone, &mut self.earlier),
+                    MakerAction::Undo => (&mut self.undo_stack, &mut self.redo_stack),
+                    _ => (&mut self.redo_stack, &mut self.undo_stack),
                 };
                 if let Some(text) = from.pop() {
                     to.push(before.clone());
                     self.draft = Draft::read(&text);
                     self.typed = None;
-                    self.chosen = None;
+                    self.selected_command = None;
                 }
             }
             MakerAction::Export => {
                 let warning = "This lesson hasn’t passed its check, so it may not work for students. Export it anyway?";
-                if own::has_passed(&before) || gloo::dialogs::confirm(warning) {
-                    download::offer(&file_name(&self.draft.get(Field::Title)), before.as_bytes());
+                if custom_lessons::has_passed(&before) || gloo::dialogs::confirm(warning) {
+                    download::save_bytes(&file_name(&self.draft.get(Field::Title)), before.as_bytes());
                 }
             }
         }
@@ -247,42 +241,42 @@ impl Maker {
         self.is_change_empty = is_new_change && text == before;
         if text != before {
             if is_new_change {
-                self.earlier.push(before);
-                self.undone.clear();
+                self.undo_stack.push(before);
+                self.redo_stack.clear();
             }
-            self.is_unstored = !own::put(&self.name, &text);
-            let recent = &self.earlier[self.earlier.len().saturating_sub(STORED_CHANGES)..];
-            tab_storage::set(&history_key(&self.name), [&[recent, &[text]].concat(), &self.undone]);
-            self.later = Some(Timeout::new(PAUSE_MS, run));
+            self.is_unstored = !custom_lessons::set_text(&self.name, &text);
+            let recent = &self.undo_stack[self.undo_stack.len().saturating_sub(MAX_STORED_CHANGES)..];
+            tab_storage::set(&history_key(&self.name), [&[recent, &[text]].concat(), &self.redo_stack]);
+            self.pending_run = Some(Timeout::new(DEBOUNCE_MS, run));
         }
     }
 
     /// Runs the lesson if it has changed since its last run.
     pub(crate) fn run_now(&mut self, session: &Session) {
-        if self.later.take().is_some() {
-            session.make(self.draft.text(), self.sheet > Sheet::Run, false);
+        if self.pending_run.take().is_some() {
+            session.run_draft(self.draft.text(), self.tab > MakerTab::Run, false);
         }
     }
 
     /// Shows a tab, along with the matching moment of the run.
-    fn turn(&mut self, sheet: Sheet, session: &Rc<Session>) {
-        (self.sheet, self.typed) = (sheet, None);
-        tab_storage::set(&sheet_key(&self.name), sheet);
-        let chains = &session.made().offers.chains;
-        if let (Sheet::Outcome, Some((_, chain))) = (sheet, chains.first().filter(|_| self.draft.has_first_chain())) {
+    fn show_tab(&mut self, tab: MakerTab, session: &Rc<Session>) {
+        (self.tab, self.typed) = (tab, None);
+        tab_storage::set(&tab_key(&self.name), tab);
+        let chains = &session.draft_report().offers.chains;
+        if let (MakerTab::Outcome, Some((_, chain))) = (tab, chains.first().filter(|_| self.draft.has_default_chain())) {
             self.draft.set(Field::Chain, chain);
         }
         let Some(lesson) = session.lesson() else { return };
-        match sheet {
-            Sheet::SetUp | Sheet::Bet => session.rest_at(lesson.moments.bet),
-            Sheet::Run => session.play_from(lesson.moments.bet),
-            Sheet::Outcome | Sheet::Task => session.rest_at(lesson.moments.end),
-            Sheet::Text => {}
+        match tab {
+            MakerTab::SetUp | MakerTab::Bet => session.pause_at(lesson.moments.bet),
+            MakerTab::Run => session.play_from(lesson.moments.bet),
+            MakerTab::Outcome | MakerTab::Task => session.pause_at(lesson.moments.end),
+            MakerTab::Text => {}
         }
     }
 
     /// Returns the text to display in a field.
-    pub(super) fn shown(&self, field: Option<Field>) -> String {
+    pub(super) fn display_text(&self, field: Option<Field>) -> String {
         match (&self.typed, field) {
             (Some((typed, text)), _) if *typed == field => text.clone(),
             (_, Some(field)) => self.draft.get(field),
@@ -291,24 +285,24 @@ impl Maker {
     }
 
     /// Focuses the requested field. Call this after rendering.
-    pub(crate) fn settle(&mut self) {
+    pub(crate) fn after_render(&mut self) {
         if std::mem::take(&mut self.has_new_command) {
             dom::focus(".done-list .on input");
         }
-        let Some(field) = self.wanted.take() else { return };
-        let element = document().get_element_by_id(&id(field)).and_then(|it| it.dyn_into::<HtmlElement>().ok());
+        let Some(field) = self.pending_focus.take() else { return };
+        let element = document().get_element_by_id(&field_id(field)).and_then(|it| it.dyn_into::<HtmlElement>().ok());
         // A removed element doesn't need focus.
         element.into_iter().for_each(|element| drop(element.focus()));
     }
 }
 
 /// Returns the ID of a field's element.
-pub(super) fn id(field: Field) -> String {
+pub(super) fn field_id(field: Field) -> String {
     format!("{field:?}")
 }
 
 /// The key under which the browser tab remembers a draft's open tab.
-fn sheet_key(name: &str) -> String {
+fn tab_key(name: &str) -> String {
     format!("terrarium-sheet {name}")
 }
 

@@ -1,6 +1,6 @@
 //! The lesson maker's form controls.
 
-use super::{MakerAction, id};
+use super::{MakerAction, field_id};
 use super::{MakerView, Msg};
 use crate::browser::icons::icon;
 use crate::widgets::text::plain_prose;
@@ -15,7 +15,7 @@ pub(super) enum Kind {
     /// A single line.
     Line,
     /// Several paragraphs, one per line.
-    Texts,
+    Paragraphs,
     /// Script code.
     Code,
 }
@@ -24,57 +24,56 @@ pub(super) enum Kind {
 pub(super) fn field(
     view: &MakerView,
     ctx: &Context<MakerView>,
-    of: Field,
+    target: Field,
     kind: Kind,
     label: &str,
     hint: &str,
 ) -> Html {
-    html! { <label class="made">{ label.to_owned() }{ bare(view, ctx, of, kind, hint) }</label> }
+    html! { <label class="made">{ label.to_owned() }{ unlabeled_field(view, ctx, target, kind, hint) }</label> }
 }
 
-/// Renders a field without a label.
-pub(super) fn bare(view: &MakerView, ctx: &Context<MakerView>, of: Field, kind: Kind, hint: &str) -> Html {
-    let (value, placeholder) = (view.maker.shown(Some(of)), hint.to_owned());
-    let left = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Left));
+pub(super) fn unlabeled_field(view: &MakerView, ctx: &Context<MakerView>, target: Field, kind: Kind, hint: &str) -> Html {
+    let (value, placeholder) = (view.maker.display_text(Some(target)), hint.to_owned());
+    let onblur = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Blur));
     let write =
-        ctx.link().batch_callback(move |event: InputEvent| Some(Msg::Make(MakerAction::Write(of, typed(&event)?))));
+        ctx.link().batch_callback(move |event: InputEvent| Some(Msg::Make(MakerAction::TypeInField(target, input_value(&event)?))));
     match kind {
-        Kind::Texts => {
+        Kind::Paragraphs => {
             let rows = (value.chars().count() / 52 + value.lines().count()).clamp(2, 8).to_string();
-            html! { <textarea id={id(of)} {rows} {value} {placeholder} oninput={write} onblur={left} /> }
+            html! { <textarea id={field_id(target)} {rows} {value} {placeholder} oninput={write} onblur={onblur} /> }
         }
         _ => {
             let class = (kind == Kind::Code).then_some("mono");
-            html! { <input id={id(of)} type="text" autocomplete="off" {class} {value} {placeholder} oninput={write} onblur={left} /> }
+            html! { <input id={field_id(target)} type="text" autocomplete="off" {class} {value} {placeholder} oninput={write} onblur={onblur} /> }
         }
     }
 }
 
 /// Returns the value of the event's input or text area.
-pub(super) fn typed(event: &InputEvent) -> Option<String> {
+pub(super) fn input_value(event: &InputEvent) -> Option<String> {
     let target = event.target()?;
     let input = target.dyn_ref::<HtmlInputElement>().map(HtmlInputElement::value);
     input.or_else(|| target.dyn_ref::<HtmlTextAreaElement>().map(HtmlTextAreaElement::value))
 }
 
-/// Renders a dropdown of `(label, value)` pairs. `none` is the label for the empty value.
-pub(super) fn choice(
+/// Renders a dropdown of `(label, value)` pairs. `empty_label` is the label for the empty value.
+pub(super) fn dropdown(
     view: &MakerView,
     ctx: &Context<MakerView>,
-    of: Field,
+    target: Field,
     label: &str,
-    none: &str,
-    all: &[(String, String)],
+    empty_label: &str,
+    options: &[(String, String)],
 ) -> Html {
-    let now = view.maker.shown(Some(of));
-    let is_known = now.is_empty() || all.iter().any(|(_, value)| *value == now);
-    let one = |(words, value): &(String, String)| option(words, value, *value == now);
+    let current = view.maker.display_text(Some(target));
+    let is_known = current.is_empty() || options.iter().any(|(_, value)| *value == current);
+    let render_option = |(text, value): &(String, String)| option(text, value, *value == current);
     html! {
         <label class="made">{ label.to_owned() }
-            <select id={id(of)} onchange={chosen(ctx, of)}>
-                if !none.is_empty() { { option(none, "", now.is_empty()) } }
-                if !is_known { { option(&now, &now, true) } }
-                { for all.iter().map(one) }
+            <select id={field_id(target)} onchange={select_callback(ctx, target)}>
+                if !empty_label.is_empty() { { option(empty_label, "", current.is_empty()) } }
+                if !is_known { { option(&current, &current, true) } }
+                { for options.iter().map(render_option) }
             </select>
         </label>
     }
@@ -84,7 +83,7 @@ pub(super) fn choice(
 pub(super) fn menu(
     ctx: &Context<MakerView>,
     label: &'static str,
-    all: &[(String, String)],
+    entries: &[(String, String)],
     action: fn(String) -> MakerAction,
 ) -> Html {
     let onchange = ctx.link().callback(move |event: Event| {
@@ -93,63 +92,63 @@ pub(super) fn menu(
         select.set_value("");
         Msg::Make(action(value))
     });
-    let options = all.iter().map(|(words, value)| option(words, value, false));
+    let options = entries.iter().map(|(text, value)| option(text, value, false));
     html! { <label class="made">{ label }<select {onchange}>{ option("Choose…", "", true) }{ for options }</select></label> }
 }
 
-fn option(words: &str, value: &str, selected: bool) -> Html {
+fn option(label: &str, value: &str, selected: bool) -> Html {
     // The key keeps the browser's selection from moving to another option when the list changes.
-    html! { <><option key={format!("{value}{selected}")} value={value.to_owned()} {selected}>{ words.replace('`', "") }</option></> }
+    html! { <><option key={format!("{value}{selected}")} value={value.to_owned()} {selected}>{ label.replace('`', "") }</option></> }
 }
 
 /// The placeholder value of the option that switches to typing a predicate by hand.
 const BY_HAND: &str = "?";
 
-fn chosen(ctx: &Context<MakerView>, of: Field) -> Callback<Event> {
+fn select_callback(ctx: &Context<MakerView>, target: Field) -> Callback<Event> {
     ctx.link().batch_callback(move |event: Event| {
         let value = event.target()?.dyn_into::<HtmlSelectElement>().ok()?.value();
-        Some(Msg::Make(if value == BY_HAND { MakerAction::ByHand } else { MakerAction::Set(of, value) }))
+        Some(Msg::Make(if value == BY_HAND { MakerAction::ByHand } else { MakerAction::Set(target, value) }))
     })
 }
 
-/// Renders a predicate, either chosen from a list or typed by hand. `held` is whether it was true at the end of the
+/// Renders a predicate, either chosen from a list or typed by hand. `is_true` is whether it was true at the end of the
 /// run.
 pub(super) fn predicate(
     view: &MakerView,
     ctx: &Context<MakerView>,
-    of: Field,
+    target: Field,
     label: &str,
-    held: Option<bool>,
+    is_true: Option<bool>,
 ) -> Html {
-    let (made, now) = (view.cluster.session.made(), view.maker.shown(Some(of)));
-    let facts = &made.offers.facts;
+    let (report, current) = (view.cluster.session.draft_report(), view.maker.display_text(Some(target)));
+    let facts = &report.offers.facts;
     let is_fact = |predicate: &str| facts.iter().any(|fact| fact.predicate == predicate);
-    let negates = |n| now == format!("not ({})", view.maker.draft.get(Field::Holds(n)));
-    let is_opposite = (negates(0) || negates(1)) && !is_fact(&now);
-    let is_known = now.is_empty() || is_opposite || is_fact(&now);
-    let by_hand = view.maker.by_hand || !is_known;
-    let one = |fact: &Fact| option(&fact.words, &fact.predicate, fact.predicate == now);
-    let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
-    let result = held.filter(|_| !now.is_empty()).map(|held| {
-        let (class, words) = if held {
+    let negates = |n| current == format!("not ({})", view.maker.draft.get(Field::Holds(n)));
+    let is_opposite = (negates(0) || negates(1)) && !is_fact(&current);
+    let is_known = current.is_empty() || is_opposite || is_fact(&current);
+    let is_by_hand = view.maker.is_by_hand || !is_known;
+    let fact_option = |fact: &Fact| option(&fact.words, &fact.predicate, fact.predicate == current);
+    let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(fact_option);
+    let result = is_true.filter(|_| !current.is_empty()).map(|is_true| {
+        let (class, text) = if is_true {
             ("so", "The condition is true in this run, so this is the right answer")
         } else {
             ("otherwise", "False in this run")
         };
-        html! { <small class={class}>if held { { icon("check", 13) } }{ words }</small> }
+        html! { <small class={class}>if is_true { { icon("check", 13) } }{ text }</small> }
     });
     html! {
         <>
             <label class="made">{ label.to_owned() }
-                <select id={id(of)} onchange={chosen(ctx, of)}>
-                    { option("Choose…", "", now.is_empty()) }
-                    if is_opposite { { option("the other answer’s condition is false", &now, true) } }
+                <select id={field_id(target)} onchange={select_callback(ctx, target)}>
+                    { option("Choose…", "", current.is_empty()) }
+                    if is_opposite { { option("the other answer’s condition is false", &current, true) } }
                     <optgroup label="True in this run">{ for group(true) }</optgroup>
                     <optgroup label="False in this run">{ for group(false) }</optgroup>
                     { option("Write your own…", BY_HAND, !is_known) }
                 </select>
             </label>
-            if by_hand { <div class="made">{ bare(view, ctx, of, Kind::Code, "delivered(billing) = 0") }</div> }
+            if is_by_hand { <div class="made">{ unlabeled_field(view, ctx, target, Kind::Code, "delivered(billing) = 0") }</div> }
             { result }
         </>
     }

@@ -1,7 +1,7 @@
 //! The lesson maker's layout: its tabs, and below them the list of what's still missing.
 
-use super::fields::{Kind, bare, button, choice, field, predicate, typed};
-use super::{MakerAction, Sheet, guided};
+use super::fields::{Kind, unlabeled_field, button, dropdown, field, predicate, input_value};
+use super::{MakerAction, MakerTab, guided};
 use super::{MakerView, Msg};
 use crate::browser::icons::icon;
 use crate::store::playlist;
@@ -17,7 +17,7 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let session = &view.cluster.session;
     let is_blocked = session.phase() == crate::session::Phase::Starting
         && session.lesson().is_none()
-        && !session.made().wrong.is_empty();
+        && !session.draft_report().wrong.is_empty();
     html! {
         <div class="lesson maker">
             <main class="lesson-panel">
@@ -28,9 +28,9 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                     </span>
                     { tools_button(&view.cluster.shell) }
                 </div>
-                { sheets(view, ctx) }
-                <div class="lesson-body" key={format!("{:?}", view.maker.sheet)}>{ sheet(view, ctx) }</div>
-                { foot(view, ctx) }
+                { tab_bar(view, ctx) }
+                <div class="lesson-body" key={format!("{:?}", view.maker.tab)}>{ tab_content(view, ctx) }</div>
+                { footer(view, ctx) }
             </main>
             if lesson.is_some() {
                 { stage(&view.cluster, None) }
@@ -45,66 +45,66 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     }
 }
 
-fn sheets(view: &MakerView, ctx: &Context<MakerView>) -> Html {
-    let made = view.cluster.session.made();
-    let one = |(sheet, name): &(Sheet, &'static str)| {
-        let (of, current) = (*sheet, *sheet == view.maker.sheet);
-        let turn = ctx.link().callback(move |_| Msg::Make(MakerAction::Turn(of)));
-        let missing = made.wrong.iter().any(|wrong| wrong.field.is_some_and(|field| Sheet::of(field) == of));
-        let label = missing.then(|| format!("{name}, incomplete"));
+fn tab_bar(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let report = view.cluster.session.draft_report();
+    let tab_item = |(maker_tab, name): &(MakerTab, &'static str)| {
+        let (target, is_current) = (*maker_tab, *maker_tab == view.maker.tab);
+        let show_tab = ctx.link().callback(move |_| Msg::Make(MakerAction::ShowTab(target)));
+        let is_incomplete = report.wrong.iter().any(|problem| problem.field.is_some_and(|field| MakerTab::of(field) == target));
+        let label = is_incomplete.then(|| format!("{name}, incomplete"));
         html! {
-            <li class={current.then_some("now")}>
-                <button onclick={turn} aria-current={current.then_some("step")} aria-label={label}>{ *name }if missing { <i></i> }</button>
+            <li class={is_current.then_some("now")}>
+                <button onclick={show_tab} aria-current={is_current.then_some("step")} aria-label={label}>{ *name }if is_incomplete { <i></i> }</button>
             </li>
         }
     };
-    html! { <ol class="steps" aria-label="Parts of the lesson">{ for Sheet::ALL.iter().map(one) }</ol> }
+    html! { <ol class="steps" aria-label="Parts of the lesson">{ for MakerTab::ALL.iter().map(tab_item) }</ol> }
 }
 
-fn sheet(view: &MakerView, ctx: &Context<MakerView>) -> Html {
-    let line = |of, label, hint| field(view, ctx, of, Kind::Line, label, hint);
-    let texts = |of, label, hint| field(view, ctx, of, Kind::Texts, label, hint);
-    let offers = &view.cluster.session.made().offers;
-    match view.maker.sheet {
-        Sheet::SetUp => html! {
+fn tab_content(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let line = |target, label, hint| field(view, ctx, target, Kind::Line, label, hint);
+    let paragraphs = |target, label, hint| field(view, ctx, target, Kind::Paragraphs, label, hint);
+    let offers = &view.cluster.session.draft_report().offers;
+    match view.maker.tab {
+        MakerTab::SetUp => html! {
             <>
                 { line(Field::Title, "Title, as a question", "Can Kafka lose an order?") }
-                { texts(Field::Text, "Background for the learner", "Three brokers store a shop’s orders.") }
-                { choice(view, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
+                { paragraphs(Field::Text, "Background for the learner", "Three brokers store a shop’s orders.") }
+                { dropdown(view, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
                 { guided::events(view, ctx) }
                 { commands(view, ctx) }
                 { guided::cast(view, ctx) }
             </>
         },
-        Sheet::Bet => html! {
+        MakerTab::Bet => html! {
             <>
                 { line(Field::Question, "Prediction question", "Broker 1 crashes. What happens to the last order?") }
                 { for (0..view.maker.draft.options().max(2)).map(|n| option(view, ctx, n)) }
                 if (2..4).contains(&view.maker.draft.options()) { { button(ctx, "Add an answer", MakerAction::AddOption) } }
             </>
         },
-        Sheet::Run => html! {
+        MakerTab::Run => html! {
             <>
                 { line(Field::Deed, "Button label", "Crash broker 1") }
-                { texts(Field::Watch, "What to watch: a heading for the side panel, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
+                { paragraphs(Field::Watch, "What to watch: a heading for the side panel, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
                 { guided::steps(view, ctx) }
             </>
         },
-        Sheet::Outcome => html! {
+        MakerTab::Outcome => html! {
             <>
                 { check_question(view, ctx) }
-                { choice(view, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
+                { dropdown(view, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
                 { line(Field::Outcome, "Result, as a sentence (after the number, if you chose one)", "order was lost, even though Kafka had acknowledged it") }
-                { choice(view, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
-                { texts(Field::Explanation, "Explanation", "With `acks=1`, the leader acknowledges an order as soon as it has written it.") }
+                { dropdown(view, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
+                { paragraphs(Field::Explanation, "Explanation", "With `acks=1`, the leader acknowledges an order as soon as it has written it.") }
             </>
         },
-        Sheet::Task => task(view, ctx),
-        Sheet::Text => {
+        MakerTab::Task => task(view, ctx),
+        MakerTab::Text => {
             let write =
-                ctx.link().batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::Text(typed(&event)?))));
-            let left = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Left));
-            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={view.maker.shown(None)} oninput={write} onblur={left} /> }
+                ctx.link().batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::ReplaceSource(input_value(&event)?))));
+            let on_blur = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Blur));
+            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={view.maker.display_text(None)} oninput={write} onblur={on_blur} /> }
         }
     }
 }
@@ -129,7 +129,7 @@ fn check_question(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 
 /// Renders the recorded commands, grouped by the lesson's phases.
 fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
-    let all = view.maker.draft.commands();
+    let recorded = view.maker.draft.commands();
     let edit = ctx.link().callback(|event: Event| {
         Msg::Make(MakerAction::EditCommand(event.target_unchecked_into::<web_sys::HtmlInputElement>().value()))
     });
@@ -138,11 +138,11 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         Phase::Act => "Run (after the prediction)",
         Phase::Task => "Solution to the challenge",
     };
-    let one = |(n, (phase, line)): (usize, &(Phase, String))| {
-        let is_first = n == 0 || all[n - 1].0 != *phase;
-        let is_chosen = view.maker.chosen == Some(n);
-        let choose = ctx.link().callback(move |_| Msg::Make(MakerAction::Choose(n)));
-        let begins = |of: Phase| !(is_first && *phase == of);
+    let command_item = |(n, (phase, line)): (usize, &(Phase, String))| {
+        let is_first = n == 0 || recorded[n - 1].0 != *phase;
+        let is_chosen = view.maker.selected_command == Some(n);
+        let choose = ctx.link().callback(move |_| Msg::Make(MakerAction::SelectCommand(n)));
+        let can_start = |target: Phase| !(is_first && *phase == target);
         html! {
             <>
                 if is_first { <li class="phase">{ heading(*phase) }</li> }
@@ -151,9 +151,9 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                     if is_chosen {
                         <div>
                             if !line.contains('\n') { <input class="mono" aria-label="Command" spellcheck="false" value={line.clone()} onchange={edit.clone()} /> }
-                            if begins(Phase::Act) { { button(ctx, "Start the run here", MakerAction::Begin(Phase::Act)) } }
-                            if begins(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the challenge’s solution here", MakerAction::Begin(Phase::Task)) } }
-                            { button(ctx, "Remove", MakerAction::Remove) }
+                            if can_start(Phase::Act) { { button(ctx, "Start the run here", MakerAction::StartPhase(Phase::Act)) } }
+                            if can_start(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the challenge’s solution here", MakerAction::StartPhase(Phase::Task)) } }
+                            { button(ctx, "Remove", MakerAction::RemoveCommand) }
                         </div>
                     }
                 </li>
@@ -163,32 +163,32 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     html! {
         <section class="done-list" id="Commands" tabindex="-1" aria-label="Recorded commands">
             <h2>{ "Commands" }</h2>
-            <ol>{ for all.iter().enumerate().map(one) }</ol>
+            <ol>{ for recorded.iter().enumerate().map(command_item) }</ol>
         </section>
     }
 }
 
 /// Returns whether an option is true in the run, if it has a condition.
 fn is_true(view: &MakerView, n: usize) -> Option<bool> {
-    let (made, predicate) = (view.cluster.session.made(), view.maker.draft.get(Field::Holds(n)));
-    let known = || made.holds.iter().find(|(of, _)| *of == predicate).map(|(_, held)| *held);
-    made.offers.holds(&predicate).or_else(known).filter(|_| !predicate.is_empty())
+    let (report, predicate) = (view.cluster.session.draft_report(), view.maker.draft.get(Field::Holds(n)));
+    let known = || report.holds.iter().find(|(other, _)| *other == predicate).map(|(_, holds)| *holds);
+    report.offers.holds(&predicate).or_else(known).filter(|_| !predicate.is_empty())
 }
 
 fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
-    let (draft, held) = (&view.maker.draft, is_true(view, n));
-    let is_other = held == Some(false);
+    let (draft, holds) = (&view.maker.draft, is_true(view, n));
+    let is_wrong = holds == Some(false);
     html! {
         <fieldset key={n}>
             <legend><kbd>{ letter(n) }</kbd></legend>
             { field(view, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
             { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it (shown under the answer)", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
-            { guided::expectation(view, ctx, n, held) }
+            { guided::expectation(view, ctx, n, holds) }
             { guided::suggestions(view, ctx, n) }
-            { predicate(view, ctx, Field::Holds(n), "Correct if", held) }
-            if is_other {
-                { field(view, ctx, Field::Reply(n), Kind::Texts, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
-                { elsewhere(view, ctx, n) }
+            { predicate(view, ctx, Field::Holds(n), "Correct if", holds) }
+            if is_wrong {
+                { field(view, ctx, Field::Reply(n), Kind::Paragraphs, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
+                { variant_fields(view, ctx, n) }
             }
             if draft.options() > 2 { { button(ctx, &format!("Remove {}", letter(n)), MakerAction::RemoveOption(n)) } }
         </fieldset>
@@ -196,37 +196,37 @@ fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
 }
 
 /// Renders the fields for the change that would make a wrong option correct.
-fn elsewhere(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
-    let (draft, searched) = (&view.maker.draft, view.cluster.session.searched());
+fn variant_fields(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
+    let (draft, search) = (&view.maker.draft, view.cluster.session.lesson_search_progress());
     let label = format!("When {} would be right (optional)", letter(n));
     let is_set = !draft.get(Field::New(n)).is_empty() || !draft.get(Field::Old(n)).is_empty();
     let found: Vec<&OptionVariant> =
-        searched.iter().flat_map(|searched| &searched.found).filter(|it| it.option == n).take(4).collect();
-    let one = |it: &&OptionVariant| {
-        let action = MakerAction::Take((*it).clone());
-        let words = match it.new.strip_prefix(it.old.as_str()) {
-            _ if it.new == LEFT_OUT => format!("without `{}`", it.old),
-            Some(more) => format!("with `{}` for `{}`", more.trim(), it.old.split(" --").next().unwrap_or_default()),
-            None => format!("with `{}` instead of `{}`", it.new, it.old),
+        search.iter().flat_map(|search| &search.found).filter(|it| it.option == n).take(4).collect();
+    let variant_button = |variant: &&OptionVariant| {
+        let action = MakerAction::AcceptVariant((*variant).clone());
+        let text = match variant.new.strip_prefix(variant.old.as_str()) {
+            _ if variant.new == LEFT_OUT => format!("without `{}`", variant.old),
+            Some(added) => format!("with `{}` for `{}`", added.trim(), variant.old.split(" --").next().unwrap_or_default()),
+            None => format!("with `{}` instead of `{}`", variant.new, variant.old),
         };
-        button(ctx, &words, action)
+        button(ctx, &text, action)
     };
-    let is_over = searched.as_ref().is_some_and(|searched| searched.over);
-    let by_hand = is_set || is_over && found.is_empty();
+    let is_finished = search.as_ref().is_some_and(|search| search.is_finished);
+    let is_by_hand = is_set || is_finished && found.is_empty();
     html! {
         <div class="elsewhere" role="group" aria-label={label.clone()}>
             <b>{ label }</b>
-            if by_hand {
+            if is_by_hand {
                 if !is_set { <p class="aside">{ "No single setting makes it right. Enter a replacement for part of a command:" }</p> }
-                <div class="pair">{ bare(view, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "replaces" }</span>{ bare(view, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
+                <div class="pair">{ unlabeled_field(view, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "replaces" }</span>{ unlabeled_field(view, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
                 { field(view, ctx, Field::Says(n), Kind::Line, "Note for the learner", "With `acks=all`, the order would be safe.") }
-            } else if let Some(searched) = searched.as_ref().filter(|searched| !searched.over && found.is_empty()) {
-                <p class="aside" role="status">{ format!("Trying other settings: {}%", searched.permille / 10) }</p>
+            } else if let Some(search) = search.as_ref().filter(|search| !search.is_finished && found.is_empty()) {
+                <p class="aside" role="status">{ format!("Trying other settings: {}%", search.permille / 10) }</p>
             } else if found.is_empty() {
                 <p class="aside">{ "A good wrong answer would be right in a different cluster. You can search for one." }</p>
                 { button(ctx, "Search", MakerAction::Search) }
             } else {
-                <div class="found">{ for found.iter().map(one) }</div>
+                <div class="found">{ for found.iter().map(variant_button) }</div>
             }
         </div>
     }
@@ -240,7 +240,7 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                  doesn’t have one yet." }</p>
                 <p class="aside">{ "To add one, click “Try it here”, solve it, and click “Use in the lesson”. Then select the \
                  solution’s first command, and click “Start the challenge’s solution here”." }</p>
-                { button(ctx, "Show the commands", MakerAction::Go(Field::Commands)) }
+                { button(ctx, "Show the commands", MakerAction::FocusField(Field::Commands)) }
             </>
         };
     }
@@ -256,47 +256,47 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 }
 
 /// Renders what's still missing or the check's result, along with the Preview and Check buttons.
-fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
-    let (made, checked) = (view.cluster.session.made(), view.cluster.session.checked());
-    let of_check = checked.iter().flat_map(|checked| &checked.wrong);
+fn footer(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let (report, check) = (view.cluster.session.draft_report(), view.cluster.session.lesson_check_progress());
+    let check_problems = check.iter().flat_map(|check| &check.problems);
     let contradiction = (0..view.maker.draft.options()).find_map(|n| {
         let message = match view.maker.expected == Some(n) && is_true(view, n) == Some(false) {
             true => format!("The run contradicts {}, which you marked as right.", letter(n)),
             false => view
                 .maker
-                .doubt(n, &made.offers.facts)
+                .contradicting_fact(n, &report.offers.facts)
                 .map(|_| format!("Does the condition for {} match its text?", letter(n)))?,
         };
         Some(DraftProblem { field: Some(Field::Holds(n)), message, seed: None })
     });
-    let mut wrong: Vec<&DraftProblem> = contradiction.iter().chain(&made.wrong).collect();
-    let can_check = wrong.is_empty();
+    let mut problems: Vec<&DraftProblem> = contradiction.iter().chain(&report.wrong).collect();
+    let can_check = problems.is_empty();
     if can_check {
-        wrong.extend(of_check);
+        problems.extend(check_problems);
     }
     let right = (0..view.maker.draft.options()).find(|n| is_true(view, *n) == Some(true)).unwrap_or_default();
-    let one = |wrong: &&DraftProblem| {
-        let message = match wrong.seed {
-            Some(seed) if seed > 1 => format!("With seed {seed}, the run turns out differently: {}", wrong.message),
-            _ => wrong.message.clone(),
+    let problem_item = |problem: &&DraftProblem| {
+        let message = match problem.seed {
+            Some(seed) if seed > 1 => format!("With seed {seed}, the run turns out differently: {}", problem.message),
+            _ => problem.message.clone(),
         };
-        let action = wrong.field.map_or(MakerAction::Turn(Sheet::Text), MakerAction::Go);
-        let lead = ctx.link().callback(move |_| Msg::Make(action.clone()));
-        html! { <li><button onclick={lead}>{ plain_prose(&message) }</button></li> }
+        let action = problem.field.map_or(MakerAction::ShowTab(MakerTab::Text), MakerAction::FocusField);
+        let go_to_problem = ctx.link().callback(move |_| Msg::Make(action.clone()));
+        html! { <li><button onclick={go_to_problem}>{ plain_prose(&message) }</button></li> }
     };
-    let is_checking = checked.as_ref().is_some_and(|checked| !checked.over);
-    let has_passed = wrong.is_empty() && checked.as_ref().is_some_and(|checked| checked.over);
-    let state = match &checked {
-        _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
-        Some(checked) if checked.over => format!("All checks passed: {} was right in all 20 runs.", letter(right)),
-        Some(checked) => format!("Run {} of {}…", checked.done, checked.of),
+    let is_checking = check.as_ref().is_some_and(|check| !check.is_finished);
+    let has_passed = problems.is_empty() && check.as_ref().is_some_and(|check| check.is_finished);
+    let state = match &check {
+        _ if !problems.is_empty() => format!("{} to do", problems.len()),
+        Some(check) if check.is_finished => format!("All checks passed: {} was right in all 20 runs.", letter(right)),
+        Some(check) => format!("Run {} of {}…", check.done, check.total),
         None if view.cluster.session.lesson().is_none() => String::new(),
         None => "Nothing is missing. Click Check to run it 20 times.".into(),
     };
     html! {
         <div class="lesson-foot">
             <p role="status">{ state }</p>
-            <button class="btn line" onclick={ctx.props().shell.go(View::Lesson(view.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
+            <button class="btn line" onclick={ctx.props().shell.visit_callback(View::Lesson(view.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
             <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !can_check}>{ "Check" }</button>
             if has_passed {
                 <div class="to-playlist">
@@ -304,7 +304,7 @@ fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                     <button class="btn primary" onclick={add_to_playlist(view)}>{ "Add to playlist" }</button>
                 </div>
             }
-            if !wrong.is_empty() { <ul aria-label="To do">{ for wrong.iter().map(one) }</ul> }
+            if !problems.is_empty() { <ul aria-label="To do">{ for problems.iter().map(problem_item) }</ul> }
         </div>
     }
 }
@@ -313,5 +313,5 @@ fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 fn add_to_playlist(view: &MakerView) -> Callback<MouseEvent> {
     view.cluster
         .shell
-        .follow(Route { rest: vec![format!("{}={}", playlist::ADD, view.maker.name)], ..View::Teach.into() })
+        .link_callback(Route { rest: vec![format!("{}={}", playlist::ADD_PARAMETER, view.maker.name)], ..View::Teach.into() })
 }

@@ -1,12 +1,12 @@
 //! The lesson maker's shortcuts: events to add to the run, conditions that fit an answer, the cast, and the steps.
 
 use super::MakerView;
-use super::fields::{Kind, button, choice, field, menu};
+use super::fields::{Kind, button, dropdown, field, menu};
 use super::{Maker, MakerAction};
 use crate::widgets::text::plain_prose;
-use terrarium_course::{contradicting, fitting};
+use terrarium_course::{contradicting_fact, best_matching_facts};
 use terrarium_model::lesson::{Draft, Fact, Field, Phase};
-use terrarium_model::tour::MOST_STEPS;
+use terrarium_model::tour::MAX_STEPS;
 use yew::prelude::*;
 
 /// The events that outlast a new lesson's run, with the seconds that each needs. A crash waits for the session timeout.
@@ -16,12 +16,12 @@ const LONG_EVENTS: [(&str, u32); 2] = [("busy ", 40), ("crash consumer ", 60)];
 const EXTRAS: [&str; 8] =
     ["coordinator", "commits", "history", "controller", "followers", "metadata", "keys", "segments"];
 
-/// Returns each word that follows `before` in the lesson's commands, once.
-fn names_after(draft: &Draft, before: &str) -> Vec<String> {
+/// Returns each word that follows `keyword` in the lesson's commands, once.
+fn names_after(draft: &Draft, keyword: &str) -> Vec<String> {
     let mut names = Vec::new();
     for (_, line) in draft.commands() {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let at = words.iter().position(|word| *word == before).filter(|at| *at == 0 || before.starts_with('-'));
+        let at = words.iter().position(|word| *word == keyword).filter(|at| *at == 0 || keyword.starts_with('-'));
         let name = at.and_then(|at| words.get(at + 1)).map(|name| (*name).to_owned());
         names.extend(name.filter(|name| !names.contains(name)));
     }
@@ -39,30 +39,30 @@ pub(super) fn events(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         ("--topic", "Shut down the leader of #-0", "stop leader(#-0)"),
         ("cluster", "Wait 10 seconds", "run 10s"),
     ];
-    let mut all = Vec::new();
-    for (before, label, line) in EVENTS {
-        for name in names_after(&view.maker.draft, before) {
-            all.push((label.replace('#', &name), line.replace('#', &name)));
+    let mut entries = Vec::new();
+    for (keyword, label, line) in EVENTS {
+        for name in names_after(&view.maker.draft, keyword) {
+            entries.push((label.replace('#', &name), line.replace('#', &name)));
         }
     }
-    menu(ctx, "Add an event to the run", &all, MakerAction::AddCommand)
+    menu(ctx, "Add an event to the run", &entries, MakerAction::AddCommand)
 }
 
 /// Renders the cast: a button for each actor and extra.
 pub(super) fn cast(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let (draft, cast) = (&view.maker.draft, view.maker.draft.get(Field::Cast));
     let mut actors = Vec::new();
-    for before in ["producer", "--topic", "consumer"] {
-        actors.append(&mut names_after(draft, before));
+    for keyword in ["producer", "--topic", "consumer"] {
+        actors.append(&mut names_after(draft, keyword));
     }
-    let set = |label: &str, words: String| button(ctx, label, MakerAction::Set(Field::Cast, words));
+    let set = |label: &str, value: String| button(ctx, label, MakerAction::Set(Field::Cast, value));
     let mut buttons = Vec::new();
     if cast.is_empty() {
         buttons.push(set("Choose the cast yourself", actors.join(" ")));
     } else {
-        let mut all: Vec<&str> = actors.iter().map(String::as_str).chain(EXTRAS).collect();
-        all.extend(cast.split(' ').filter(|word| !all.contains(word)).collect::<Vec<_>>());
-        for word in all {
+        let mut names: Vec<&str> = actors.iter().map(String::as_str).chain(EXTRAS).collect();
+        names.extend(cast.split(' ').filter(|word| !names.contains(word)).collect::<Vec<_>>());
+        for word in names {
             let others = cast.split(' ').filter(|it| *it != word).collect::<Vec<_>>().join(" ");
             buttons.push(match others == cast {
                 true => set(&format!("+ {word}"), format!("{cast} {word}")),
@@ -80,24 +80,24 @@ fn group(label: &'static str, content: Vec<Html>) -> Html {
 
 /// Renders the declared steps, and the menu that adds one.
 pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
-    let (made, count) = (view.cluster.session.made(), view.maker.draft.steps());
-    let facts = made.offers.facts.iter().filter(|fact| fact.holds);
+    let (report, count) = (view.cluster.session.draft_report(), view.maker.draft.steps());
+    let facts = report.offers.facts.iter().filter(|fact| fact.holds);
     let anchors: Vec<(String, String)> = facts.map(|fact| (fact.words.clone(), fact.predicate.clone())).collect();
-    let one = |n: usize| {
+    let step_fields = |n: usize| {
         html! {
             <fieldset>
                 <legend><kbd>{ n + 1 }</kbd></legend>
                 { field(view, ctx, Field::StepTitle(n), Kind::Line, "Step title", "The takeover") }
-                { choice(view, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
-                { field(view, ctx, Field::StepCaption(n), Kind::Texts, "Caption, and an optional second line", "`billing` **leaves the group**.") }
+                { dropdown(view, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
+                { field(view, ctx, Field::StepCaption(n), Kind::Paragraphs, "Caption, and an optional second line", "`billing` **leaves the group**.") }
                 { button(ctx, "Remove this step", MakerAction::RemoveStep(n)) }
             </fieldset>
         }
     };
     html! {
         <>
-            { for (0..count).map(one) }
-            if count < MOST_STEPS { { menu(ctx, "Add a step that pauses when", &anchors, MakerAction::AddStep) } }
+            { for (0..count).map(step_fields) }
+            if count < MAX_STEPS { { menu(ctx, "Add a step that pauses when", &anchors, MakerAction::AddStep) } }
             if count == 0 { <p class="aside">{ "Steps are optional. Without them, the run pauses at its most important events." }</p> }
         </>
     }
@@ -105,17 +105,17 @@ pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 
 /// Renders the conditions that an answer may mean. Only the author's click sets one.
 pub(super) fn suggestions(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
-    let (made, draft) = (view.cluster.session.made(), &view.maker.draft);
+    let (report, draft) = (view.cluster.session.draft_report(), &view.maker.draft);
     let (answer, predicate) = (draft.get(Field::Answer(n)), draft.get(Field::Holds(n)));
     let confirm =
-        |words: &str, predicate: &str| button(ctx, words, MakerAction::Set(Field::Holds(n), predicate.into()));
-    if let Some(fact) = view.maker.doubt(n, &made.offers.facts) {
+        |label: &str, predicate: &str| button(ctx, label, MakerAction::Set(Field::Holds(n), predicate.into()));
+    if let Some(fact) = view.maker.contradicting_fact(n, &report.offers.facts) {
         let text = format!("This answer sounds like “{}”, which is {} in this run.", fact.words, fact.holds);
         let keep = button(ctx, "No, keep my condition", MakerAction::KeepCondition(n));
         return warning(&text, html! { <>{ confirm("That’s what it means", &fact.predicate) }{ keep }</> });
     }
     let mut buttons = Vec::new();
-    for fact in fitting(&answer, &made.offers.facts) {
+    for fact in best_matching_facts(&answer, &report.offers.facts) {
         buttons.push(confirm(&fact.words, &fact.predicate));
     }
     let other = draft.get(Field::Holds(usize::from(n == 0)));
@@ -150,31 +150,31 @@ impl Maker {
     }
 
     /// Returns a fact that suggests that an option has the wrong condition, unless the author has confirmed it.
-    pub(super) fn doubt<'a>(&self, n: usize, facts: &'a [Fact]) -> Option<&'a Fact> {
+    pub(super) fn contradicting_fact<'a>(&self, n: usize, facts: &'a [Fact]) -> Option<&'a Fact> {
         let (answer, predicate) = (self.draft.get(Field::Answer(n)), self.draft.get(Field::Holds(n)));
-        contradicting(&answer, &predicate, facts).filter(|_| !self.confirmed.contains(&self.claim(n)))
+        contradicting_fact(&answer, &predicate, facts).filter(|_| !self.confirmed.contains(&self.claim(n)))
     }
 
     /// Adds a command to the run, before the wait that lets it play out.
     pub(super) fn add_command(&mut self, line: String) {
-        let mut all = self.draft.commands();
-        let end = all.iter().position(|(phase, _)| *phase == Phase::Task).unwrap_or(all.len());
-        let has_wait = all[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
-        let at = end - usize::from(has_wait);
+        let mut commands = self.draft.commands();
+        let end = commands.iter().position(|(phase, _)| *phase == Phase::Task).unwrap_or(commands.len());
+        let has_wait = commands[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
+        let index = end - usize::from(has_wait);
         if !has_wait && !line.starts_with("run ") {
-            all.insert(at, (Phase::Act, "run 20s".into()));
+            commands.insert(index, (Phase::Act, "run 20s".into()));
         }
         if let Some((_, needed)) = LONG_EVENTS.iter().find(|(start, _)| line.starts_with(start)) {
             let wait = format!("run {needed}s");
-            match all[at].1.strip_prefix("run ").and_then(|span| span.strip_suffix('s')?.parse::<u32>().ok()) {
+            match commands[index].1.strip_prefix("run ").and_then(|span| span.strip_suffix('s')?.parse::<u32>().ok()) {
                 Some(seconds) if seconds >= *needed => {}
-                Some(_) => all[at].1 = wait,
-                None => all.insert(at, (Phase::Act, wait)),
+                Some(_) => commands[index].1 = wait,
+                None => commands.insert(index, (Phase::Act, wait)),
             }
         }
-        all.insert(at, (Phase::Act, line));
-        self.draft.set_commands(all);
-        self.chosen = Some(at);
+        commands.insert(index, (Phase::Act, line));
+        self.draft.set_commands(commands);
+        self.selected_command = Some(index);
         self.has_new_command = true;
     }
 
@@ -185,6 +185,6 @@ impl Maker {
         self.draft.set(Field::StepTitle(n), &format!("Step {}", n + 1));
         self.draft.set(Field::StepAnchor(n), predicate);
         self.draft.set(Field::StepCaption(n), &format!("{}.", fact.words));
-        self.wanted = Some(Field::StepTitle(n));
+        self.pending_focus = Some(Field::StepTitle(n));
     }
 }

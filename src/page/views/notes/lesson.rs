@@ -14,58 +14,58 @@ use yew::prelude::*;
 
 /// Renders the notes for the current slide.
 pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
-    let say = lesson.said_with(notes.slide);
+    let talking_points = lesson.speaker_notes(notes.slide);
     html! {
         <>
             <div class="first">
-                <section class={classes!("now", notes.slide.step.word())}>
-                    <h2>{ "On screen" }{ place(notes.slide, lesson) }</h2>
+                <section class={classes!("now", notes.slide.step.css_class())}>
+                    <h2>{ "On screen" }{ slide_position(notes.slide, lesson) }</h2>
                     <h1>{ plain_prose(&with_titles(&lesson.text_at(notes.slide))) }</h1>
-                    { notes.own_notes() }
-                    if !say.is_empty() { <ul>{ for say.iter().map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> }) }</ul> }
+                    { notes.teacher_notes() }
+                    if !talking_points.is_empty() { <ul>{ for talking_points.iter().map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> }) }</ul> }
                 </section>
                 <section class="letters">
                     <h2>{ "Answers" }<span class="secret">{ icon("lock", 14) }{ "Only you can see which is correct" }</span></h2>
-                    <ol>{ for lesson.shown_choices().map(|(n, it)| choice(notes, ctx, lesson, n, it)) }</ol>
+                    <ol>{ for lesson.shown_choices().map(|(n, it)| choice_item(notes, ctx, lesson, n, it)) }</ol>
                 </section>
             </div>
             <div class="second">
-                { next(notes, lesson) }
-                { asked(lesson) }
+                { up_next(notes, lesson) }
+                { follow_up_notes(lesson) }
                 { keys(lesson) }
-                { elsewhere(notes, ctx, lesson) }
+                { other_device_link(notes, ctx, lesson) }
             </div>
         </>
     }
 }
 
 /// Renders a slide's position in the lesson.
-fn place(at: Slide, lesson: &ResolvedLesson) -> Html {
-    let name = Step::ALL.iter().find(|(step, _)| *step == at.step).map_or("Challenge", |(_, name)| *name);
-    let reason = (at.reasons > 0).then(|| format!(", {} of {}", at.reasons, lesson.reasons().count()));
+fn slide_position(slide: Slide, lesson: &ResolvedLesson) -> Html {
+    let name = Step::ALL.iter().find(|(step, _)| *step == slide.step).map_or("Challenge", |(_, name)| *name);
+    let reason = (slide.reasons > 0).then(|| format!(", {} of {}", slide.reasons, lesson.reasons().count()));
     html! { <span>{ name }{ reason }</span> }
 }
 
 /// Renders an option: the answer, the reasoning behind it, and the feedback.
-fn choice(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize, it: &ResolvedChoice) -> Html {
-    let call = ctx.link().callback(move |_| Msg::Press((n + 1).to_string()));
-    let is_called = notes.slide.step == Step::Bet && notes.called == lesson.order(Step::Bet).get(n).copied();
+fn choice_item(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize, choice: &ResolvedChoice) -> Html {
+    let mark = ctx.link().callback(move |_| Msg::Press((n + 1).to_string()));
+    let is_marked = notes.slide.step == Step::Bet && notes.marked == lesson.order(Step::Bet).get(n).copied();
     html! {
-        <li key={n} class={classes!(it.holds.then_some("holds"), is_called.then_some("called"))}>
-            <button onclick={call} aria-pressed={is_called.to_string()} title="Mark this answer for a show of hands">{ letter(n) }</button>
+        <li key={n} class={classes!(choice.holds.then_some("holds"), is_marked.then_some("called"))}>
+            <button onclick={mark} aria-pressed={is_marked.to_string()} title="Mark this answer for a show of hands">{ letter(n) }</button>
             <div>
-                <b>{ plain_prose(&it.answer) }</b>
-                if it.holds { <strong>{ icon("check", 14) }{ "Correct" }</strong> }
-                <p class="belief-of">{ "“" }{ plain_prose(&it.reason) }{ "”" }</p>
-                { for it.reply.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
+                <b>{ plain_prose(&choice.answer) }</b>
+                if choice.holds { <strong>{ icon("check", 14) }{ "Correct" }</strong> }
+                <p class="belief-of">{ "“" }{ plain_prose(&choice.reason) }{ "”" }</p>
+                { for choice.reply.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
             </div>
         </li>
     }
 }
 
-fn next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
+fn up_next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
     let mut slide = notes.slide.turn(true, lesson.reasons().count());
-    if slide == notes.slide && notes.follows && !lesson.tasks.is_empty() && !notes.item.skips_challenge {
+    if slide == notes.slide && notes.is_following && !lesson.tasks.is_empty() && !notes.item.skips_challenge {
         slide.step = Step::Task;
     }
     let is_last = slide == notes.slide || notes.slide.step == Step::Task;
@@ -82,7 +82,7 @@ fn next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
 }
 
 /// Renders when the other answers would be correct, and what else the presenter can demonstrate.
-fn asked(lesson: &ResolvedLesson) -> Html {
+fn follow_up_notes(lesson: &ResolvedLesson) -> Html {
     let right = lesson.shown_choices().filter_map(|(n, it)| Some((n, it.elsewhere.as_ref()?)));
     let offers = lesson.tasks.iter().flat_map(|task| &task.offers);
     html! {
@@ -98,7 +98,7 @@ fn asked(lesson: &ResolvedLesson) -> Html {
 
 fn keys(lesson: &ResolvedLesson) -> Html {
     let last = lesson.choices.len();
-    let all = [
+    let shortcuts = [
         ("PageDown".to_owned(), "next"),
         ("PageUp".to_owned(), "back"),
         (format!("1 to {last}"), "mark an answer"),
@@ -106,17 +106,17 @@ fn keys(lesson: &ResolvedLesson) -> Html {
         ("B".to_owned(), "blank"),
         ("Q".to_owned(), "QR code"),
     ];
-    let one = |(key, does): &(String, &'static str)| html! { <li><kbd translate="no">{ key.clone() }</kbd>{ format!(" {does}") }</li> };
-    html! { <section class="clicker"><h2>{ "Clicker keys" }</h2><ul>{ for all.iter().map(one) }</ul></section> }
+    let key_item = |(key, description): &(String, &'static str)| html! { <li><kbd translate="no">{ key.clone() }</kbd>{ format!(" {description}") }</li> };
+    html! { <section class="clicker"><h2>{ "Clicker keys" }</h2><ul>{ for shortcuts.iter().map(key_item) }</ul></section> }
 }
 
 /// Renders a link and a QR code for opening these notes on another device.
-fn elsewhere(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
+fn other_device_link(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
     let route = playlist::shared_link(&Route { seed: Some(lesson.seed), ..notes.route() });
     html! {
         <details>
             <summary>{ "On another device" }</summary>
-            { qr::code(&route, "QR code that opens these notes on a phone") }
+            { qr::render(&route, "QR code that opens these notes on a phone") }
             if url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
             <p>{ "On another device, you advance the notes manually." }</p>
             <a href={route.clone()}>{ route.split('#').next().unwrap_or_default() }</a>

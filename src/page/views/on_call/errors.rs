@@ -1,7 +1,7 @@
 //! The error catalog: its list, or one message's page. The HTML is downloaded from `www/errors`.
 
 use super::tabs;
-use crate::browser::files::static_text;
+use crate::browser::files::fetch_static_text;
 use crate::browser::{clipboard, dom, icons};
 use crate::widgets::notices::download_failure;
 use crate::widgets::shell::{Shell, ViewProps};
@@ -26,10 +26,10 @@ pub(crate) fn error_page(ViewProps { route, shell, is_landing, .. }: &ViewProps)
     let name = terrarium_errors::message(id).map_or("index", |message| message.id);
     // `None` during the download, and `Some(None)` if it failed.
     let article = use_state(|| {
-        ARTICLES.with_borrow_mut(|all| {
-            all.extend(static_article().filter(|_| *is_landing).map(|article| (name, article)));
-            let (_, article) = all.iter().find(|(other, _)| *other == name)?;
-            stop(article);
+        ARTICLES.with_borrow_mut(|articles| {
+            articles.extend(static_article().filter(|_| *is_landing).map(|article| (name, article)));
+            let (_, article) = articles.iter().find(|(other, _)| *other == name)?;
+            stop_player(article);
             Some(Some(article.clone()))
         })
     });
@@ -48,9 +48,9 @@ pub(crate) fn error_page(ViewProps { route, shell, is_landing, .. }: &ViewProps)
         Some(None) => download_failure("this page"),
         Some(Some(element)) => Html::VRef(element.clone().into()),
     };
-    let clicked = shell.clone();
+    let click_shell = shell.clone();
     let onclick = move |event: MouseEvent| {
-        click(event, &clicked);
+        on_click(event, &click_shell);
     };
     html! {
         <div class="course errors"><main>
@@ -67,10 +67,10 @@ fn static_article() -> Option<Element> {
 }
 
 async fn download(name: &'static str) -> Option<Element> {
-    let mut html = icons::with_sprite(&static_text(&format!("errors/pages/{name}.html")).await?);
+    let mut html = icons::with_sprite(&fetch_static_text(&format!("errors/pages/{name}.html")).await?);
     for rest in html.clone().split("data-picture=\"").skip(1) {
         let (scenario, _) = rest.split_once('"')?;
-        let picture = static_text(&format!("errors/pages/{scenario}.svg")).await?;
+        let picture = fetch_static_text(&format!("errors/pages/{scenario}.svg")).await?;
         html = html.replace(&format!("data-picture=\"{scenario}\">"), &format!(">{picture}"));
     }
     let article = document().create_element("article").ok()?;
@@ -80,7 +80,7 @@ async fn download(name: &'static str) -> Option<Element> {
 }
 
 /// Handles the article's links and buttons.
-fn click(event: MouseEvent, shell: &Shell) -> Option<()> {
+fn on_click(event: MouseEvent, shell: &Shell) -> Option<()> {
     let target = event.target_dyn_into::<Element>()?.closest("article :is(a, button)").ok()??;
     let Some(href) = target.get_attribute("href") else {
         let (command, label) = (target.previous_sibling()?.text_content()?, target.last_child()?);
@@ -97,18 +97,18 @@ fn click(event: MouseEvent, shell: &Shell) -> Option<()> {
         event.prevent_default();
         return play(&target.parent_element()?.previous_element_sibling()?, route);
     }
-    shell.follow(route).emit(event);
+    shell.link_callback(route).emit(event);
     Some(())
 }
 
 /// Embeds a scenario over its picture. Only one plays at a time.
 fn play(stage: &Element, route: Route) -> Option<()> {
-    stop(&stage.closest("article").ok()??);
+    stop_player(&stage.closest("article").ok()??);
     let query = Route { embed: true, ..route }.query();
     stage.insert_adjacent_html("beforeend", &format!("<iframe title=\"Scenario\" src=\"{query}\"></iframe>")).ok()
 }
 
-fn stop(article: &Element) {
+fn stop_player(article: &Element) {
     if let Ok(Some(player)) = article.query_selector("iframe") {
         player.remove();
     }

@@ -36,7 +36,7 @@ enum State {
 #[derive(Default)]
 pub(crate) struct PasteView {
     state: State,
-    typed: String,
+    text: String,
     selected: Option<usize>,
     /// Whether the selection, rather than the state, is what just changed.
     is_selecting: bool,
@@ -47,7 +47,7 @@ impl Component for PasteView {
     type Properties = ViewProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        ctx.props().shell.to.log.connect(ctx.link().callback(Msg::Explain));
+        ctx.props().shell.inboxes.log.connect(ctx.link().callback(Msg::Explain));
         Self::default()
     }
 
@@ -70,13 +70,13 @@ impl Component for PasteView {
                 };
             }
             Msg::Worker(message) => match (*message, &mut self.state) {
-                (ToPage::Ready, State::Reading(host, log)) => host.send(&Request::Explain(std::mem::take(log))),
+                (ToPage::Ready, State::Reading(host, log)) => host.send_immediately(&Request::Explain(std::mem::take(log))),
                 (ToPage::Parsed(Parsed::Explanation(Ok(explanation))), state) => *state = State::Explained(explanation),
                 (ToPage::Parsed(Parsed::Explanation(Err(reason))), state) => *state = failed(&reason),
                 (ToPage::Failed { message }, state) => *state = State::Failed(message),
                 _ => return false,
             },
-            Msg::Type(text) => self.typed = text,
+            Msg::Type(text) => self.text = text,
             Msg::Select(selected) => self.selected = selected,
             Msg::Clear => *self = Self::default(),
         }
@@ -99,7 +99,7 @@ impl Component for PasteView {
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
-        dom::center(".pasted .hit", ".pasted ol");
+        dom::scroll_to_center(".pasted .hit", ".pasted ol");
         dom::focus(if self.is_selecting { ".pasted ol" } else { ".paste-box textarea, .diagnosis h1" });
     }
 }
@@ -110,21 +110,21 @@ impl PasteView {
         // A text area would take seconds to lay out a large log.
         let onpaste = link.batch_callback(|event: Event| {
             event.prevent_default();
-            clipboard::pasted(&event).map(Msg::Explain)
+            clipboard::pasted_text(&event).map(Msg::Explain)
         });
         let example = shell.callback(|shell| {
             let shell = shell.clone();
-            files::static_file("errors/pages/example.txt", move |text| match text {
-                Ok(text) => shell.explain(text),
-                Err(message) => shell.error(message),
+            files::fetch_static_file("errors/pages/example.txt", move |text| match text {
+                Ok(text) => shell.explain_log(text),
+                Err(message) => shell.show_error(message),
             });
         });
         let onchange = move |event: Event| {
-            if let Some(file) = files::chosen(&event) {
-                shell.read_log(file.into(), |shell, _, log| shell.explain(log));
+            if let Some(file) = files::take_chosen_file(&event) {
+                shell.read_log(file.into(), |shell, _, log| shell.explain_log(log));
             }
         };
-        let typed = self.typed.clone();
+        let text = self.text.clone();
         let prompt = match self.state {
             State::Reading(..) => "Reading your log…",
             _ => "Paste your log here, or drop a file",
@@ -135,16 +135,16 @@ impl PasteView {
                 <p class="lead">{ "It can come from a broker, the Java client, librdkafka, KafkaJS, Sarama, or a Python client." }</p>
                 if let State::Failed(message) = &self.state { <p role="alert">{ message }</p> }
                 <div class="paste-box">
-                    <textarea aria-label="Your log" spellcheck="false" autocomplete="off" value={self.typed.clone()} {onpaste}
+                    <textarea aria-label="Your log" spellcheck="false" autocomplete="off" value={self.text.clone()} {onpaste}
                         oninput={link.callback(|event: InputEvent| Msg::Type(event.target_unchecked_into::<HtmlTextAreaElement>().value()))} />
-                    if self.typed.is_empty() {
+                    if self.text.is_empty() {
                         <div>
                             { icon("copy", 40) }<p role="status">{ prompt }</p>
                             <label class="btn big primary">{ "Choose a file" }<input class="vh" type="file" {onchange} /></label>
                             <button class="link" onclick={example}>{ "Try an example" }</button>
                         </div>
                     } else {
-                        <button class="btn big primary" onclick={link.callback(move |_| Msg::Explain(typed.clone()))}>{ "Explain this log" }</button>
+                        <button class="btn big primary" onclick={link.callback(move |_| Msg::Explain(text.clone()))}>{ "Explain this log" }</button>
                     }
                 </div>
             </>

@@ -1,7 +1,7 @@
 //! The presentation's side of the speaker notes. It sends what's on screen to the notes window, and receives the keys
 //! pressed there.
 
-use crate::store::{classes, own, playlist};
+use crate::store::{classes, custom_lessons, playlist};
 use crate::widgets::presentation::channel::{ItemNotes, NotesChannel, NotesMessage, PresentedContent};
 use crate::widgets::presentation::current_item;
 use gloo::utils::window;
@@ -10,7 +10,7 @@ use terrarium_model::route::Route;
 use yew::prelude::*;
 
 /// Opens the notes as a separate window, because a tab would cover the presentation.
-const BESIDE: &str = "popup,width=1180,height=760";
+const NOTES_WINDOW_FEATURES: &str = "popup,width=1180,height=760";
 
 pub(super) struct Speaker {
     channel: Option<NotesChannel>,
@@ -48,15 +48,15 @@ impl Speaker {
     /// Sends what's being presented to the notes, if it has changed.
     pub(super) fn show(&mut self, route: &Route, content: &PresentedContent) {
         let item = current_item(route).unwrap_or_default();
-        self.since.take_if(|(of, _)| *of != item);
+        self.since.take_if(|(previous, _)| *previous != item);
         let (_, since) = self.since.get_or_insert_with(|| (item.clone(), Date::now()));
         if let Some(channel) = self.channel.as_ref().filter(|_| self.sent.as_ref() != Some(content)) {
             let notes = ItemNotes {
-                text: classes::of(route).unwrap_or_default().note(&item).to_owned(),
-                minutes: own::heading(&item).map(|(_, minutes)| minutes),
+                text: classes::for_route(route).unwrap_or_default().note(&item).to_owned(),
+                minutes: custom_lessons::heading(&item).map(|(_, minutes)| minutes),
                 skips_challenge: playlist::skips(route, "challenges"),
             };
-            channel.say(&NotesMessage::Shown(content.clone(), *since, notes));
+            channel.broadcast(&NotesMessage::Shown(content.clone(), *since, notes));
             self.sent = Some(content.clone());
         }
     }
@@ -64,7 +64,7 @@ impl Speaker {
     /// Tells the notes that the presentation is over.
     pub(super) fn end(&mut self) {
         if let (Some(channel), Some(_)) = (&self.channel, self.sent.take()) {
-            channel.say(&NotesMessage::Over);
+            channel.broadcast(&NotesMessage::Over);
         }
     }
 
@@ -87,5 +87,5 @@ impl Speaker {
 
 /// Opens the notes window, and returns whether that worked.
 pub(super) fn open(url: &str) -> bool {
-    window().open_with_url_and_target_and_features(url, "terrarium-notes", BESIDE).ok().flatten().is_some()
+    window().open_with_url_and_target_and_features(url, "terrarium-notes", NOTES_WINDOW_FEATURES).ok().flatten().is_some()
 }

@@ -28,10 +28,10 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
     html! {
         <div key="lab" translate="no" class={classes!(layout::frame_classes(cluster), "with-code")}>
             <section class="code" aria-label="Code lab">
-                if is_built() {
+                if is_included() {
                     <Panel {session} {instances} {selected} example={example.to_owned()} />
                 } else {
-                    { missing() }
+                    { missing_notice() }
                 }
             </section>
             { layout::center(cluster) }
@@ -41,11 +41,11 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
 }
 
 /// Returns whether this build includes the lab, which adds a `meta` tag to the page.
-fn is_built() -> bool {
+fn is_included() -> bool {
     document().query_selector("meta[name=lab]").is_ok_and(|meta| meta.is_some())
 }
 
-fn missing() -> Html {
+fn missing_notice() -> Html {
     html! {
         <div class="without-lab" role="status">
             <h2>{ "This build doesn’t include the code lab" }</h2>
@@ -95,7 +95,7 @@ impl Component for Panel {
     fn rendered(&mut self, ctx: &Context<Self>, first: bool) {
         let Some(element) = self.element.get() else { return };
         if first {
-            set(&element, "page", &page(&ctx.props().session));
+            set(&element, "page", &page_interface(&ctx.props().session));
         }
         set(&element, "instances", &serde_wasm_bindgen::to_value(&*ctx.props().instances).unwrap_or_default());
     }
@@ -108,24 +108,24 @@ fn load_script() -> Result<(), JsValue> {
     let script = document().create_element("script")?;
     script.set_id("lab-script");
     script.set_attribute("type", "module")?;
-    script.set_attribute("src", &format!("lab/panel.js{}", files::version()))?;
+    script.set_attribute("src", &format!("lab/panel.js{}", files::version_query()))?;
     gloo::utils::head().append_child(&script).map(drop)
 }
 
 /// Builds the object that the editor uses to call the page.
-fn page(session: &Rc<Session>) -> Object {
-    let asks = |ask: fn(&Session, &str) -> u32| {
+fn page_interface(session: &Rc<Session>) -> Object {
+    let promise_function = |request: fn(&Session, &str) -> u32| {
         let session = session.clone();
         let call =
-            move |text: String| Promise::new(&mut |done, refused| session.promise(ask(&session, &text), done, refused));
+            move |text: String| Promise::new(&mut |resolve, reject| session.register_promise(request(&session, &text), resolve, reject));
         Closure::<dyn Fn(String) -> Promise>::new(call).into_js_value()
     };
     let page = Object::new();
-    set(&page, "allow", &asks(Session::allow));
-    set(&page, "command", &asks(|session, line| session.run_awaited(line, true)));
-    let (plays, looks) = (session.clone(), session.clone());
-    set(&page, "play", &Closure::<dyn Fn()>::new(move || plays.play(true)).into_js_value());
-    let has_registry = move || looks.with(|player| player.scene().registry.is_some()).unwrap_or(false);
+    set(&page, "allow", &promise_function(Session::allow_program));
+    set(&page, "command", &promise_function(|session, line| session.run_awaited(line, true)));
+    let (play_session, registry_session) = (session.clone(), session.clone());
+    set(&page, "play", &Closure::<dyn Fn()>::new(move || play_session.set_playing(true)).into_js_value());
+    let has_registry = move || registry_session.with_player(|player| player.scene().registry.is_some()).unwrap_or(false);
     set(&page, "hasRegistry", &Closure::<dyn Fn() -> bool>::new(has_registry).into_js_value());
     page
 }

@@ -7,7 +7,7 @@ use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::links::{error_bar, playlist_bar};
-use crate::widgets::panels::{bottom, branches, details};
+use crate::widgets::panels::{bottom, branches, inspector};
 use crate::widgets::stage;
 use crate::widgets::stage::{caption, guarantees, suggestions, tools};
 use crate::widgets::terminal;
@@ -40,7 +40,7 @@ pub(crate) fn sandbox(cluster: &Cluster) -> Html {
             if has_inspector {
                 <aside class="insp" aria-label="Inspector" tabindex="0">
                     <button class="tbtn close" onclick={close} aria-label="Close the inspector">{ icon("x", 14) }</button>
-                    { cluster.part(Part::Inspector, || details::details(cluster)) }
+                    { cluster.part(Part::Inspector, || inspector::inspector(cluster)) }
                 </aside>
             }
             { cluster.part(Part::Terminal, || terminal::terminal(cluster)) }
@@ -50,7 +50,7 @@ pub(crate) fn sandbox(cluster: &Cluster) -> Html {
 
 /// The classes that lay out the drawer and the terminal.
 pub(crate) fn frame_classes(cluster: &Cluster) -> Classes {
-    let terminal = terminal::place(cluster).map(|place| format!("term-{}", place.word()));
+    let terminal = terminal::placement(cluster).map(|place| format!("term-{}", place.name()));
     classes!("frame", cluster.has_drawer().then_some("with-drawer"), terminal)
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn center(cluster: &Cluster) -> Html {
     let upper = || {
         html! {
             <>
-                { missing(cluster) }
+                { context_bar(cluster) }
                 { cluster.notices() }
                 { branches::bar(cluster) }
                 { caption::caption(cluster, status(cluster)) }
@@ -81,7 +81,7 @@ pub(crate) fn center(cluster: &Cluster) -> Html {
 }
 
 /// Renders a playlist's or an error's bar, or a notice if the URL names a lesson or scenario that doesn't exist.
-fn missing(cluster: &Cluster) -> Html {
+fn context_bar(cluster: &Cluster) -> Html {
     let missing = match (&cluster.route.view, &cluster.route.scenario) {
         _ if cluster.route.detour => return Html::default(),
         (view, _) if playlist::scenario(view).is_some() => return playlist_bar(&cluster.shell, &cluster.route),

@@ -10,17 +10,17 @@ use crate::widgets::shell::{Shell, ShellAction};
 use crate::widgets::text::plain_prose;
 use crate::widgets::{dialog, links};
 use terrarium_course::{Path, with_titles};
-use terrarium_model::open_task::{Grade, OpenTask, RUNS, TEST_SEEDS};
+use terrarium_model::open_task::{Grade, OpenTask, REQUIRED_RUNS, TEST_SEEDS};
 use terrarium_model::route::{Dialog, Route};
 use yew::prelude::*;
 
 /// Whether the last tests all passed.
 fn has_passed(session: &Session) -> bool {
-    session.grades().iter().filter(|grade| grade.failures.is_empty()).count() as u64 == RUNS
+    session.grades().iter().filter(|grade| grade.failures.is_empty()).count() as u64 == REQUIRED_RUNS
 }
 
 /// Stores a pass in the learner's progress.
-pub(super) fn record(session: &Session, module: u32) {
+pub(super) fn record_pass(session: &Session, module: u32) {
     let id = progress::task_id(module);
     if has_passed(session) && !progress::load(None).has_solved(&id) {
         progress::update(None, &|progress| progress.solve(&id));
@@ -28,7 +28,7 @@ pub(super) fn record(session: &Session, module: u32) {
 }
 
 pub(super) fn banner(cluster: &Cluster, module: u32, file: &str) -> Html {
-    let Some(task) = OpenTask::read(file) else { return Html::default() };
+    let Some(task) = OpenTask::parse(file) else { return Html::default() };
     let open = cluster.sender.callback(|_| Action::Open(Dialog::Task));
     html! {
         <>
@@ -37,7 +37,7 @@ pub(super) fn banner(cluster: &Cluster, module: u32, file: &str) -> Html {
                 <button class="btn line" onclick={open}>{ "Instructions" }</button>
                 { test_button(cluster, file, "btn primary") }
             </section>
-            if dialog::top(cluster) == Some(Dialog::Task) { { instructions(cluster, module, file, &task) } }
+            if dialog::visible_dialog(cluster) == Some(Dialog::Task) { { instructions(cluster, module, file, &task) } }
         </>
     }
 }
@@ -49,8 +49,8 @@ fn test_button(cluster: &Cluster, file: &str, class: &'static str) -> Html {
     let is_busy = session.phase() != Phase::Open || session.is_grading();
     let onclick = cluster.sender.batch_callback(move |_| {
         if !is_busy {
-            let choices = TEST_SEEDS.count() as u64 / RUNS;
-            let seed = TEST_SEEDS.start() + RUNS * (getrandom::u64().unwrap_or_default() % choices);
+            let choices = TEST_SEEDS.count() as u64 / REQUIRED_RUNS;
+            let seed = TEST_SEEDS.start() + REQUIRED_RUNS * (getrandom::u64().unwrap_or_default() % choices);
             wasm_bindgen_futures::spawn_local(session.clone().grade(file.clone(), seed));
         }
         (!is_open).then_some(Action::Open(Dialog::Task))
@@ -64,7 +64,7 @@ fn paragraph(text: &str) -> Html {
 
 fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>) -> Html {
     let Cluster { session, shell, route, .. } = cluster;
-    let how = match task.program() {
+    let directions = match task.program() {
         Some(_) => "Edit the program. The tests deploy it in three new clusters with faults that you haven’t seen.",
         None => {
             "Work in the terminal (on a phone, it’s under Tools, then Panels). The tests copy your cluster three times, and add faults that you haven’t seen."
@@ -76,19 +76,19 @@ fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>)
         <div class="open-task">
             <div role="status">
                 { for grades.iter().enumerate().map(|(n, grade)| result(shell, route, n + 1, grade)) }
-                if session.is_grading() { { paragraph(&format!("Running test {} of {RUNS}…", grades.len() + 1)) } }
+                if session.is_grading() { { paragraph(&format!("Running test {} of {REQUIRED_RUNS}…", grades.len() + 1)) } }
             </div>
             if has_passed(session) {
                 { for task.explanation.lines().map(paragraph) }
             } else {
                 { for task.brief().map(paragraph) }
                 <ul>{ for task.requirements().map(|text| html! { <li>{ plain_prose(text) }</li> }) }</ul>
-                { paragraph(how) }{ for task.hints.lines().enumerate().map(hint) }
+                { paragraph(directions) }{ for task.hints.lines().enumerate().map(hint) }
             }
         </div>
     };
-    let (close, path) = (cluster.sender.callback(|()| Action::Close), Path::of(route.path.as_deref()));
-    let next = |class| links::to_next(shell, path, path.after_module(module), class);
+    let (close, path) = (cluster.sender.callback(|()| Action::Close), Path::from_keyword(route.path.as_deref()));
+    let next = |class| links::link_to_next(shell, path, path.after_module(module), class);
     let buttons = html! {
         <>
             if has_passed(session) { { next("btn big primary next") } } else { { next("link skip") }{ test_button(cluster, file, "btn line") } }
@@ -103,7 +103,7 @@ fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>)
 fn result(shell: &Shell, route: &Route, number: usize, grade: &Grade) -> Html {
     let (class, outcome) =
         if grade.failures.is_empty() { ("verdict right", "passed") } else { ("verdict wrong", "failed") };
-    let title = format!("Test {number} of {RUNS} {outcome}");
+    let title = format!("Test {number} of {REQUIRED_RUNS} {outcome}");
     let watch = grade.link.clone().map(|link| {
         let (route, title) = (route.clone(), format!("A failed test, with seed {}", grade.seed));
         let failure = grade.failures.first().map(|text| text.replace('`', "")).unwrap_or_default();

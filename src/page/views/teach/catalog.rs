@@ -5,13 +5,13 @@ use super::managing::{ClassAction, READY_MADE};
 use super::{Field, Msg, Teach};
 use crate::browser::files;
 use crate::browser::icons::icon;
-use crate::store::{incidents, own};
+use crate::store::{incidents, custom_lessons};
 use terrarium_course::{INCIDENTS, lessons, modules};
 use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
 use terrarium_model::scenarios::{SCENARIOS, Scenario};
 use yew::prelude::*;
 
-const OWN: &str = "Your lessons";
+const CUSTOM_SECTION: &str = "Your lessons";
 
 struct Entry {
     section: String,
@@ -20,12 +20,12 @@ struct Entry {
 }
 
 fn entries() -> Vec<Entry> {
-    let mut all = Vec::new();
+    let mut catalog = Vec::new();
     let mut add = |section: &str, item: &str, description: &str| {
-        all.push(Entry { section: section.into(), item: item.into(), description: description.replace('`', "") });
+        catalog.push(Entry { section: section.into(), item: item.into(), description: description.replace('`', "") });
     };
-    for (name, text) in own::all() {
-        add(OWN, &name, first_sentence(text.lines().find_map(|line| line.strip_prefix("> ")).unwrap_or_default()));
+    for (name, text) in custom_lessons::all() {
+        add(CUSTOM_SECTION, &name, first_sentence(text.lines().find_map(|line| line.strip_prefix("> ")).unwrap_or_default()));
     }
     for module in modules() {
         for lesson in module.lessons {
@@ -45,7 +45,7 @@ fn entries() -> Vec<Entry> {
     for id in incidents::custom_ids() {
         add("Incidents", &format!("{INCIDENT_PREFIX}{id}"), "Your own on-call exercise.");
     }
-    all
+    catalog
 }
 
 fn first_sentence(text: &str) -> &str {
@@ -54,39 +54,39 @@ fn first_sentence(text: &str) -> &str {
 
 /// Returns an item's title without markup, and its length in minutes.
 pub(super) fn heading(item: &str) -> (String, u32) {
-    let (title, minutes) = own::heading(item).unwrap_or_default();
+    let (title, minutes) = custom_lessons::heading(item).unwrap_or_default();
     (title.replace('`', ""), minutes)
 }
 
 impl Teach {
     /// Returns the sections that start open.
     pub(super) fn used_sections(&self) -> Vec<String> {
-        let mut all = entries();
-        all.retain(|it| {
-            it.section == OWN
-                || self.class.items.contains(&it.item)
-                || self.class.items.is_empty() && it.item == lessons()[0].id
+        let mut used = entries();
+        used.retain(|entry| {
+            entry.section == CUSTOM_SECTION
+                || self.class.items.contains(&entry.item)
+                || self.class.items.is_empty() && entry.item == lessons()[0].id
         });
-        all.into_iter().map(|entry| entry.section).collect()
+        used.into_iter().map(|entry| entry.section).collect()
     }
 
     /// Returns a built-in lesson's file, if it has been downloaded.
     pub(super) fn source(&self, id: &str) -> Option<&str> {
-        self.sources.iter().find(|(own, text)| own == id && !text.is_empty()).map(|(_, text)| &**text)
+        self.sources.iter().find(|(other, text)| other == id && !text.is_empty()).map(|(_, text)| &**text)
     }
 
     /// Downloads the lessons that a search needs, and those that have the text of the homework's answers.
     pub(super) fn download_sources(&mut self) {
         for lesson in lessons() {
             let is_graded = || {
-                self.gradebook.students.iter().any(|it| it.work.homework.is_some() && it.answer(&lesson.id).is_some())
+                self.gradebook.students.iter().any(|it| it.submission.homework.is_some() && it.answer(&lesson.id).is_some())
             };
             if self.sources.iter().all(|(id, _)| *id != lesson.id) && (!self.search.is_empty() || is_graded()) {
                 self.sources.push((lesson.id.clone(), "".into()));
                 let (send, shell) = (self.send.clone(), self.shell.clone());
-                files::course_file(&format!("{}.lesson", lesson.id), move |text| match text {
+                files::fetch_course_file(&format!("{}.lesson", lesson.id), move |text| match text {
                     Ok(text) => send.emit(Msg::Source(lesson.id.clone(), text)),
-                    Err(message) => shell.error(message),
+                    Err(message) => shell.show_error(message),
                 });
             }
         }
@@ -109,7 +109,7 @@ impl Teach {
         let mut found = entries();
         found.retain(|entry| self.search.is_empty() || self.matches(entry));
         let mut sections: Vec<Html> =
-            found.chunk_by(|a, b| a.section == b.section).map(|all| self.section(all)).collect();
+            found.chunk_by(|a, b| a.section == b.section).map(|section| self.section(section)).collect();
         if found.is_empty() {
             sections.push(paragraph("t-empty", "No lessons match your search."));
         }

@@ -30,7 +30,7 @@ impl Teach {
     }
 
     pub(super) fn option(&self, option: &'static str, label: &str) -> Html {
-        checkbox(option, label, self.class.has(option), self.click(Msg::Option(option)))
+        checkbox(option, label, self.class.is_enabled(option), self.click(Msg::Option(option)))
     }
 
     pub(super) fn field(&self, field: Field, label: &'static str, placeholder: &'static str, value: &str) -> Html {
@@ -62,7 +62,7 @@ impl Teach {
         let send = self.send.clone();
         let onchange = move |event: Event| {
             let input: HtmlInputElement = event.target_unchecked_into();
-            super::collecting::read_files(input.files(), &send);
+            super::importing::read_files(input.files(), &send);
             input.set_value("");
         };
         html! { <label class="btn line file">{ label }<input type="file" multiple=true {onchange} /></label> }

@@ -3,7 +3,7 @@
 use super::Teach;
 use super::catalog::heading;
 use crate::browser::{download, files, url};
-use crate::store::{own, playlist};
+use crate::store::{custom_lessons, playlist};
 use terrarium_course::ClassFile;
 use terrarium_course::scorm::{self, escaped};
 use terrarium_model::lesson::file_name;
@@ -27,8 +27,8 @@ pub(crate) enum File {
 
 impl Teach {
     pub(super) fn download(&self, file: File) {
-        let name = |ending: &str| file_name(&self.class.name()).replace(".lesson", ending);
-        let (ending, text) = match file {
+        let name = |extension: &str| file_name(&self.class.name()).replace(".lesson", extension);
+        let (extension, text) = match file {
             File::Class => {
                 let (mut class, lessons) = (self.class.clone(), playlist::custom_texts(&self.class.items));
                 class.rename_items(&playlist::shared_name);
@@ -52,7 +52,7 @@ impl Teach {
             }
             File::Scorm => return self.download_package(name("-scorm.zip")),
         };
-        download::offer(&name(ending), text.as_bytes());
+        download::save_bytes(&name(extension), text.as_bytes());
     }
 
     fn download_package(&self, name: String) {
@@ -60,7 +60,7 @@ impl Teach {
         let (mut lessons, mut links) = (Vec::new(), String::new());
         for item in self.class.items.iter().filter(|item| self.class.slide(item).is_none()) {
             let has_challenge =
-                self.class.has("challenges") && own::text(item).is_none_or(|text| text.contains("\ntask "));
+                self.class.is_enabled("challenges") && custom_lessons::text(item).is_none_or(|text| text.contains("\ntask "));
             let rest = Vec::from_iter((playlist::is_lesson(item) && !has_challenge).then(|| "skip=challenges".into()));
             let (query, fragment) =
                 playlist::portable(&Route { embed: true, rest, ..View::Lesson(item.clone()).into() });
@@ -73,9 +73,9 @@ impl Teach {
         let shell = self.shell.clone();
         wasm_bindgen_futures::spawn_local(async move {
             match package(&manifest, links.trim_end_matches(','), page).await {
-                Some(zip) => download::offer(&name, &zip),
+                Some(zip) => download::save_bytes(&name, &zip),
                 None => shell
-                    .error("Cannot download the files for the package. Check your connection and try again.".into()),
+                    .show_error("Cannot download the files for the package. Check your connection and try again.".into()),
             }
         });
     }
@@ -83,12 +83,12 @@ impl Teach {
 
 /// Downloads a package's other files, and zips them. `page` is the URL of the single-file page.
 async fn package(manifest: &str, links: &str, page: Option<String>) -> Option<Vec<u8>> {
-    let wrapper = files::static_text("teach/scorm.html").await?.replace("LINKS = {}", &format!("LINKS = {{{links}}}"));
+    let wrapper = files::fetch_static_text("teach/scorm.html").await?.replace("LINKS = {}", &format!("LINKS = {{{links}}}"));
     let page = match page {
-        Some(url) => Some(files::text_at(&url).await?),
+        Some(url) => Some(files::fetch_text(&url).await?),
         None => None,
     };
-    let mut all = vec![(scorm::MANIFEST, manifest.as_bytes()), (scorm::LESSON, wrapper.as_bytes())];
-    all.extend(page.as_ref().map(|page| (PAGE, page.as_bytes())));
-    scorm::zip(&all)
+    let mut entries = vec![(scorm::MANIFEST, manifest.as_bytes()), (scorm::LESSON, wrapper.as_bytes())];
+    entries.extend(page.as_ref().map(|page| (PAGE, page.as_bytes())));
+    scorm::zip(&entries)
 }

@@ -39,11 +39,11 @@ impl Teach {
         group("t-guide", &tips)
     }
 
-    pub(super) fn starters(&self) -> Html {
+    pub(super) fn starters_dialog(&self) -> Html {
         if !self.is_expanded(STARTERS) {
             return Html::default();
         }
-        let starter = |template, title: &str, text: &str| html! { <button onclick={self.click(Msg::Write(template))}><b>{ title }</b>{ text }</button> };
+        let starter = |template, title: &str, text: &str| html! { <button onclick={self.click(Msg::WriteLesson(template))}><b>{ title }</b>{ text }</button> };
         let body = [
             paragraph("", "Choose a cluster to start from. You’ll add what happens to it next."),
             starter(

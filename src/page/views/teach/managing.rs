@@ -3,10 +3,10 @@
 use super::controls::{BUTTON, group, warning};
 use super::exporting::File;
 use super::{Msg, Teach};
-use crate::store::{classes, own, playlist};
-use crate::widgets::dialog::compose::value;
+use crate::store::{classes, custom_lessons, playlist};
+use crate::widgets::dialog::add_form::input_value;
 use std::rc::Rc;
-use terrarium_course::{ClassFile, ClassPlan, Path, lessons_of_link};
+use terrarium_course::{ClassFile, ClassPlan, Path, decode_lessons_link};
 use terrarium_model::route::Route;
 use yew::prelude::*;
 
@@ -51,7 +51,7 @@ impl Teach {
         };
         let onchange = self
             .send
-            .reform(|event: Event| Msg::Class(ClassAction::Open(value(event.target()).parse().unwrap_or_default())));
+            .reform(|event: Event| Msg::Class(ClassAction::Open(input_value(event.target()).parse().unwrap_or_default())));
         let button = |label, action| self.button(BUTTON, label, Msg::Class(action));
         let mut parts = vec![
             html! { <label>{ "Class" }<select aria-label="Open class" {onchange}>{ for classes::all().iter().map(option) }</select></label> },
@@ -71,12 +71,12 @@ impl Teach {
         group("t-card t-classes", &parts)
     }
 
-    pub(super) fn manage(&mut self, action: ClassAction) {
+    pub(super) fn on_class_action(&mut self, action: ClassAction) {
         let name = self.class.name();
         match action {
             ClassAction::Open(id) => self.open(Some(id)),
             ClassAction::Reload => {
-                own::reload();
+                custom_lessons::reload();
                 self.show(&classes::reload(self.class.id));
             }
             ClassAction::New => {
@@ -98,7 +98,7 @@ impl Teach {
                 if gloo::dialogs::confirm(&format!("Remove all results and hand counts from “{name}”?")) =>
             {
                 self.offer_undo("Removed the results.".into());
-                self.remarks.clear();
+                self.import_messages.clear();
                 self.edit(&mut |class| {
                     class.results.clear();
                     class.hands.clear();
@@ -108,7 +108,7 @@ impl Teach {
             ClassAction::Delete | ClassAction::ClearResults => {}
             ClassAction::RemoveResults(id, added) => {
                 classes::update(id, &mut |class| class.results.retain(|result| !added.contains(result)));
-                self.remarks.clear();
+                self.import_messages.clear();
                 self.open(Some(id));
             }
             ClassAction::Regrade => {
@@ -144,10 +144,10 @@ impl Teach {
 
     /// Call this before removing something from the class.
     pub(super) fn offer_undo(&self, message: String) {
-        self.offer(message, "Undo", ClassAction::Restore(self.class.clone().into()));
+        self.offer_action(message, "Undo", ClassAction::Restore(self.class.clone().into()));
     }
 
-    pub(super) fn offer(&self, message: String, label: &'static str, action: ClassAction) {
+    pub(super) fn offer_action(&self, message: String, label: &'static str, action: ClassAction) {
         self.shell.notify(message, label, self.send.reform(move |()| Msg::Class(action.clone())));
     }
 
@@ -169,7 +169,7 @@ impl Teach {
             classes::remove(self.class.id);
         } else {
             let message = format!("This is a new class. “{}” is unchanged.", self.class.name());
-            self.offer(message, "Go back to it", ClassAction::Open(self.class.id));
+            self.offer_action(message, "Go back to it", ClassAction::Open(self.class.id));
         }
         let (name, mut copies) = (class.name(), 1);
         while classes::all().iter().any(|other| other.name() == class.name()) {
@@ -184,38 +184,38 @@ impl Teach {
         match serde_json::from_str(text.trim_start_matches('\u{feff}')) {
             Ok(ClassFile { version: ClassFile::VERSION, mut class, lessons }) => {
                 class.id = ClassPlan::new(class.id).id;
-                class.rename_items(&own::receive_all(lessons, own::Origin::File));
+                class.rename_items(&custom_lessons::receive_all(lessons, custom_lessons::Origin::File));
                 self.add(class);
-                self.offer(format!("Imported “{}”.", self.class.name()), "Delete it", ClassAction::Delete);
+                self.offer_action(format!("Imported “{}”.", self.class.name()), "Delete it", ClassAction::Delete);
             }
-            Ok(_) => self.shell.error(format!("Cannot import {name}: it’s from a newer version of Kafka Terrarium.")),
+            Ok(_) => self.shell.show_error(format!("Cannot import {name}: it’s from a newer version of Kafka Terrarium.")),
             Err(_) => {
-                self.shell.error(format!("Cannot import {name}: expected a class that was exported from this page."))
+                self.shell.show_error(format!("Cannot import {name}: expected a class that was exported from this page."))
             }
         }
     }
 
     /// Opens the class that a pasted link belongs to, or makes one from it. Returns `None` if the text isn't such a link.
-    pub(super) fn adopt(&mut self, text: &str) -> Option<()> {
+    pub(super) fn open_class_link(&mut self, text: &str) -> Option<()> {
         let (_, link) = text.trim().split_once('?').filter(|_| !text.trim().contains(char::is_whitespace))?;
         let (query, lessons) = link.split_once("#lessons=").unwrap_or((link, ""));
         let mut route = Route::parse(query);
-        playlist::rename(
+        playlist::rename_items(
             &mut route,
-            &own::receive_all(lessons_of_link(lessons).unwrap_or_default(), own::Origin::Link),
+            &custom_lessons::receive_all(decode_lessons_link(lessons).unwrap_or_default(), custom_lessons::Origin::Link),
         );
         match playlist::read(&route)? {
             Ok(list) => {
                 let (mut class, homework) = (
                     ClassPlan {
-                        title: route.other("title").map(|_| list.title).unwrap_or_default(),
+                        title: route.extra_param("title").map(|_| list.title).unwrap_or_default(),
                         items: list.items,
                         ..classes::new()
                     },
                     playlist::homework(&route),
                 );
                 class.id = homework.unwrap_or(class.id);
-                class.off.extend(route.other("skip").unwrap_or_default().split_terminator(',').map(Into::into));
+                class.off.extend(route.extra_param("skip").unwrap_or_default().split_terminator(',').map(Into::into));
                 let is_same = |other: &&Rc<ClassPlan>| {
                     homework.map_or_else(|| other.route(false) == class.route(false), |id| id == other.id)
                 };
@@ -224,7 +224,7 @@ impl Teach {
                     None => self.add(class),
                 }
             }
-            Err(message) => self.shell.error(message),
+            Err(message) => self.shell.show_error(message),
         }
         Some(())
     }

@@ -7,7 +7,7 @@ use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
 use crate::browser::dom;
 use crate::browser::icons::icon;
-use crate::store::own;
+use crate::store::custom_lessons;
 use terrarium_course::{Schedule, incident_id};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::text::count;
@@ -16,7 +16,7 @@ use yew::prelude::*;
 /// The time to plan for a text slide.
 const SLIDE_MINUTES: u32 = 1;
 
-fn clock(minutes: u32) -> String {
+fn format_minutes(minutes: u32) -> String {
     format!("{}:{:02}", minutes / 60, minutes % 60)
 }
 
@@ -38,13 +38,13 @@ impl Teach {
             self.focus = Some("#t-order".into());
         }
         self.offer_undo(format!("Removed “{}”.", self.heading(item).0));
-        self.edit(&mut |class| class.items.retain(|own| own != item));
+        self.edit(&mut |class| class.items.retain(|other| other != item));
     }
 
     pub(super) fn move_item(&mut self, item: &str, to: usize) {
         let mut items = self.class.items.clone();
-        if items.get(to).is_some_and(|there| there != item) {
-            items.retain(|own| own != item);
+        if items.get(to).is_some_and(|current| current != item) {
+            items.retain(|other| other != item);
             items.insert(to, item.into());
             self.edit(&mut |class| class.items.clone_from(&items));
             self.focus = Some(row_selector(to) + " .t-grip");
@@ -53,20 +53,20 @@ impl Teach {
 
     pub(super) fn order(&self) -> Html {
         let items = &self.class.items;
-        let schedule = Schedule::of(&items.iter().map(|item| self.heading(item).1).collect::<Vec<_>>());
+        let schedule = Schedule::from_lengths(&items.iter().map(|item| self.heading(item).1).collect::<Vec<_>>());
         let (mut total, mut plan) = (String::new(), String::new());
         let mut list = paragraph(
             "t-empty",
             "Select a lesson to add it here, start from a ready-made class, or paste a link to an earlier playlist.",
         );
         if !items.is_empty() {
-            let pause = schedule.break_at.map(|at| format!(", a {}-minute break at {},", Schedule::BREAK, clock(at)));
+            let pause = schedule.break_at.map(|at| format!(", a {}-minute break at {},", Schedule::BREAK_MINUTES, format_minutes(at)));
             plan = format!(
                 "Includes {0} minutes to join{1} and {0} minutes to wrap up.",
-                Schedule::MARGIN,
+                Schedule::MARGIN_MINUTES,
                 pause.unwrap_or_default()
             );
-            if !self.class.has("challenges") {
+            if !self.class.is_enabled("challenges") {
                 plan += " The lessons’ times include their challenges, so you may finish early.";
             }
             total = format!("{} · {} min", count(items.len() as i64, "item"), schedule.total);
@@ -104,10 +104,10 @@ impl Teach {
     fn row(&self, index: usize, start: u32) -> Html {
         let item = &self.class.items[index];
         let (title, minutes) = self.heading(item);
-        let (slide, is_own) = (self.class.slides.iter().find(|it| it.0 == *item), own::text(item).is_some());
+        let (slide, is_custom) = (self.class.slides.iter().find(|it| it.0 == *item), custom_lessons::text(item).is_some());
         let kind = match () {
             () if slide.is_some() => "Text slide",
-            () if is_own => "Your lesson",
+            () if is_custom => "Your lesson",
             () if Scenario::named(item).is_some() => "Scenario",
             () if incident_id(item).is_some() => "Incident",
             () => "Lesson",
@@ -119,10 +119,10 @@ impl Teach {
             () => "Edit notes",
         };
         let mut details = vec![
-            note(&format!("{kind} · {minutes} min · Starts at {}", clock(start))),
+            note(&format!("{kind} · {minutes} min · Starts at {}", format_minutes(start))),
             self.button("link", action, Msg::Expand(item.clone())),
         ];
-        if is_own {
+        if is_custom {
             details.push(self.button("link", "Edit", Msg::Edit(item.clone())));
         }
         let mut fields = Vec::new();
@@ -138,14 +138,14 @@ impl Teach {
         }
         html! {
             <li class="t-item" key={item.clone()}>
-                { self.grip(index, &title) }
+                { self.drag_handle(index, &title) }
                 <div><b>{ &title }</b>{ group("t-details", &details) }{ group("t-fields", &fields) }</div>
                 <button class="t-remove" aria-label={format!("Remove “{title}”")} onclick={self.click(Msg::Pick(item.clone()))}>{ icon("x", 14) }</button>
             </li>
         }
     }
 
-    fn grip(&self, index: usize, title: &str) -> Html {
+    fn drag_handle(&self, index: usize, title: &str) -> Html {
         let item = self.class.items[index].clone();
         let drag = Msg::Drag(Some(item.clone()));
         let onpointerdown = self.send.reform(move |event: PointerEvent| {

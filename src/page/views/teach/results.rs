@@ -1,14 +1,14 @@
 //! The class's results: homework points, predictions made in class, and shows of hands.
 
 use super::catalog::heading;
-use super::collecting::text_message;
+use super::importing::text_message;
 use super::controls::{BUTTON, button, card, group, note, paragraph};
 use super::exporting::File;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
-use crate::store::{own, playlist};
+use crate::store::{custom_lessons, playlist};
 use terrarium_course::gradebook::{LessonKey, Report, Student, Tally};
-use terrarium_course::{Answer, Assignment, ClassPlan, identity};
+use terrarium_course::{Answer, Assignment, ClassPlan, stable_lesson_id};
 use terrarium_model::lesson::{Confidence, letter};
 use terrarium_model::text::count;
 use yew::prelude::*;
@@ -22,7 +22,7 @@ pub(super) fn current_assignment(class: &ClassPlan) -> Assignment {
     let lessons = class.items.iter().filter(|item| playlist::is_lesson(item) && class.slide(item).is_none());
     Assignment {
         lessons: lessons.map(|item| playlist::shared_name(item)).collect(),
-        has_challenges: class.has("challenges"),
+        has_challenges: class.is_enabled("challenges"),
         texts: playlist::custom_texts(&class.items),
     }
 }
@@ -34,7 +34,7 @@ pub(super) fn graded_assignment(class: &ClassPlan) -> Assignment {
 
 impl Teach {
     pub(super) fn has_homework(&self) -> bool {
-        self.gradebook.students.iter().any(|student| student.work.homework.is_some())
+        self.gradebook.students.iter().any(|student| student.submission.homework.is_some())
     }
 
     pub(super) fn differs_from_assignment(&self) -> bool {
@@ -46,15 +46,15 @@ impl Teach {
     }
 
     pub(super) fn report(&self, is_homework: bool) -> Report {
-        let Assignment { lessons: mut ids, has_challenges, texts: mut own } = self.assignment(is_homework);
+        let Assignment { lessons: mut ids, has_challenges, texts: mut custom_texts } = self.assignment(is_homework);
         if ids.is_empty() || self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {
             ids.append(&mut self.gradebook.other_lessons(is_homework, &ids).0);
         }
         // The assignment's version of a lesson takes priority over any other.
-        own.extend(own::all().into_iter().map(|(_, text)| text));
+        custom_texts.extend(custom_lessons::all().into_iter().map(|(_, text)| text));
         let key = |id: &String| {
-            let own = own.iter().map(String::as_str).find(|text| identity(text) == *id);
-            let mut key = LessonKey::new(id, own.or_else(|| self.source(id)));
+            let custom_text = custom_texts.iter().map(String::as_str).find(|text| stable_lesson_id(text) == *id);
+            let mut key = LessonKey::new(id, custom_text.or_else(|| self.source(id)));
             key.has_challenge &= has_challenges;
             key
         };
@@ -81,7 +81,7 @@ impl Teach {
             note("Collect them in your class chat or a form, then paste the whole thread. Nothing is uploaded."),
             self.field(Field::Codes, "Paste result codes here", "KT1-… or KT2-…", &self.codes),
             group("t-jumps", &buttons),
-            html! { <div class="t-remarks" role="status" tabindex="-1">{ for self.remarks.iter().map(|text| paragraph("", text)) }</div> },
+            html! { <div class="t-remarks" role="status" tabindex="-1">{ for self.import_messages.iter().map(|text| paragraph("", text)) }</div> },
         ];
         card("t-results", "Results", &self.class.name(), &[tables, group("t-drop", &form)])
     }
@@ -161,7 +161,7 @@ fn table(label: &'static str, headings: &[&str], rows: Vec<Vec<Html>>) -> Html {
 fn lesson_table(report: &Report) -> Html {
     let (mut rows, mut hardest) = (Vec::new(), ("", 1, 1));
     for lesson in &report.lessons {
-        let Tally { taken, right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } = report.tally(lesson);
+        let Tally { taken, correct: right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } = report.tally(lesson);
         if taken == 0 {
             rows.push(vec![lesson.title.clone().into(), "No results yet".into()]);
             continue;
@@ -169,8 +169,8 @@ fn lesson_table(report: &Report) -> Html {
         if right * hardest.2 < hardest.1 * taken {
             hardest = (&lesson.title, right, taken);
         }
-        let part = |count: usize, class: &'static str, words: &str| {
-            html! { if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {words}") }</span> } }
+        let part = |count: usize, class: &'static str, label: &str| {
+            html! { if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {label}") }</span> } }
         };
         let solved =
             if solved == 0 && !lesson.has_challenge { "No challenge".into() } else { format!("{solved} of {taken}") };
@@ -194,8 +194,8 @@ fn student_table(report: &Report) -> Html {
     let mut headings = if report.is_homework { vec!["Student", "Points"] } else { vec!["Student"] };
     headings.extend(report.lessons.iter().map(|lesson| lesson.title.as_str()));
     let row = |student: &Student| {
-        let (mut cells, (points, most)) = (vec![student.name().into()], report.points(student));
-        cells.extend(report.is_homework.then(|| paragraph("t-points", &format!("{points} of {most}"))));
+        let (mut cells, (points, max_points)) = (vec![student.name().into()], report.points(student));
+        cells.extend(report.is_homework.then(|| paragraph("t-points", &format!("{points} of {max_points}"))));
         for lesson in &report.lessons {
             let answer = student.answer(&lesson.id);
             cells.push(answer.map_or_else(|| note("Not taken"), |it| answer_cell(it, lesson, report.is_homework)));

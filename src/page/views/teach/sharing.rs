@@ -6,19 +6,19 @@ use super::exporting::File;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
 use crate::browser::{qr, url};
-use crate::store::{classes, own, playlist};
+use crate::store::{classes, custom_lessons, playlist};
 use terrarium_course::scorm::escaped;
-use terrarium_course::{is_local, is_numeric, short_link};
+use terrarium_course::{is_local_url, has_ipv4_host, short_link};
 use terrarium_model::route::{Route, View};
 use yew::prelude::*;
 
 /// Email and chat apps cut off longer links.
-const LONGEST_LINK: usize = 8_000;
+const MAX_LINK_LEN: usize = 8_000;
 
 /// Warns that a link won't work from a student's home.
 fn hosting_warning() -> Html {
     let text = "This address works only on your computer or your network. From home, students need a hosted copy.";
-    if url::is_local() || is_numeric(&url::public_page()) { warning(text, Html::default()) } else { Html::default() }
+    if url::is_local() || has_ipv4_host(&url::public_page()) { warning(text, Html::default()) } else { Html::default() }
 }
 
 impl Teach {
@@ -34,7 +34,7 @@ impl Teach {
             true if !qr::fits(&playlist::join_link(&presented)) => {
                 note("This link is too long for a QR code. Add a short link.")
             }
-            true => qr::code(&playlist::join_link(&presented), "QR code for the playlist"),
+            true => qr::render(&playlist::join_link(&presented), "QR code for the playlist"),
             false => note("The QR code appears when you pick a lesson."),
         };
         let link = self.link(&self.class.route(false));
@@ -55,10 +55,10 @@ impl Teach {
             self.unchecked_lessons(),
             self.public_address(),
             self.link_field("Playlist link", "Copy link", &link),
-            self.long_link(&link, false),
+            self.long_link_warning(&link, false),
             self.field(Field::ShortLink, "Short link", "Your short link (optional)", &self.class.short_link),
             note(advice),
-            self.playlist_button("btn big primary", "Present", self.shell.follow(presented)),
+            self.playlist_button("btn big primary", "Present", self.shell.link_callback(presented)),
             group("t-details", &[note("Works with a clicker."), tab_link("Open speaker notes", "?notes")]),
             group(
                 "t-jumps",
@@ -68,8 +68,8 @@ impl Teach {
         card("t-share", "Share it", "", &content)
     }
 
-    fn long_link(&self, link: &str, is_homework: bool) -> Html {
-        if link.len() <= LONGEST_LINK {
+    fn long_link_warning(&self, link: &str, is_homework: bool) -> Html {
+        if link.len() <= MAX_LINK_LEN {
             return Html::default();
         }
         let save = self.button("link", "Save as a file", Msg::Download(File::Link { is_homework }));
@@ -78,7 +78,7 @@ impl Teach {
 
     fn unchecked_lessons(&self) -> Html {
         let unchecked =
-            self.class.items.iter().filter(|item| own::text(item).is_some_and(|text| !own::has_passed(&text)));
+            self.class.items.iter().filter(|item| custom_lessons::text(item).is_some_and(|text| !custom_lessons::has_passed(&text)));
         let warn = |item: &String| {
             let text = format!("“{}” hasn’t passed its check, so it may not work for students.", heading(item).0);
             warning(&text, self.button("link", "Check it", Msg::Edit(item.clone())))
@@ -88,7 +88,7 @@ impl Teach {
 
     /// Asks for an address that phones can reach, if the page itself is local.
     fn public_address(&self) -> Html {
-        if !is_local(&url::page()) {
+        if !is_local_url(&url::page()) {
             return Html::default();
         }
         let (class, text) = match url::is_local() {
@@ -135,7 +135,7 @@ impl Teach {
                  solutions, and sends you a code to paste under Results.",
             ),
             self.link_field("Homework link", "Copy homework link", &link),
-            self.long_link(&link, true),
+            self.long_link_warning(&link, true),
             hosting_warning(),
             note(
                 "A lesson has one point each for its prediction, its Check question, and its challenge, if you \
@@ -152,19 +152,19 @@ impl Teach {
 
     pub(super) fn handout(&self) -> Html {
         let mut route = Route { view: View::Handout(0), ..self.class.route(false) };
-        route.rest.extend(self.class.parameter("omit", &["name", "qr", "answers"]));
+        route.rest.extend(self.class.disabled_options_parameter("omit", &["name", "qr", "answers"]));
         route.rest.push(format!("{}={}", classes::PARAMETER, self.class.id));
         let has_code = short_link(&self.class.short_link).is_some() || qr::fits(&self.link(&self.class.route(false)));
         let content = [
             paragraph("", "Each lesson’s question and picture, with room to write. It fits Letter or A4 paper."),
             self.option("name", "Line for the student’s name"),
             self.option("qr", "QR code for each lesson"),
-            match self.class.has("qr") && !has_code {
+            match self.class.is_enabled("qr") && !has_code {
                 true => note("The playlist’s link is too long for a QR code on the handout. Add a short link."),
                 false => Html::default(),
             },
             self.option("answers", "Answer key, on its own page"),
-            self.playlist_button(BUTTON, "Preview and print", self.shell.follow(route)),
+            self.playlist_button(BUTTON, "Preview and print", self.shell.link_callback(route)),
         ];
         card("t-handout", "Handout", "", &content)
     }
@@ -177,7 +177,7 @@ impl Teach {
             escaped(&self.class.name())
         );
         let download = Msg::Download(File::Scorm);
-        let (about, label, action) = match url::single_file() {
+        let (description, label, action) = match url::single_file() {
             Some(_) => {
                 ("It contains the whole page, so it needs no other server.".into(), "Download the package", download)
             }
@@ -196,7 +196,7 @@ impl Teach {
                 "",
                 "Or upload a SCORM 1.2 package to Moodle or another learning platform. Each lesson reports its completion, score, and prediction.",
             ),
-            note(&about),
+            note(&description),
             self.playlist_button(BUTTON, label, self.click(action)),
         ];
         card("t-embed", "Embed", "", &content)

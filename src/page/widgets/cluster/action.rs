@@ -1,11 +1,11 @@
 //! What can happen to a cluster on screen. Buttons and keys send the same actions.
 
-use super::opening::Opening;
+use super::open_request::OpenRequest;
 use super::panels::Panel;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::dialog;
-use crate::widgets::stage::choice::SelectAction;
-use crate::widgets::stage::export::Export;
+use crate::widgets::stage::selection::SelectAction;
+use crate::widgets::stage::export::ExportAction;
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::stage::zoom::Zoom;
 use crate::widgets::terminal::TerminalAction;
@@ -28,31 +28,31 @@ pub(crate) enum Action {
     Recorded(String),
     /// Set the saved session aside, and start a new one.
     StartOver,
-    Time(PlaybackAction),
+    Playback(PlaybackAction),
     /// Play (`true`) or pause.
     Play(bool),
     /// A selection, or a tool applied to it.
-    Choose(SelectAction),
-    Typing(TerminalAction),
+    Select(SelectAction),
+    Terminal(TerminalAction),
     /// Open a dialog, or close it if it's already open.
     Open(Dialog),
     /// Go to a sub-step of a dialog.
     Step(dialog::Step),
     Close,
     /// Dismiss whatever is on top: a menu, a tool, a dialog, the detour, or the presentation.
-    Leave,
+    Dismiss,
     /// Open or close a panel.
     Panel(Panel, bool),
     Suggest(Suggestion),
     /// Save the stage as an image or a video.
-    Export(Export),
+    Export(ExportAction),
     Tab(Tab),
     /// Show the tab with this number.
     TabNumber(usize),
     /// Show a group in the Groups tab.
     Group(Arc<str>),
     /// Expand or shrink the panel below the stage.
-    Tall(bool),
+    ExpandPanel(bool),
     /// Start or exit presenter mode.
     Present,
     /// Open a copy of the cluster at this moment.
@@ -64,10 +64,9 @@ pub(crate) enum Action {
     Zoom(Zoom),
     /// Add a broker, topic, client, or group.
     Add(Addition),
-    /// Run a script command.
-    Do(String),
+    RunCommand(String),
     /// Send a query to the worker.
-    Ask(Question),
+    Query(Question),
     /// Send the worker a request about saved sessions.
     Saves(ToWorker),
     /// Add a file to the saved sessions. It gets this title if it has none.
@@ -76,7 +75,7 @@ pub(crate) enum Action {
         title: String,
     },
     /// Open something in the sandbox.
-    Load(Opening),
+    Load(OpenRequest),
     /// Open the experiments with this cluster's numbers.
     CompareRuns,
 }
@@ -86,7 +85,7 @@ pub(crate) enum Action {
 pub(crate) enum LessonKey {
     Space,
     /// The next (`true`) or previous slide.
-    Turn(bool),
+    TurnSlide(bool),
     Replay,
     Hands,
     /// An answer, by its position on screen.
@@ -99,9 +98,9 @@ impl Action {
         matches!(
             self,
             Self::Add(_)
-                | Self::Do(_)
-                | Self::Choose(SelectAction::Tool(_))
-                | Self::Typing(TerminalAction::Begin)
+                | Self::RunCommand(_)
+                | Self::Select(SelectAction::Tool(_))
+                | Self::Terminal(TerminalAction::Open)
                 | Self::Suggest(Suggestion::AddConsumer | Suggestion::CrashLeader)
         )
     }
@@ -109,18 +108,18 @@ impl Action {
 
 impl From<PlaybackAction> for Action {
     fn from(action: PlaybackAction) -> Self {
-        Self::Time(action)
+        Self::Playback(action)
     }
 }
 
 impl From<SelectAction> for Action {
     fn from(action: SelectAction) -> Self {
-        Self::Choose(action)
+        Self::Select(action)
     }
 }
 
-impl From<Opening> for Action {
-    fn from(opening: Opening) -> Self {
+impl From<OpenRequest> for Action {
+    fn from(opening: OpenRequest) -> Self {
         Self::Load(opening)
     }
 }

@@ -5,7 +5,7 @@
 use super::{Action, Cluster, LessonKey, Sender};
 use crate::browser::dom::{self, KeyOrder, is_in_field};
 use crate::session::actions::PlaybackAction;
-use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::stage::zoom::Zoom;
 use crate::widgets::terminal::{self, TerminalAction};
@@ -37,30 +37,29 @@ enum Scope {
 
 /// The state that determines what each key does.
 #[derive(Clone, Copy, Default)]
-struct Keys {
-    /// Whether single-letter shortcuts are enabled.
-    letters: bool,
-    presenting: bool,
+struct KeyState {
+    has_letter_shortcuts: bool,
+    is_presenting: bool,
     offers_detour: bool,
     scope: Scope,
     /// Whether a clicker's keys move through a tour's steps.
-    pages_step: bool,
+    page_keys_step_tour: bool,
     /// Whether the left and right arrows do.
-    arrows_step: bool,
+    arrow_keys_step_tour: bool,
 }
 
 /// A cluster's key listener.
 pub(super) struct Shortcuts {
-    keys: Rc<Cell<Keys>>,
+    keys: Rc<Cell<KeyState>>,
     _listener: EventListener,
 }
 
 impl Shortcuts {
     pub(super) fn new(sender: Sender) -> Self {
-        let keys = Rc::<Cell<Keys>>::default();
+        let keys = Rc::<Cell<KeyState>>::default();
         let current = keys.clone();
         let handle =
-            move |event: &KeyboardEvent| current.get().meaning(event).map(|it| sender.send_message(it)).is_some();
+            move |event: &KeyboardEvent| current.get().action_for(event).map(|it| sender.send_message(it)).is_some();
         Self { keys, _listener: dom::on_key(KeyOrder::View, handle) }
     }
 
@@ -70,7 +69,7 @@ impl Shortcuts {
         let is_lesson_text = session.is_for_lessons() && lesson.step != Step::Task;
         // A presented lesson has its own slides. With the drawer open, the arrows move by single events.
         let has_steps = session.has_tour() && !(is_lesson_text && route.present);
-        let arrows = is_lesson_text || session.is_in_tour() && !(cluster.has_panels() && cluster.has_drawer());
+        let arrows_apply = is_lesson_text || session.is_in_tour() && !(cluster.has_panels() && cluster.has_drawer());
         let scope = match &route.dialog {
             _ if !cluster.is_shown => Scope::Off,
             Some(Dialog::Compare(_)) => Scope::Off,
@@ -80,31 +79,31 @@ impl Shortcuts {
             None if is_lesson_text => Scope::Lesson,
             None => Scope::Task,
         };
-        self.keys.set(Keys {
-            letters: cluster.preferences.letters,
-            presenting: route.present,
+        self.keys.set(KeyState {
+            has_letter_shortcuts: cluster.preferences.letter_shortcuts,
+            is_presenting: route.present,
             offers_detour: cluster.offers_detour(),
             scope,
-            pages_step: has_steps && (!is_lesson_text || lesson.step == Step::Run),
-            arrows_step: has_steps && arrows,
+            page_keys_step_tour: has_steps && (!is_lesson_text || lesson.step == Step::Run),
+            arrow_keys_step_tour: has_steps && arrows_apply,
         });
     }
 
     /// Returns the action for a clicker key that was pressed in the speaker notes window.
-    pub(super) fn clicked(&self, key: &str) -> Option<Action> {
+    pub(super) fn clicker_action(&self, key: &str) -> Option<Action> {
         let keys = self.keys.get();
         match keys.scope {
             Scope::Off | Scope::Dialog => None,
-            Scope::Lesson => keys.lesson(key, ""),
-            _ => keys.step(key).or_else(|| time(key, false, "")).map(Action::Time).or_else(|| keys.page(key)),
+            Scope::Lesson => keys.lesson_action(key, ""),
+            _ => keys.tour_step_action(key).or_else(|| playback_action(key, false, "")).map(Action::Playback).or_else(|| keys.page_action(key)),
         }
     }
 }
 
-impl Keys {
+impl KeyState {
     /// Returns the action for a key. A key that's meant for the terminal moves the focus to its prompt instead, and
     /// the browser types it there.
-    fn meaning(&self, event: &KeyboardEvent) -> Option<Action> {
+    fn action_for(&self, event: &KeyboardEvent) -> Option<Action> {
         let (scope, key) = (self.scope, event.key());
         let target = event.target_dyn_into::<Element>();
         let is_in = |selector: &str| dom::is_in(event, selector);
@@ -121,10 +120,10 @@ impl Keys {
             };
         }
         if scope == Scope::Dialog {
-            return (key == "Escape").then_some(Action::Leave);
+            return (key == "Escape").then_some(Action::Dismiss);
         }
         // Panels need these keys for scrolling.
-        if let Some(step) = self.step(&key).filter(|_| !event.shift_key() && !is_in(".panel, .insp, .tm, .code, pre")) {
+        if let Some(step) = self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".panel, .insp, .tm, .code, pre")) {
             return Some(step.into());
         }
         let tag = target.as_ref().map(|it| it.tag_name().to_lowercase()).unwrap_or_default();
@@ -138,9 +137,9 @@ impl Keys {
         }
         let is_harmless = matches!(key.as_str(), "Escape" | "?" | "e" | "E");
         let action = match scope {
-            Scope::Lesson => self.lesson(&key, &tag),
-            Scope::Task if is_letter && !is_harmless && !self.presenting && !key.eq_ignore_ascii_case("f") => None,
-            _ => time(&key, event.shift_key(), &tag).map(Action::Time).or_else(|| self.page(&key)),
+            Scope::Lesson => self.lesson_action(&key, &tag),
+            Scope::Task if is_letter && !is_harmless && !self.is_presenting && !key.eq_ignore_ascii_case("f") => None,
+            _ => playback_action(&key, event.shift_key(), &tag).map(Action::Playback).or_else(|| self.page_action(&key)),
         };
         if action.is_none() && is_letter && !is_harmless && scope != Scope::Cluster {
             terminal::focus_prompt();
@@ -149,54 +148,54 @@ impl Keys {
     }
 
     /// Returns the move through a tour's steps that a key triggers.
-    fn step(&self, key: &str) -> Option<PlaybackAction> {
+    fn tour_step_action(&self, key: &str) -> Option<PlaybackAction> {
         match key {
-            "PageDown" | "PageUp" if self.pages_step => Some(PlaybackAction::Slide(key == "PageDown")),
-            "ArrowRight" | "ArrowLeft" if self.arrows_step => Some(PlaybackAction::Slide(key == "ArrowRight")),
+            "PageDown" | "PageUp" if self.page_keys_step_tour => Some(PlaybackAction::Slide(key == "PageDown")),
+            "ArrowRight" | "ArrowLeft" if self.arrow_keys_step_tour => Some(PlaybackAction::Slide(key == "ArrowRight")),
             _ => None,
         }
     }
 
     /// Handles a key in a lesson. A letter or number chooses an answer, and the space bar triggers the main button. In
     /// presenter mode, a clicker changes slides, and a number marks an answer for a show of hands.
-    fn lesson(&self, key: &str, tag: &str) -> Option<Action> {
+    fn lesson_action(&self, key: &str, tag: &str) -> Option<Action> {
         let key = key.to_lowercase();
-        let presenting = self.presenting;
+        let is_presenting = self.is_presenting;
         Some(match key.as_str() {
             " " if !is_button(tag) => Action::Lesson(LessonKey::Space),
-            "escape" => Action::Leave,
-            "pagedown" | "arrowright" if presenting => Action::Lesson(LessonKey::Turn(true)),
-            "pageup" | "arrowleft" if presenting => Action::Lesson(LessonKey::Turn(false)),
-            "home" if presenting => Action::Lesson(LessonKey::Replay),
-            "h" if presenting => Action::Lesson(LessonKey::Hands),
-            "1" | "2" | "3" | "4" if presenting || self.letters => {
+            "escape" => Action::Dismiss,
+            "pagedown" | "arrowright" if is_presenting => Action::Lesson(LessonKey::TurnSlide(true)),
+            "pageup" | "arrowleft" if is_presenting => Action::Lesson(LessonKey::TurnSlide(false)),
+            "home" if is_presenting => Action::Lesson(LessonKey::Replay),
+            "h" if is_presenting => Action::Lesson(LessonKey::Hands),
+            "1" | "2" | "3" | "4" if is_presenting || self.has_letter_shortcuts => {
                 Action::Lesson(LessonKey::Answer((key.as_bytes()[0] - b'1').into()))
             }
-            "c" | "w" | "/" if presenting => return self.page(&key),
-            _ if !self.letters => return None,
+            "c" | "w" | "/" if is_presenting => return self.page_action(&key),
+            _ if !self.has_letter_shortcuts => return None,
             "f" => Action::Present,
             "t" => Action::Detour,
-            "a" | "b" | "c" | "d" if !presenting => {
+            "a" | "b" | "c" | "d" if !is_presenting => {
                 Action::Lesson(LessonKey::Answer((key.as_bytes()[0] - b'a').into()))
             }
             _ => return None,
         })
     }
 
-    fn page(&self, key: &str) -> Option<Action> {
-        let presenting = self.presenting;
+    fn page_action(&self, key: &str) -> Option<Action> {
+        let is_presenting = self.is_presenting;
         Some(match key {
-            "Escape" => Action::Leave,
-            "PageDown" if presenting => PlaybackAction::Slide(true).into(),
-            "PageUp" if presenting => PlaybackAction::Slide(false).into(),
-            "Home" if presenting => PlaybackAction::Rewind.into(),
-            "t" | "T" if presenting && self.letters && self.offers_detour => Action::Detour,
-            "c" | "C" if presenting && self.letters => Action::Suggest(Suggestion::AddConsumer),
-            "/" => Action::Typing(TerminalAction::Begin),
+            "Escape" => Action::Dismiss,
+            "PageDown" if is_presenting => PlaybackAction::Slide(true).into(),
+            "PageUp" if is_presenting => PlaybackAction::Slide(false).into(),
+            "Home" if is_presenting => PlaybackAction::Rewind.into(),
+            "t" | "T" if is_presenting && self.has_letter_shortcuts && self.offers_detour => Action::Detour,
+            "c" | "C" if is_presenting && self.has_letter_shortcuts => Action::Suggest(Suggestion::AddConsumer),
+            "/" => Action::Terminal(TerminalAction::Open),
             "+" | "=" => Action::Zoom(Zoom::In),
             "-" => Action::Zoom(Zoom::Out),
             "0" => Action::Zoom(Zoom::Fit),
-            letter if self.letters => return self::letter(letter),
+            letter if self.has_letter_shortcuts => return self::letter_action(letter),
             _ => return None,
         })
     }
@@ -208,7 +207,7 @@ fn is_button(tag: &str) -> bool {
 }
 
 /// Returns the playback action for a key. `tag` is the focused element's tag name.
-fn time(key: &str, shift: bool, tag: &str) -> Option<PlaybackAction> {
+fn playback_action(key: &str, shift: bool, tag: &str) -> Option<PlaybackAction> {
     // The canvas uses the arrow keys to move the selection.
     Some(match key {
         " " if !is_button(tag) => PlaybackAction::Toggle,
@@ -223,7 +222,7 @@ fn time(key: &str, shift: bool, tag: &str) -> Option<PlaybackAction> {
 }
 
 /// Returns the action for a single letter or digit.
-fn letter(key: &str) -> Option<Action> {
+fn letter_action(key: &str) -> Option<Action> {
     Some(match key {
         "a" | "A" => PlaybackAction::AutoTempo.into(),
         "f" | "F" => Action::Present,
@@ -232,7 +231,7 @@ fn letter(key: &str) -> Option<Action> {
         "u" | "U" => Action::Open(Dialog::Share),
         "n" | "N" => Action::Open(Dialog::Add),
         digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => Action::TabNumber(digit.parse().ok()?),
-        key if added(key).is_some() => Action::Add(added(key)?),
+        key if addition_for_key(key).is_some() => Action::Add(addition_for_key(key)?),
         key => {
             SelectAction::Tool(Tool::ALL.into_iter().find(|tool| key.eq_ignore_ascii_case(&tool.key().to_string()))?)
                 .into()
@@ -240,6 +239,6 @@ fn letter(key: &str) -> Option<Action> {
     })
 }
 
-fn added(key: &str) -> Option<Addition> {
+fn addition_for_key(key: &str) -> Option<Addition> {
     Addition::ALL.into_iter().find(|addition| key.eq_ignore_ascii_case(&addition.key().to_string()))
 }

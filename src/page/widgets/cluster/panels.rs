@@ -5,9 +5,8 @@ use terrarium_model::picture::Detail;
 use terrarium_model::route::{Tab, View};
 
 /// In a narrower window, the inspector is a tab in the drawer.
-const SIDE_BY_SIDE: f64 = 1280.0;
+const MIN_SIDE_BY_SIDE_WIDTH: f64 = 1280.0;
 
-/// A panel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Panel {
     Toolbox,
@@ -23,14 +22,14 @@ pub(crate) struct Panels {
     pub(crate) inspector: bool,
     drawer: bool,
     /// Whether the user has enlarged the drawer.
-    pub(crate) tall: bool,
+    pub(crate) is_drawer_tall: bool,
 }
 
 impl Panels {
     /// The panels that a level starts with.
-    pub(crate) fn of(detail: Detail) -> Self {
-        let open = detail == Detail::Expert;
-        Self { toolbox: open, inspector: open, drawer: open, tall: false }
+    pub(crate) fn for_detail(detail: Detail) -> Self {
+        let is_open = detail == Detail::Expert;
+        Self { toolbox: is_open, inspector: is_open, drawer: is_open, is_drawer_tall: false }
     }
 }
 
@@ -42,7 +41,7 @@ impl Cluster {
 
     /// Whether the inspector has a place next to the stage.
     pub(crate) fn has_room_for_inspector(&self) -> bool {
-        self.canvas.width >= SIDE_BY_SIDE && self.lab_example().is_none()
+        self.canvas.width >= MIN_SIDE_BY_SIDE_WIDTH && self.lab_example().is_none()
     }
 
     /// The example that the URL names, which may be empty, if the cluster is next to the code lab.
@@ -61,7 +60,7 @@ impl Cluster {
     /// Opens or closes a panel.
     pub(crate) fn set_panel(&mut self, panel: Panel, open: bool) {
         if open && self.preferences.detail != Detail::Expert {
-            self.panels = Panels { tall: self.panels.tall, ..Panels::default() };
+            self.panels = Panels { is_drawer_tall: self.panels.is_drawer_tall, ..Panels::default() };
             self.route.tab = Tab::default();
         }
         match panel {

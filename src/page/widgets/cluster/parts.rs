@@ -17,65 +17,64 @@ pub(crate) enum Part {
     Rail,
 }
 
-/// The number of [`Part`] variants.
-pub(crate) const PARTS: usize = 6;
+pub(crate) const PART_COUNT: usize = 6;
 
 /// The last rendering of each part.
 #[derive(Default)]
 pub(crate) struct PartCache {
     turn: usize,
     /// How many times each part has been invalidated.
-    due: [u64; PARTS],
-    made: RefCell<[(u64, Html); PARTS]>,
+    versions: [u64; PART_COUNT],
+    rendered: RefCell<[(u64, Html); PART_COUNT]>,
 }
 
 impl PartCache {
     /// Invalidates the next part in the rotation.
-    pub(crate) fn next(&mut self) {
-        self.turn = (self.turn + 1) % PARTS;
-        self.due[self.turn] += 1;
+    pub(crate) fn invalidate_next(&mut self) {
+        self.turn = (self.turn + 1) % PART_COUNT;
+        self.versions[self.turn] += 1;
     }
 
     /// Invalidates every part, as after a user action.
-    pub(crate) fn all(&mut self) {
-        self.due.iter_mut().for_each(|due| *due += 1);
+    pub(crate) fn invalidate_all(&mut self) {
+        self.versions.iter_mut().for_each(|version| *version += 1);
     }
 
     /// Invalidates one part, after an action that affects nothing else.
-    pub(crate) fn one(&mut self, part: Part) {
-        self.due[part as usize] += 1;
+    pub(crate) fn invalidate(&mut self, part: Part) {
+        self.versions[part as usize] += 1;
     }
 
     pub(crate) fn is_turn_of(&self, part: Part) -> bool {
         self.turn == part as usize
     }
 
-    /// Returns a part's cached rendering, or calls `make` if it has been invalidated.
-    pub(crate) fn part(&self, part: Part, make: impl FnOnce() -> Html) -> Html {
-        let at = part as usize;
-        let made = &mut self.made.borrow_mut()[at];
-        if made.0 != self.due[at] {
-            *made = (self.due[at], make());
+    /// Returns a part's cached rendering, or calls `render` if it has been invalidated.
+    pub(crate) fn get_or_render(&self, part: Part, render: impl FnOnce() -> Html) -> Html {
+        let index = part as usize;
+        let cached = &mut self.rendered.borrow_mut()[index];
+        if cached.0 != self.versions[index] {
+            *cached = (self.versions[index], render());
         }
-        kept_as(made.0, &made.1)
+        memoized(cached.0, &cached.1)
     }
 }
 
-/// Wraps `html` so that Yew skips diffing it until `made` changes.
-pub(crate) fn kept_as(made: u64, html: &Html) -> Html {
-    html! { <Kept {made} html={html.clone()} /> }
+/// Wraps `html` so that Yew skips diffing it until `version` changes.
+pub(crate) fn memoized(version: u64, html: &Html) -> Html {
+    html! { <Kept {version} html={html.clone()} /> }
 }
 
 /// Props that are compared only by their version, `made`.
 #[derive(Properties)]
 struct Props {
-    made: u64,
+    version: u64,
     html: Html,
 }
 
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
-        self.made == other.made
+        self.version == other.version
     }
 }
 

@@ -20,11 +20,11 @@ pub(crate) struct Props {
     /// The current values, once they have arrived.
     pub(crate) settings: Option<Rc<Settings>>,
     /// The available configs, once they have arrived.
-    pub(crate) catalogue: Option<Rc<ConfigCatalog>>,
+    pub(crate) catalog: Option<Rc<ConfigCatalog>>,
     /// The worker's latest validation of a value.
     pub(crate) verdict: Option<Rc<Verdict>>,
     /// Sends a query to the worker.
-    pub(crate) ask: Callback<Question>,
+    pub(crate) query: Callback<Question>,
     /// Runs a command.
     pub(crate) run: Callback<String>,
     pub(crate) close: Callback<()>,
@@ -34,45 +34,45 @@ pub(crate) struct Props {
 pub(crate) fn configs(props: &Props) -> Html {
     let edited = use_state(|| None::<(String, String)>);
     let filter = use_state(String::new);
-    let (ask, owner) = (props.ask.clone(), props.owner.clone());
+    let (query, owner) = (props.query.clone(), props.owner.clone());
     use_effect_with((*edited).clone(), move |edited| {
         if let Some((name, value)) = edited.clone() {
-            ask.emit(Question::Value(owner, name, value));
+            query.emit(Question::Value(owner, name, value));
         }
     });
     // A value that was submitted before the worker had validated it.
     let submitted = use_state(|| None::<(String, String)>);
     {
-        let right =
+        let valid_text =
             props.verdict.as_ref().filter(|verdict| verdict.wrong.is_none()).map(|verdict| verdict.text.clone());
-        let (run, owner, edited, submitted) = (does(props), props.owner.clone(), edited.clone(), submitted.clone());
-        use_effect_with(((*submitted).clone(), right), move |(action, right)| {
-            if let Some((name, value)) = action.as_ref().filter(|(n, v)| right.as_ref() == Some(&format!("{n}={v}"))) {
+        let (run, owner, edited, submitted) = (run_and_refresh(props), props.owner.clone(), edited.clone(), submitted.clone());
+        use_effect_with(((*submitted).clone(), valid_text), move |(submitted_pair, valid_text)| {
+            if let Some((name, value)) = submitted_pair.as_ref().filter(|(n, v)| valid_text.as_ref() == Some(&format!("{n}={v}"))) {
                 run.emit(owner.set_line(name, value));
                 edited.set(None);
                 submitted.set(None);
             }
         });
     }
-    let nothing = Settings { owner: props.owner.clone(), own: SortedMap::new(), under: SortedMap::new() };
-    let known = props.settings.as_deref().filter(|settings| settings.owner == props.owner).unwrap_or(&nothing);
+    let empty = Settings { owner: props.owner.clone(), own: SortedMap::new(), under: SortedMap::new() };
+    let current = props.settings.as_deref().filter(|settings| settings.owner == props.owner).unwrap_or(&empty);
     let search = {
         let filter = filter.clone();
-        Callback::from(move |event: InputEvent| filter.set(value(&event)))
+        Callback::from(move |event: InputEvent| filter.set(input_value(&event)))
     };
-    let there = props.catalogue.iter().filter(|catalogue| catalogue.owner == props.owner);
-    let wanted = |config: &&KnownConfig| config.name.contains(filter.trim());
-    let mut all: Vec<&KnownConfig> = there.flat_map(|catalogue| &catalogue.configs).filter(wanted).collect();
-    all.order_by_key(|c| {
+    let catalogs = props.catalog.iter().filter(|catalog| catalog.owner == props.owner);
+    let matches_filter = |config: &&KnownConfig| config.name.contains(filter.trim());
+    let mut configs: Vec<&KnownConfig> = catalogs.flat_map(|catalog| &catalog.configs).filter(matches_filter).collect();
+    configs.order_by_key(|config| {
         (
-            !props.featured.contains(&c.name),
-            !known.own.contains_key(c.name.as_str()),
-            c.fixed.is_some(),
-            c.meaning.is_none(),
-            &c.name,
+            !props.featured.contains(&config.name),
+            !current.own.contains_key(config.name.as_str()),
+            config.fixed.is_some(),
+            config.meaning.is_none(),
+            &config.name,
         )
     });
-    let rows: Html = all.into_iter().map(|config| row(props, known, config, &edited, &submitted)).collect();
+    let rows: Html = configs.into_iter().map(|config| row(props, current, config, &edited, &submitted)).collect();
     let body = html! {
         <div class="configs">
             if let Some(note) = note(&props.owner) { <p class="q">{ note }</p> }
@@ -80,8 +80,8 @@ pub(crate) fn configs(props: &Props) -> Html {
             <ul>{ rows }</ul>
         </div>
     };
-    let shut = props.close.reform(|_: MouseEvent| ());
-    let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };
+    let close = props.close.reform(|_: MouseEvent| ());
+    let buttons = html! { <button class="btn line first" onclick={close}>{ "Close" }</button> };
     dialog::frame(&title(&props.owner), props.close.clone(), body, buttons)
 }
 
@@ -104,72 +104,72 @@ fn note(owner: &Owner) -> Option<&'static str> {
 
 /// Returns a callback that runs a command and then requests the settings again. A client's pending restart hasn't
 /// changed the scene yet, so nothing else would trigger that.
-fn does(props: &Props) -> Callback<String> {
-    let (run, ask, owner) = (props.run.clone(), props.ask.clone(), props.owner.clone());
+fn run_and_refresh(props: &Props) -> Callback<String> {
+    let (run, query, owner) = (props.run.clone(), props.query.clone(), props.owner.clone());
     Callback::from(move |line: String| {
         run.emit(line);
-        ask.emit(Question::Settings(owner.clone()));
+        query.emit(Question::Settings(owner.clone()));
     })
 }
 
 type Edited = UseStateHandle<Option<(String, String)>>;
 
-fn row(props: &Props, known: &Settings, key: &KnownConfig, edited: &Edited, submitted: &Edited) -> Html {
-    let name = key.name.as_str();
-    let set = known.own.get(name);
-    let shown = edited.as_ref().filter(|(of, _)| of == name).map(|(_, text)| text.clone());
-    let text = shown.clone().or_else(|| set.map(|v| v.to_string())).unwrap_or_default();
-    let typed = format!("{name}={text}");
-    let known_of = props.verdict.as_ref().filter(|verdict| shown.is_some() && verdict.text == typed);
-    let right = known_of.map(|verdict| verdict.wrong.is_none());
-    let wrong = known_of.and_then(|verdict| verdict.wrong.clone()).filter(|_| !text.is_empty());
-    let fixed = key.fixed.as_deref();
+fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited, submitted: &Edited) -> Html {
+    let name = config.name.as_str();
+    let override_value = current.own.get(name);
+    let edited_text = edited.as_ref().filter(|(edited_name, _)| edited_name == name).map(|(_, text)| text.clone());
+    let text = edited_text.clone().or_else(|| override_value.map(|v| v.to_string())).unwrap_or_default();
+    let assignment = format!("{name}={text}");
+    let current_verdict = props.verdict.as_ref().filter(|verdict| edited_text.is_some() && verdict.text == assignment);
+    let is_valid = current_verdict.map(|verdict| verdict.wrong.is_none());
+    let error = current_verdict.and_then(|verdict| verdict.wrong.clone()).filter(|_| !text.is_empty());
+    let read_only_reason = config.fixed.as_deref();
     let edit = {
-        let (edited, name, choices) = (edited.clone(), name.to_owned(), choices(key));
+        let (edited, name, choices) = (edited.clone(), name.to_owned(), choices(config));
         Callback::from(move |event: InputEvent| {
             // Kafka needs a class's package too.
-            let typed = value(&event);
+            let typed = input_value(&event);
             let class = choices.iter().find(|choice| choice.ends_with(&format!(".{typed}")));
             edited.set(Some((name.clone(), class.cloned().unwrap_or(typed))));
         })
     };
-    let reset = props.owner.reset_line(key).filter(|_| set.is_some() && shown.is_none()).map(|line| {
-        let (run, edited) = (does(props), edited.clone());
+    let reset = props.owner.reset_line(config).filter(|_| override_value.is_some() && edited_text.is_none()).map(|line| {
+        let (run, edited) = (run_and_refresh(props), edited.clone());
         Callback::from(move |_: MouseEvent| {
             run.emit(line.clone());
             edited.set(None);
         })
     });
     let submit = {
-        let (submitted, action) = (submitted.clone(), (name.to_owned(), text.clone()));
+        let (submitted, pair) = (submitted.clone(), (name.to_owned(), text.clone()));
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            submitted.set(Some(action.clone()).filter(|(_, value)| !value.is_empty()));
+            submitted.set(Some(pair.clone()).filter(|(_, value)| !value.is_empty()));
         })
     };
     let text_is_empty = text.is_empty();
-    let under = known.under.get(name);
-    let placeholder = under.map(|(v, _)| v.to_string()).or_else(|| key.default.clone()).unwrap_or_default();
+    let inherited = current.under.get(name);
+    let placeholder = inherited.map(|(v, _)| v.to_string()).or_else(|| config.default.clone()).unwrap_or_default();
     html! {
-        <li key={name.to_owned()} class={classes!(set.is_some().then_some("set"))}>
+        <li key={name.to_owned()} class={classes!(override_value.is_some().then_some("set"))}>
             <form onsubmit={submit}>
-                <label><code translate="no">{ name.to_owned() }</code><small>{ about(key, under, fixed) }</small>
-                    <input class="mono" autocomplete="off" autocapitalize="none" list={format!("values-{name}")} value={text} {placeholder} oninput={edit} readonly={fixed.is_some()}
-                        aria-invalid={wrong.is_some().to_string()} /></label>
-                if shown.is_some() && fixed.is_none() { <button class="btn line" type="submit" disabled={right == Some(false) || text_is_empty}>{ "Set" }</button> }
+                <label><code translate="no">{ name.to_owned() }</code><small>{ describe(config, inherited, read_only_reason) }</small>
+                    <input class="mono" autocomplete="off" autocapitalize="none" list={format!("values-{name}")} value={text} {placeholder} oninput={edit} readonly={read_only_reason.is_some()}
+                        aria-invalid={error.is_some().to_string()} /></label>
+                if edited_text.is_some() && read_only_reason.is_none() { <button class="btn line" type="submit" disabled={is_valid == Some(false) || text_is_empty}>{ "Set" }</button> }
                 if let Some(reset) = reset { <button class="btn line" type="button" onclick={reset}>{ "Reset" }</button> }
             </form>
-            <datalist id={format!("values-{name}")}>{ for choices(key).iter().map(|value| html! { <option value={value.clone()} /> }) }</datalist>
-            if let Some(wrong) = wrong { <p class="bad" role="alert">{ wrong }</p> }
+            <datalist id={format!("values-{name}")}>{ for choices(config).iter().map(|value| html! { <option value={value.clone()} /> }) }</datalist>
+            if let Some(error) = error { <p class="bad" role="alert">{ error }</p> }
         </li>
     }
 }
 
 /// Returns the values to suggest, for a config that has only a few.
-fn choices(key: &KnownConfig) -> Vec<String> {
-    const ASSIGNORS: &str = "org.apache.kafka.clients.consumer.";
-    let values = match key.name.as_str() {
-        _ if key.kind == "Boolean" => "true false",
+fn choices(config: &KnownConfig) -> Vec<String> {
+    const ASSIGNOR_PACKAGE: &str = "org.apache.kafka.clients.consumer.";
+    let values = match config.name.as_str() {
+        _ if config.kind == "Boolean" => "true false",
         "acks" => "0 1 all",
         "auto.offset.reset" => "earliest latest none",
         "cleanup.policy" => "delete compact",
@@ -180,20 +180,20 @@ fn choices(key: &KnownConfig) -> Vec<String> {
         "--on-close" => "finish drop",
         _ => "",
     };
-    values.split_whitespace().map(|value| value.replace('@', ASSIGNORS)).collect()
+    values.split_whitespace().map(|value| value.replace('@', ASSIGNOR_PACKAGE)).collect()
 }
 
 /// Describes a config's type, default, and meaning.
-fn about(key: &KnownConfig, under: Option<&(Arc<str>, Arc<str>)>, fixed: Option<&str>) -> String {
-    let default = key.default.as_ref().map_or("no default".to_owned(), |value| format!("default {value}"));
-    let mut parts = vec![key.kind.clone(), default];
-    parts.extend(under.map(|(value, place)| format!("{value} in {place}")));
-    parts.extend(fixed.map(str::to_owned));
-    parts.push(key.meaning.as_deref().unwrap_or("stored, but not simulated yet").to_owned());
+fn describe(config: &KnownConfig, inherited: Option<&(Arc<str>, Arc<str>)>, read_only_reason: Option<&str>) -> String {
+    let default = config.default.as_ref().map_or("no default".to_owned(), |value| format!("default {value}"));
+    let mut parts = vec![config.kind.clone(), default];
+    parts.extend(inherited.map(|(value, source)| format!("{value} in {source}")));
+    parts.extend(read_only_reason.map(str::to_owned));
+    parts.push(config.meaning.as_deref().unwrap_or("stored, but not simulated yet").to_owned());
     parts.join(" · ")
 }
 
-fn value(event: &InputEvent) -> String {
+fn input_value(event: &InputEvent) -> String {
     let input = event.target().and_then(|t| t.dyn_into::<HtmlInputElement>().ok());
     input.map(|i| i.value()).unwrap_or_default()
 }

@@ -14,14 +14,14 @@ use yew::prelude::*;
 #[derive(Properties)]
 pub(crate) struct Props {
     pub(crate) session: Rc<Session>,
-    pub(crate) set_up: Option<Rc<SetUp>>,
+    pub(crate) setup: Option<Rc<SetUp>>,
     pub(crate) progress: Option<Progress>,
     pub(crate) close: Callback<()>,
 }
 
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.session, &other.session) && self.set_up == other.set_up && self.progress == other.progress
+        Rc::ptr_eq(&self.session, &other.session) && self.setup == other.setup && self.progress == other.progress
     }
 }
 
@@ -29,30 +29,30 @@ impl PartialEq for Props {
 #[function_component(Explorer)]
 pub(crate) fn explorer(props: &Props) -> Html {
     let (typed, faults) = (use_state(|| None::<String>), use_state(|| Options::default().faults));
-    let promises = props.set_up.as_ref().map_or(&[][..], |set_up| &set_up.promises);
-    let never = (*typed).clone().or_else(|| Some(promises.first()?.never.clone())).unwrap_or_default();
-    let act = |act: Box<dyn Fn(&Session)>| {
+    let goals = props.setup.as_ref().map_or(&[][..], |setup| &setup.promises);
+    let failure_condition = (*typed).clone().or_else(|| Some(goals.first()?.never.clone())).unwrap_or_default();
+    let callback = |callback: Box<dyn Fn(&Session)>| {
         let session = props.session.clone();
-        Callback::from(move |_: MouseEvent| act(&session))
+        Callback::from(move |_: MouseEvent| callback(&session))
     };
-    let back = act(Box::new(Session::forget_search));
-    let (body, label, main) = match props.progress.clone() {
+    let back = callback(Box::new(Session::discard_search));
+    let (body, label, main_action) = match props.progress.clone() {
         None => {
-            let body = html! { <>{ promise(promises, &never, &typed.setter()) }{ kinds(&faults) }</> };
+            let body = html! { <>{ goal_picker(goals, &failure_condition, &typed.setter()) }{ fault_picker(&faults) }</> };
             let options = Options { faults: (*faults).clone(), ..Options::default() };
-            (body, "Search", act(Box::new(move |session| session.explore(never.clone(), options.clone()))))
+            (body, "Search", callback(Box::new(move |session| session.explore(failure_condition.clone(), options.clone()))))
         }
-        Some(Progress { outcome: None, tries, of, sentence }) => {
-            let body = html! { <><progress max={of.to_string()} value={tries.to_string()} aria-label="Tries" /><p class="trying">{ sentence }</p></> };
-            (body, "Stop", act(Box::new(Session::stop_exploring)))
+        Some(Progress { outcome: None, tries, of: max_tries, sentence }) => {
+            let body = html! { <><progress max={max_tries.to_string()} value={tries.to_string()} aria-label="Tries" /><p class="trying">{ sentence }</p></> };
+            (body, "Stop", callback(Box::new(Session::stop_exploring)))
         }
         Some(Progress { outcome: Some(Outcome::Found(found)), .. }) => {
-            let (body, close) = (result(&found, back), props.close.clone());
+            let (body, close) = (counterexample(&found, back), props.close.clone());
             let play = move |session: &Session| {
                 close.emit(());
-                session.play_found(&found);
+                session.play_counterexample(&found);
             };
-            (body, "Play it", act(Box::new(play)))
+            (body, "Play it", callback(Box::new(play)))
         }
         Some(Progress { outcome: Some(Outcome::Nothing(text) | Outcome::Unfit(text)), .. }) => {
             (html! { <p role="status">{ text }</p> }, "Back", back)
@@ -61,7 +61,7 @@ pub(crate) fn explorer(props: &Props) -> Html {
     let buttons = html! {
         <>
             <button class="btn line" onclick={props.close.reform(|_: MouseEvent| ())}>{ "Close" }</button>
-            <button class="btn primary first" onclick={main}>{ label }</button>
+            <button class="btn primary first" onclick={main_action}>{ label }</button>
         </>
     };
     dialog::frame(
@@ -73,28 +73,28 @@ pub(crate) fn explorer(props: &Props) -> Html {
 }
 
 /// Renders the choice of guarantee. The presets fill in the field, which accepts any expression.
-fn promise(promises: &[SearchGoal], never: &str, set: &UseStateSetter<Option<String>>) -> Html {
-    let one = |promise: &SearchGoal| {
-        let (set, text) = (set.clone(), promise.never.clone());
-        let choose = move |_| set.set(Some(text.clone()));
-        html! { <button class="btn line" aria-pressed={(promise.never == never).to_string()} onclick={choose}>{ &promise.title }</button> }
+fn goal_picker(goals: &[SearchGoal], failure_condition: &str, set_condition: &UseStateSetter<Option<String>>) -> Html {
+    let button = |goal: &SearchGoal| {
+        let (set_condition, text) = (set_condition.clone(), goal.never.clone());
+        let choose = move |_| set_condition.set(Some(text.clone()));
+        html! { <button class="btn line" aria-pressed={(goal.never == failure_condition).to_string()} onclick={choose}>{ &goal.title }</button> }
     };
-    let typed = set.clone();
-    let oninput = move |event: InputEvent| typed.set(Some(event.target_unchecked_into::<HtmlInputElement>().value()));
+    let setter = set_condition.clone();
+    let oninput = move |event: InputEvent| setter.set(Some(event.target_unchecked_into::<HtmlInputElement>().value()));
     html! {
         <>
             <p>{ "The explorer tries faults on copies of your cluster, mildest first. Your session won’t change." }</p>
             <h3>{ "What must stay true?" }</h3>
-            <div class="promises">{ for promises.iter().map(one) }</div>
+            <div class="promises">{ for goals.iter().map(button) }</div>
             <label class="own">{ "It’s broken if" }
-                <input type="text" value={never.to_owned()} {oninput} autocomplete="off" autocapitalize="off" spellcheck="false" />
+                <input type="text" value={failure_condition.to_owned()} {oninput} autocomplete="off" autocapitalize="off" spellcheck="false" />
             </label>
         </>
     }
 }
 
-fn kinds(chosen: &UseStateHandle<Vec<FaultKind>>) -> Html {
-    let one = |kind: FaultKind| {
+fn fault_picker(chosen: &UseStateHandle<Vec<FaultKind>>) -> Html {
+    let checkbox = |kind: FaultKind| {
         let (is_on, chosen) = (chosen.contains(&kind), chosen.clone());
         let toggle =
             move |_| chosen.set(FaultKind::ALL.into_iter().filter(|it| chosen.contains(it) != (*it == kind)).collect());
@@ -104,12 +104,12 @@ fn kinds(chosen: &UseStateHandle<Vec<FaultKind>>) -> Html {
             </button>
         }
     };
-    html! { <><h3>{ "What can go wrong?" }</h3><div class="kinds">{ for FaultKind::ALL.map(one) }</div></> }
+    html! { <><h3>{ "What can go wrong?" }</h3><div class="kinds">{ for FaultKind::ALL.map(checkbox) }</div></> }
 }
 
-fn result(found: &Counterexample, back: Callback<MouseEvent>) -> Html {
+fn counterexample(found: &Counterexample, back: Callback<MouseEvent>) -> Html {
     let script = super::script::with_seed(&found.script, found.seed);
-    let save = move |_| download::offer("found.terra", script.as_bytes());
+    let save = move |_| download::save_bytes("found.terra", script.as_bytes());
     let commands = found.script.lines().filter(|line| !line.starts_with(['>', '#']));
     html! {
         <>

@@ -11,7 +11,7 @@ use crate::base::syntax::{FileKind, is_describe_output};
 use crate::browser::{files, tab_storage};
 use crate::session::Session;
 use crate::session::use_parsed;
-use crate::widgets::cluster::{Action, Cluster, Opening};
+use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::dialog;
 use crate::widgets::shell::Shell;
 use std::cell::RefCell;
@@ -19,14 +19,14 @@ use std::rc::Rc;
 use terrarium_model::link::SetUp;
 use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
 use terrarium_model::route::View;
-use terrarium_model::text::capital;
+use terrarium_model::text::capitalize;
 use web_sys::{Element, HtmlTextAreaElement};
 use yew::prelude::*;
 
 /// The name for text that didn't come from a file.
-const PASTED: &str = "Your config";
+const PASTED_NAME: &str = "Your config";
 
-const KEY: &str = "terrarium-import";
+const STORAGE_KEY: &str = "terrarium-import";
 
 /// The longest text that survives a reload. A tab can store only about 5 MB, and detours need room too.
 const MAX_STORED_BYTES: usize = 1_000_000;
@@ -36,13 +36,13 @@ const MAX_STORED_BYTES: usize = 1_000_000;
 struct ConfigInput {
     name: String,
     text: String,
-    is_description: bool,
+    is_describe_output: bool,
     /// The rack map for the output of `--describe`.
     racks: String,
     /// Whether its cluster should open automatically.
-    opens: bool,
+    should_open: bool,
     /// The script that was opened last.
-    opened: Option<String>,
+    opened_script: Option<String>,
     /// Whether the user has typed in the text or the rack map.
     is_edited: bool,
     /// Counts the changes, so that the dialog re-renders.
@@ -51,9 +51,9 @@ struct ConfigInput {
 
 impl ConfigInput {
     fn load() -> Self {
-        let (name, text, racks, opened, is_edited): (String, String, _, _, _) =
-            tab_storage::get(KEY).unwrap_or_default();
-        Self { name, is_description: is_describe_output(&text), text, racks, opened, is_edited, ..Self::default() }
+        let (name, text, racks, opened_script, is_edited): (String, String, _, _, _) =
+            tab_storage::get(STORAGE_KEY).unwrap_or_default();
+        Self { name, is_describe_output: is_describe_output(&text), text, racks, opened_script, is_edited, ..Self::default() }
     }
 }
 
@@ -66,24 +66,24 @@ fn edit(change: impl FnOnce(&mut ConfigInput)) {
     BROUGHT.with_borrow_mut(|input| {
         change(input);
         if input.text.len() > MAX_STORED_BYTES {
-            return tab_storage::remove(KEY);
+            return tab_storage::remove(STORAGE_KEY);
         }
-        tab_storage::replace(KEY, (&input.name, &input.text, &input.racks, &input.opened, input.is_edited));
+        tab_storage::replace(STORAGE_KEY, (&input.name, &input.text, &input.racks, &input.opened_script, input.is_edited));
     });
 }
 
-fn bring(name: String, text: String, opens: bool) {
-    edit(|it| {
-        let racks = if opens { String::new() } else { std::mem::take(&mut it.racks) };
-        *it = ConfigInput {
+fn set_input(name: String, text: String, should_open: bool) {
+    edit(|input| {
+        let racks = if should_open { String::new() } else { std::mem::take(&mut input.racks) };
+        *input = ConfigInput {
             name,
-            is_description: is_describe_output(&text),
+            is_describe_output: is_describe_output(&text),
             text,
             racks,
-            opens,
-            opened: it.opened.take(),
-            is_edited: !opens,
-            version: it.version + 1,
+            should_open,
+            opened_script: input.opened_script.take(),
+            is_edited: !should_open,
+            version: input.version + 1,
         }
     });
 }
@@ -95,13 +95,13 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
-    let replaced = BROUGHT.with_borrow(|it| (it.is_edited && !it.text.trim().is_empty()).then(|| it.clone()));
-    bring(name, text, true);
-    shell.open(Opening::Import);
+    let replaced = BROUGHT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
+    set_input(name, text, true);
+    shell.open(OpenRequest::Import);
     if let Some(replaced) = replaced {
         let restore = shell.callback(move |shell| {
-            edit(|input| *input = ConfigInput { opened: None, version: input.version + 1, ..replaced.clone() });
-            shell.open(Opening::Import);
+            edit(|input| *input = ConfigInput { opened_script: None, version: input.version + 1, ..replaced.clone() });
+            shell.open(OpenRequest::Import);
         });
         shell.notify("This import replaced the text you edited.".into(), "Undo", restore);
     }
@@ -109,26 +109,26 @@ pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
 
 /// Opens a pasted config.
 pub(crate) fn paste(text: String, shell: &Shell) {
-    open_text(PASTED.into(), text, shell);
+    open_text(PASTED_NAME.into(), text, shell);
 }
 
 /// Returns whether the dialog still has the output of `--describe` that a cluster was opened from.
-pub(crate) fn has_description() -> bool {
-    BROUGHT.with_borrow(|it| it.is_description && it.opened.is_some())
+pub(crate) fn has_describe_output() -> bool {
+    BROUGHT.with_borrow(|input| input.is_describe_output && input.opened_script.is_some())
 }
 
 pub(super) fn dialog(cluster: &Cluster) -> Html {
     let shell = cluster.shell.clone();
     let file = Callback::from(move |file| read(file, &shell));
-    let (version, close) = (BROUGHT.with_borrow(|it| it.version), cluster.sender.callback(|()| Action::Close));
-    html! { <Import session={cluster.session.clone()} set_up={cluster.session.set_up()} shell={cluster.shell.clone()} {version} {file} {close} /> }
+    let (version, close) = (BROUGHT.with_borrow(|input| input.version), cluster.sender.callback(|()| Action::Close));
+    html! { <Import session={cluster.session.clone()} setup={cluster.session.setup()} shell={cluster.shell.clone()} {version} {file} {close} /> }
 }
 
 #[derive(Properties)]
 struct Props {
     session: Rc<Session>,
     shell: Shell,
-    set_up: Option<Rc<SetUp>>,
+    setup: Option<Rc<SetUp>>,
     version: u32,
     file: Callback<gloo::file::File>,
     close: Callback<()>,
@@ -136,13 +136,13 @@ struct Props {
 
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.session, &other.session) && self.set_up == other.set_up && self.version == other.version
+        Rc::ptr_eq(&self.session, &other.session) && self.setup == other.setup && self.version == other.version
     }
 }
 
 fn open(session: &Session, script: &str) {
-    edit(|input| input.opened = Some(script.to_owned()));
-    session.begin(Some(script.to_owned()), None);
+    edit(|input| input.opened_script = Some(script.to_owned()));
+    session.start_new_session(Some(script.to_owned()), None);
 }
 
 /// Returns a callback that opens the cluster and then stops a broker or a rack.
@@ -154,7 +154,7 @@ fn outage_opener(props: &Props, error: UseStateSetter<Option<String>>) -> Callba
         session.parse(Parse::Described { name, text, racks, outage: Some(outage) }, move |parsed| match parsed {
             Parsed::Described { report: Ok(ConfigReport { script: Some(script), .. }), .. } => {
                 close.emit(());
-                opener.play(false);
+                opener.set_playing(false);
                 open(&opener, &script);
                 opener.stop_at_last_step();
             }
@@ -169,10 +169,10 @@ fn catch_up_button(props: &Props) -> Html {
     let (session, shell, close) = (props.session.clone(), props.shell.clone(), props.close.clone());
     let onclick = move |_| {
         let (shell, close) = (shell.clone(), close.clone());
-        session.parse(Parse::Cluster(BROUGHT.with_borrow(|it| it.text.clone())), move |parsed| {
+        session.parse(Parse::Cluster(BROUGHT.with_borrow(|input| input.text.clone())), move |parsed| {
             if let Parsed::Cluster(numbers) = parsed {
                 close.emit(());
-                shell.to.experiments.send(numbers.ok());
+                shell.inboxes.experiments.send(numbers.ok());
                 shell.visit(View::Experiments("scale-out".into()));
             }
         });
@@ -182,34 +182,34 @@ fn catch_up_button(props: &Props) -> Html {
 
 #[function_component(Import)]
 fn import(props: &Props) -> Html {
-    let (again, field, gutter) = (use_force_update(), use_node_ref(), use_node_ref());
-    let brought = BROUGHT.with_borrow(ConfigInput::clone);
-    let name = if brought.name.is_empty() { PASTED.into() } else { brought.name.clone() };
-    let is_client = FileKind::of(&name, &brought.text) == FileKind::Client;
-    let cluster = props.set_up.as_ref().filter(|_| is_client).map(|it| it.script.clone());
-    let (text, racks) = (brought.text.clone(), brought.racks.clone());
-    let request = (!text.trim().is_empty()).then_some(match brought.is_description {
+    let (rerender, field, gutter) = (use_force_update(), use_node_ref(), use_node_ref());
+    let current = BROUGHT.with_borrow(ConfigInput::clone);
+    let name = if current.name.is_empty() { PASTED_NAME.into() } else { current.name.clone() };
+    let is_client = FileKind::of(&name, &current.text) == FileKind::Client;
+    let cluster = props.setup.as_ref().filter(|_| is_client).map(|setup| setup.script.clone());
+    let (text, racks) = (current.text.clone(), current.racks.clone());
+    let request = (!text.trim().is_empty()).then_some(match current.is_describe_output {
         true => Parse::Described { name, text, racks, outage: None },
         false => Parse::Config { name, text, cluster },
     });
     let (parsed, is_current) = use_parsed(&props.session, request);
     let row_error = use_state(|| None);
-    let (judged, risk) = match parsed {
+    let (check_result, risk) = match parsed {
         Some(Parsed::Config(result)) => (Some(result), None),
         Some(Parsed::Described { report, risk, rack_error }) => {
-            let again = again.clone();
+            let rerender = rerender.clone();
             let set_racks = Callback::from(move |racks| {
                 edit(|input| {
                     input.racks = racks;
                     input.is_edited = true;
                 });
-                again.force_update();
+                rerender.force_update();
             });
-            let problem = rack_error.or((*row_error).clone()).map(|text| capital(&text.replace('`', "\"")));
+            let problem = rack_error.or((*row_error).clone()).map(|text| capitalize(&text.replace('`', "\"")));
             let open = outage_opener(props, row_error.setter());
             let section = match (risk, &report) {
-                (Some(risk), _) => Some(risk::section(&risk, &brought.racks, problem.as_deref(), &set_racks, &open)),
-                (None, Ok(report)) if report.script.as_ref().is_some_and(|it| it.contains("\nbacklog ")) => {
+                (Some(risk), _) => Some(risk::section(&risk, &current.racks, problem.as_deref(), &set_racks, &open)),
+                (None, Ok(report)) if report.script.as_ref().is_some_and(|script| script.contains("\nbacklog ")) => {
                     Some(catch_up_button(props))
                 }
                 (None, _) => None,
@@ -218,39 +218,39 @@ fn import(props: &Props) -> Html {
         }
         _ => (None, None),
     };
-    let script = judged.as_ref().and_then(|judged| judged.as_ref().ok()?.script.clone());
+    let script = check_result.as_ref().and_then(|check_result| check_result.as_ref().ok()?.script.clone());
     {
         let (session, script) = (props.session.clone(), script.clone());
         use_effect_with((props.version, is_client, is_current), move |_| {
-            let opens = is_current && BROUGHT.with_borrow_mut(|it| std::mem::take(&mut it.opens));
+            let should_open = is_current && BROUGHT.with_borrow_mut(|input| std::mem::take(&mut input.should_open));
             match script {
-                Some(script) if opens => open(&session, &script),
-                _ if is_client => session.ask_for_set_up(),
+                Some(script) if should_open => open(&session, &script),
+                _ if is_client => session.request_setup(),
                 _ => {}
             }
         });
     }
-    let is_open = script.is_some() && (brought.opens || brought.opened == script);
-    let typed = Callback::from(move |event: InputEvent| {
+    let is_open = script.is_some() && (current.should_open || current.opened_script == script);
+    let oninput = Callback::from(move |event: InputEvent| {
         let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
         // The new text may be a different kind of file than the name suggests.
-        let is_same = |it: &ConfigInput| FileKind::of_text(&it.text) == FileKind::of_text(&text);
-        let name = BROUGHT.with_borrow(|it| if is_same(it) { it.name.clone() } else { PASTED.into() });
-        bring(name, text, false);
-        again.force_update();
+        let is_same = |input: &ConfigInput| FileKind::of_text(&input.text) == FileKind::of_text(&text);
+        let name = BROUGHT.with_borrow(|input| if is_same(input) { input.name.clone() } else { PASTED_NAME.into() });
+        set_input(name, text, false);
+        rerender.force_update();
     });
     let file = props.file.clone();
-    let chosen = Callback::from(move |event: Event| {
-        files::chosen(&event).into_iter().for_each(|chosen| file.emit(chosen.into()));
+    let onchange = Callback::from(move |event: Event| {
+        files::take_chosen_file(&event).into_iter().for_each(|picked| file.emit(picked.into()));
     });
-    let faulty: SortedSet<u32> = match &judged {
-        Some(Ok(report)) => report.warnings.iter().flat_map(|it| it.also.iter().copied().chain([it.line])).collect(),
+    let invalid_lines: SortedSet<u32> = match &check_result {
+        Some(Ok(report)) => report.warnings.iter().flat_map(|warning| warning.also.iter().copied().chain([warning.line])).collect(),
         Some(Err((line, _))) => [*line].into_iter().collect(),
         None => SortedSet::new(),
     };
-    let numbers = line_numbers(&brought.text, &faulty);
-    let is_invalid = matches!(judged, Some(Err(_)));
-    let scrolled = {
+    let numbers = line_numbers(&current.text, &invalid_lines);
+    let is_invalid = matches!(check_result, Some(Err(_)));
+    let onscroll = {
         let gutter = gutter.clone();
         Callback::from(move |event: Event| {
             let top = event.target_unchecked_into::<Element>().scroll_top();
@@ -260,7 +260,7 @@ fn import(props: &Props) -> Html {
     let body = html! {
         <div class="inquiry wide brought">
             { risk }
-            { match &judged {
+            { match &check_result {
                 None => html! { <p>{ "Paste a docker-compose.yml or server.properties file, or drop one anywhere on the page. \
                  You’ll get that cluster and a list of what will go wrong. To see which brokers are safe to restart, \
                  paste the output of kafka-topics.sh --describe. You can add kafka-consumer-groups.sh --describe. \
@@ -272,8 +272,8 @@ fn import(props: &Props) -> Html {
                 Some(Ok(report)) => findings(report, is_open, &field),
             } }
             <div class="numbered">
-                <textarea ref={field.clone()} class={classes!(judged.is_none().then_some("first"))} aria-label="File contents"
-                    aria-invalid={is_invalid.then_some("true")} spellcheck="false" wrap="off" value={brought.text} oninput={typed} onscroll={scrolled} />
+                <textarea ref={field.clone()} class={classes!(check_result.is_none().then_some("first"))} aria-label="File contents"
+                    aria-invalid={is_invalid.then_some("true")} spellcheck="false" wrap="off" value={current.text} oninput={oninput} onscroll={onscroll} />
                 <div ref={gutter} aria-hidden="true">{ numbers }</div>
             </div>
         </div>
@@ -288,25 +288,25 @@ fn import(props: &Props) -> Html {
         "Close"
     };
     let can_cancel = to_open.is_some();
-    let main = Callback::from(move |_: MouseEvent| {
+    let main_action = Callback::from(move |_: MouseEvent| {
         close.emit(());
         to_open.iter().for_each(|script| open(&session, script));
     });
     let buttons = html! {
         <>
             if can_cancel { <button class="btn line" onclick={props.close.reform(drop)}>{ "Cancel" }</button> }
-            <label class="btn line file">{ "Open a file" }<input type="file" accept=".yml,.yaml,.properties,.txt,.log,.out" onchange={chosen} /></label>
-            <button class={classes!("btn", "line", judged.is_some().then_some("first"))} onclick={main} disabled={to_open_is_stale}>{ label }</button>
+            <label class="btn line file">{ "Open a file" }<input type="file" accept=".yml,.yaml,.properties,.txt,.log,.out" onchange={onchange} /></label>
+            <button class={classes!("btn", "line", check_result.is_some().then_some("first"))} onclick={main_action} disabled={to_open_is_stale}>{ label }</button>
         </>
     };
     dialog::frame("Import a cluster", props.close.clone(), body, buttons)
 }
 
-/// Renders a text's line numbers, and marks the `faulty` ones.
-fn line_numbers(text: &str, faulty: &SortedSet<u32>) -> Html {
+/// Renders a text's line numbers, and marks the `invalid_lines` ones.
+fn line_numbers(text: &str, invalid_lines: &SortedSet<u32>) -> Html {
     let (mut parts, mut plain) = (Vec::new(), String::new());
     for line in 1..=text.split('\n').count() as u32 {
-        if faulty.contains(&line) {
+        if invalid_lines.contains(&line) {
             parts.push(html! { <>{ std::mem::take(&mut plain) }<mark>{ line }</mark></> });
         } else {
             plain += &line.to_string();
@@ -322,7 +322,7 @@ fn findings(report: &ConfigReport, is_open: bool, field: &NodeRef) -> Html {
         1 => "1 warning".to_owned(),
         n => format!("{n} warnings"),
     };
-    let list = |all: &[ConfigFinding]| html! { <ul>{ for all.iter().map(|warning| one(warning, field)) }</ul> };
+    let list = |findings: &[ConfigFinding]| html! { <ul>{ for findings.iter().map(|warning| finding_item(warning, field)) }</ul> };
     html! {
         <>
             <p role="status">{ if is_open { "Now open: " } else { "" } }{ &report.summary }</p>
@@ -335,12 +335,12 @@ fn findings(report: &ConfigReport, is_open: bool, field: &NodeRef) -> Html {
     }
 }
 
-fn one(warning: &ConfigFinding, field: &NodeRef) -> Html {
+fn finding_item(warning: &ConfigFinding, field: &NodeRef) -> Html {
     let line = warning.line;
-    let also: String = warning.also.iter().map(|line| format!(", {line}")).collect();
+    let other_lines: String = warning.also.iter().map(|line| format!(", {line}")).collect();
     html! {
         <li>
-            { line_button(format!("line {line}{also}"), line, field) }
+            { line_button(format!("line {line}{other_lines}"), line, field) }
             <div>
                 <b>{ warning.message.replace('`', "") }</b>{ " " }{ warning.reason.replace('`', "") }{ " " }
                 { warning.lesson.as_deref().and_then(terrarium_course::lesson).map(crate::widgets::text::lesson_link) }

@@ -1,7 +1,7 @@
 //! The New cluster dialog: plain clusters first, then the scenarios with their thumbnails.
 
 use crate::browser::files;
-use crate::widgets::cluster::{Action, Opening, Sender};
+use crate::widgets::cluster::{Action, OpenRequest, Sender};
 use crate::widgets::dialog;
 use crate::widgets::filter::FilterField;
 use std::cell::RefCell;
@@ -14,18 +14,18 @@ thread_local! {
     static THUMBNAILS: RefCell<Option<Vec<(String, String)>>> = const { RefCell::new(None) };
 }
 
-/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded and `loaded` is called.
-pub(crate) fn thumbnail(name: &str, loaded: Callback<()>) -> Html {
+/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded and `on_loaded` is called.
+pub(crate) fn thumbnail(name: &str, on_loaded: Callback<()>) -> Html {
     let download = || {
-        files::static_file("thumbnails.json", move |text| {
+        files::fetch_static_file("thumbnails.json", move |text| {
             let value = text.ok().and_then(|text| js_sys::JSON::parse(&text).ok());
             THUMBNAILS.set(Some(value.and_then(|it| serde_wasm_bindgen::from_value(it).ok()).unwrap_or_default()));
-            loaded.emit(());
+            on_loaded.emit(());
         });
         Vec::new()
     };
-    let svg = THUMBNAILS.with_borrow_mut(|all| {
-        let found = all.get_or_insert_with(download).iter().find(|(of, _)| of == name);
+    let svg = THUMBNAILS.with_borrow_mut(|thumbnails| {
+        let found = thumbnails.get_or_insert_with(download).iter().find(|(scenario, _)| scenario == name);
         found.map(|(_, svg)| Html::from_html_unchecked(svg.clone().into()))
     });
     html! { <div class="thumbnail" aria-hidden="true">{ svg.unwrap_or_default() }</div> }
@@ -48,23 +48,23 @@ fn gallery(Props { sender }: &Props) -> Html {
     let query = use_state(String::new);
     let setter = query.setter();
     let change = Callback::from(move |text| setter.set(text));
-    let field = FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, change };
+    let field = FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, on_change: change };
     let found = search(&query);
-    let one = |scenario: &'static Scenario| {
-        let begin = sender.callback(move |_| Opening::Scenario(scenario));
+    let card = |scenario: &'static Scenario| {
+        let open = sender.callback(move |_| OpenRequest::Scenario(scenario));
         let is_first = scenario.name == SCENARIOS[0].name;
         html! {
-            <button key={scenario.name} class={classes!("scenario", is_first.then_some("first"))} onclick={begin}>
+            <button key={scenario.name} class={classes!("scenario", is_first.then_some("first"))} onclick={open}>
                 <b>{ scenario.title() }</b><span>{ scenario.text() }</span>
                 if scenario.group.is_some() { { thumbnail(scenario.name, sender.callback(|()| Action::Refresh)) } }
             </button>
         }
     };
-    let group = |all: &[&'static Scenario]| {
+    let group = |scenarios: &[&'static Scenario]| {
         html! {
             <>
-                if let Some(title) = all[0].group { <h3>{ title }</h3> }
-                <div class="scenarios">{ for all.iter().copied().map(one) }</div>
+                if let Some(title) = scenarios[0].group { <h3>{ title }</h3> }
+                <div class="scenarios">{ for scenarios.iter().copied().map(card) }</div>
             </>
         }
     };
@@ -85,14 +85,14 @@ pub(crate) fn dialog(sender: &Sender) -> Html {
             <Gallery sender={sender.clone()} />
         </>
     };
-    let shut = sender.callback(|_: MouseEvent| Action::Close);
-    let bring = sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Import));
-    let script = sender.callback(|_: MouseEvent| Opening::EditScript(dialog::script::Source::default()));
+    let cancel = sender.callback(|_: MouseEvent| Action::Close);
+    let import = sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Import));
+    let script = sender.callback(|_: MouseEvent| OpenRequest::EditScript(dialog::script::ScriptSource::default()));
     let buttons = html! {
         <>
             <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
-            <button class="btn line" onclick={bring} title="Open a Compose file, a properties file, or the output of --describe">{ "Import a cluster" }</button>
-            <button class="btn line" onclick={shut}>{ "Cancel" }</button>
+            <button class="btn line" onclick={import} title="Open a Compose file, a properties file, or the output of --describe">{ "Import a cluster" }</button>
+            <button class="btn line" onclick={cancel}>{ "Cancel" }</button>
         </>
     };
     dialog::frame("New cluster", sender.callback(|()| Action::Close), body, buttons)

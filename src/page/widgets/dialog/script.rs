@@ -6,7 +6,7 @@
 use crate::browser::files;
 use crate::browser::tab_storage;
 use crate::session::{Session, use_parsed};
-use crate::widgets::cluster::{Action, Cluster, Opening};
+use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::dialog;
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
@@ -18,7 +18,7 @@ use yew::prelude::*;
 const DEFAULT_SEED: u64 = 1;
 
 /// The key for what the user typed last, so that closing the dialog doesn't lose it.
-const DRAFT: &str = "terrarium-script";
+const DRAFT_KEY: &str = "terrarium-script";
 
 const EXAMPLE: &str = "cluster --brokers 3
 kafka-topics.sh --create --topic orders --replication-factor 3
@@ -29,7 +29,7 @@ run 15s";
 
 /// A script that the user wants to open.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Source {
+pub(crate) struct ScriptSource {
     /// The file's name. It becomes the session's title if the script has none.
     pub(crate) name: Option<String>,
     pub(crate) text: String,
@@ -37,7 +37,7 @@ pub(crate) struct Source {
     seed: Option<u64>,
 }
 
-impl Source {
+impl ScriptSource {
     /// Drops the file's name, for a script that has its own title.
     pub(crate) fn without_name(self) -> Self {
         Self { name: None, ..self }
@@ -50,8 +50,8 @@ impl Source {
 
     /// The seed that the user entered, or the one from [`with_seed`]'s comment, or the default.
     pub(crate) fn seed(&self) -> u64 {
-        let noted = |line: &str| line.strip_prefix("# seed ")?.trim().parse().ok();
-        self.seed.or_else(|| self.text.lines().find_map(noted)).unwrap_or(DEFAULT_SEED)
+        let seed_in_comment = |line: &str| line.strip_prefix("# seed ")?.trim().parse().ok();
+        self.seed.or_else(|| self.text.lines().find_map(seed_in_comment)).unwrap_or(DEFAULT_SEED)
     }
 }
 
@@ -60,8 +60,7 @@ pub(crate) fn with_seed(script: &str, seed: u64) -> String {
     format!("{}\n# seed {seed}\n", script.trim_end())
 }
 
-/// Whether a file's name says that it's a script.
-pub(crate) fn is_named(name: &str) -> bool {
+pub(crate) fn is_script_name(name: &str) -> bool {
     name.to_ascii_lowercase().ends_with(".terra")
 }
 
@@ -75,25 +74,25 @@ pub(crate) fn starts_cluster(text: &str) -> bool {
 /// Reads a script file and opens it.
 pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
     shell.read_text(file, |shell, name, text| {
-        shell.open(Opening::Script(Source { name: Some(name), text, seed: None }))
+        shell.open(OpenRequest::Script(ScriptSource { name: Some(name), text, seed: None }))
     });
 }
 
 pub(super) fn dialog(cluster: &Cluster) -> Html {
     let shell = cluster.shell.clone();
     let file = Callback::from(move |event: Event| {
-        files::chosen(&event).into_iter().for_each(|file| read(file.into(), &shell));
+        files::take_chosen_file(&event).into_iter().for_each(|file| read(file.into(), &shell));
     });
-    let (open, close) = (cluster.sender.callback(Opening::Script), cluster.sender.callback(|()| Action::Close));
+    let (open, close) = (cluster.sender.callback(OpenRequest::Script), cluster.sender.callback(|()| Action::Close));
     html! { <Editor session={cluster.session.clone()} source={cluster.dialog.script.clone()} {file} {open} {close} /> }
 }
 
 #[derive(Properties)]
 struct Props {
     session: Rc<Session>,
-    source: Source,
+    source: ScriptSource,
     file: Callback<Event>,
-    open: Callback<Source>,
+    open: Callback<ScriptSource>,
     close: Callback<()>,
 }
 
@@ -111,12 +110,12 @@ fn editor(props: &Props) -> Html {
     {
         let text = text.clone();
         use_effect_with(props.source.clone(), move |source| {
-            text.set(tab_storage::get(DRAFT).filter(|_| source.text.is_empty()).unwrap_or_else(|| source.text.clone()));
+            text.set(tab_storage::get(DRAFT_KEY).filter(|_| source.text.is_empty()).unwrap_or_else(|| source.text.clone()));
         });
     }
     let entered = seed.as_ref().map(|seed| seed.trim().parse::<u64>());
     let source =
-        Source { name: props.source.name.clone(), text: (*text).clone(), seed: entered.clone().and_then(Result::ok) };
+        ScriptSource { name: props.source.name.clone(), text: (*text).clone(), seed: entered.clone().and_then(Result::ok) };
     let error = match use_parsed(&props.session, Some(Parse::Script((*text).clone()))) {
         (Some(Parsed::Script(result)), _) => result.err(),
         _ => None,
@@ -128,7 +127,7 @@ fn editor(props: &Props) -> Html {
         let text = text.clone();
         move |event: InputEvent| {
             let typed = event.target_unchecked_into::<HtmlTextAreaElement>().value();
-            tab_storage::set(DRAFT, &typed);
+            tab_storage::set(DRAFT_KEY, &typed);
             text.set(typed);
         }
     };

@@ -1,10 +1,10 @@
 //! The Share dialog. Its link opens the same session at the same moment, or the same lesson.
 
 use crate::base::SimTime;
-use crate::base::link::LONGEST_LINK;
+use crate::base::link::MAX_LINK_LEN;
 use crate::browser::url;
 use crate::browser::{clipboard, download};
-use crate::store::own;
+use crate::store::custom_lessons;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use crate::widgets::stage::export;
@@ -18,13 +18,13 @@ use yew::prelude::*;
 
 pub(crate) fn share(cluster: &Cluster) -> Html {
     let save = cluster.sender.callback(|()| Action::Saves(ToWorker::ExportCurrent));
-    if let Some(text) = own_lesson(cluster) {
+    if let Some(text) = custom_lesson_source(cluster) {
         let save = Callback::from({
             let text = text.clone();
-            move |()| download::offer(&file_name(&own::title(&text).0), text.as_bytes())
+            move |()| download::save_bytes(&file_name(&custom_lessons::title(&text).0), text.as_bytes())
         });
-        let (address, opens) = (
-            url::address_of_lesson(&text),
+        let (link_url, description) = (
+            url::lesson_url(&text),
             match url::is_local() {
                 true => "This link works only on your computer. To share it, enter a public address on the Teach page.",
                 false => {
@@ -32,38 +32,38 @@ pub(crate) fn share(cluster: &Cluster) -> Html {
                 }
             },
         );
-        let link = html! { <Link {address} {opens} {save} what="lesson" /> };
-        return framed(cluster, if own::has_passed(&text) { link } else { warning(cluster, link) });
+        let link = html! { <Link url={link_url} {description} {save} noun="lesson" /> };
+        return share_frame(cluster, if custom_lessons::has_passed(&text) { link } else { warning(cluster, link) });
     }
-    let (address, opens) = match &cluster.route.view {
+    let (link_url, description) = match &cluster.route.view {
         View::Lesson(id) if cluster.session.is_for_lessons() => {
             let step = cluster.lesson.step;
-            (Some(url::address_of_step(id, step)), Some(opens_lesson(step)))
+            (Some(url::step_url(id, step)), Some(describe_lesson_link(step)))
         }
         _ => {
-            let shared = cluster.session.shared();
-            let address = shared.as_ref().map(|shared| url::address_of(&shared.link));
-            (address, shared.map(|shared| opens(&cluster.session.title(), shared.at)))
+            let shared = cluster.session.share_link();
+            let link_url = shared.as_ref().map(|shared| url::session_url(&shared.link));
+            (link_url, shared.map(|shared| describe_session_link(&cluster.session.title(), shared.at)))
         }
     };
-    framed(cluster, html! { <Link {address} {opens} {save} what="session" /> })
+    share_frame(cluster, html! { <Link url={link_url} {description} {save} noun="session" /> })
 }
 
 /// Returns the source of the open lesson, if it's one of the user's own.
-pub(crate) fn own_lesson(cluster: &Cluster) -> Option<String> {
+pub(crate) fn custom_lesson_source(cluster: &Cluster) -> Option<String> {
     match &cluster.route.view {
-        View::Lesson(name) | View::Make(name) if cluster.session.is_for_lessons() => own::text(name),
+        View::Lesson(name) | View::Make(name) if cluster.session.is_for_lessons() => custom_lessons::text(name),
         _ => None,
     }
 }
 
 /// Hides a lesson's link until the lesson passes its check, and shows the check's progress or problems instead.
 fn warning(cluster: &Cluster, link: Html) -> Html {
-    let checked = cluster.session.checked();
-    let problems = checked.iter().flat_map(|checked| &checked.wrong).take(4);
+    let checked = cluster.session.lesson_check_progress();
+    let problems = checked.iter().flat_map(|checked| &checked.problems).take(4);
     let status = match &checked {
-        Some(checked) if checked.over => "This lesson fails its check, so it may not work for students.".to_owned(),
-        Some(checked) if checked.done > 0 => format!("Checking the lesson: run {} of {}…", checked.done, checked.of),
+        Some(checked) if checked.is_finished => "This lesson fails its check, so it may not work for students.".to_owned(),
+        Some(checked) if checked.done > 0 => format!("Checking the lesson: run {} of {}…", checked.done, checked.total),
         _ => "Checking the lesson…".to_owned(),
     };
     html! {
@@ -75,24 +75,22 @@ fn warning(cluster: &Cluster, link: Html) -> Html {
     }
 }
 
-fn framed(cluster: &Cluster, link: Html) -> Html {
+fn share_frame(cluster: &Cluster, link: Html) -> Html {
     let close = cluster.sender.callback(|()| Action::Close);
-    let shut = cluster.sender.callback(|_: MouseEvent| Action::Close);
+    let close_click = cluster.sender.callback(|_: MouseEvent| Action::Close);
     dialog::frame(
         "Share",
         close,
         html! { <>{ link }{ export::section(cluster) }</> },
-        html! { <button class="btn line" onclick={shut}>{ "Close" }</button> },
+        html! { <button class="btn line" onclick={close_click}>{ "Close" }</button> },
     )
 }
 
-/// Describes what a session's link opens.
-fn opens(title: &str, at: SimTime) -> String {
+fn describe_session_link(title: &str, at: SimTime) -> String {
     format!("It opens “{title}” at {:.1} s, paused, with its full history.", at.0 as f64 / 1e6)
 }
 
-/// Describes what a lesson's link opens.
-fn opens_lesson(step: Step) -> String {
+fn describe_lesson_link(step: Step) -> String {
     let place = match step {
         Step::SetUp => "at the start",
         Step::Task => "at the challenge",
@@ -104,13 +102,13 @@ fn opens_lesson(step: Step) -> String {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The URL, once it's ready.
-    pub(crate) address: Option<String>,
+    pub(crate) url: Option<String>,
     /// A description of what the link opens.
-    pub(crate) opens: Option<String>,
+    pub(crate) description: Option<String>,
     /// Saves the session or lesson as a file.
     pub(crate) save: Callback<()>,
     /// The noun for what's being shared.
-    pub(crate) what: AttrValue,
+    pub(crate) noun: AttrValue,
 }
 
 /// The link and its Copy button. Anything too long for a link is offered as a file instead.
@@ -118,10 +116,10 @@ pub(crate) struct Props {
 pub(crate) fn link(props: &Props) -> Html {
     let copied = use_state(|| None::<bool>);
     let field = use_node_ref();
-    let address = props.address.clone().unwrap_or_default();
-    let length = address.chars().count();
-    let (is_ready, is_long) = (props.address.is_some(), length > LONGEST_LINK);
-    let act = {
+    let link_url = props.url.clone().unwrap_or_default();
+    let length = link_url.chars().count();
+    let (is_ready, is_long) = (props.url.is_some(), length > MAX_LINK_LEN);
+    let copy_or_save = {
         let (copied, field, save) = (copied.clone(), field.clone(), props.save.clone());
         Callback::from(move |_: MouseEvent| {
             if is_long {
@@ -138,12 +136,12 @@ pub(crate) fn link(props: &Props) -> Html {
             input.select();
         }
     });
-    let opener = match props.what.as_str() {
+    let open_instructions = match props.noun.as_str() {
         "lesson" => "“Open a lesson file” on the home page",
         "incident" => "“Open a file” in On call",
         _ => "“Import a file” under Clusters > Sessions",
     };
-    let (label, said) = match *copied {
+    let (label, status) = match *copied {
         _ if is_long => ("Save as a file", ""),
         Some(true) => ("Copied", "Link copied."),
         Some(false) => ("Copy link", "This browser blocked copying. The link is selected, so press Ctrl+C."),
@@ -153,17 +151,17 @@ pub(crate) fn link(props: &Props) -> Html {
         <div class="share">
             if is_long {
                 <p>{ format!("This {} is too long for a link. It would need {length} characters, and email and chat apps \
-                 cut off links longer than {LONGEST_LINK}.", props.what) }</p>
-                <p>{ format!("Send it as a file instead. To open it, use {opener}.") }</p>
+                 cut off links longer than {MAX_LINK_LEN}.", props.noun) }</p>
+                <p>{ format!("Send it as a file instead. To open it, use {open_instructions}.") }</p>
             } else if is_ready {
-                <input ref={field} type="text" readonly=true value={address} aria-label="Link" onfocus={select} />
+                <input ref={field} type="text" readonly=true value={link_url} aria-label="Link" onfocus={select} />
             } else {
                 <span class="q">{ "Creating the link…" }</span>
             }
             // Use `aria-disabled`, because a `disabled` button can't take the dialog's initial focus.
-            <button class="btn line first" aria-disabled={(!is_ready).then_some("true")} onclick={act}>{ label }</button>
-            if !is_long { <p>{ props.opens.clone() }</p> }
-            <p class="q" role="status">{ said }</p>
+            <button class="btn line first" aria-disabled={(!is_ready).then_some("true")} onclick={copy_or_save}>{ label }</button>
+            if !is_long { <p>{ props.description.clone() }</p> }
+            <p class="q" role="status">{ status }</p>
         </div>
     }
 }

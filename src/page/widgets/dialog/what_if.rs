@@ -1,12 +1,12 @@
 //! The "What if…?" dialog: suggested questions, and a form for a setting, fault, or command at any moment.
 
-use super::compose::value;
+use super::add_form::input_value;
 use crate::base::SimTime;
 use crate::session::Session;
 use crate::widgets::dialog;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
-use terrarium_model::activity::ready_questions;
+use terrarium_model::activity::suggested_what_ifs;
 use terrarium_model::compare::{WhatIf, WhatIfChoices};
 use terrarium_model::forms::Owner;
 use terrarium_model::link::Question;
@@ -17,7 +17,7 @@ pub(crate) struct Props {
     pub(crate) session: Rc<Session>,
     pub(crate) close: Callback<()>,
     /// Compares ZooKeeper mode with KRaft.
-    pub(crate) modes: Callback<MouseEvent>,
+    pub(crate) compare_modes: Callback<MouseEvent>,
 }
 
 impl PartialEq for Props {
@@ -47,23 +47,23 @@ pub(crate) enum Edit {
     Seconds(String),
     Submit,
     /// Runs a ready question.
-    Ask(String, WhatIf),
+    RunQuestion(String, WhatIf),
 }
 
 #[derive(Default)]
 pub(crate) struct Form {
     choices: WhatIfChoices,
     kind: Kind,
-    owner: usize,
+    owner_index: usize,
     name: String,
     value: String,
     fault: String,
     command: String,
     seconds: String,
     /// Whether the form has been submitted since its last edit.
-    submitted: bool,
+    is_submitted: bool,
     /// The ready question that was clicked since the last edit.
-    asked: Option<String>,
+    clicked_question: Option<String>,
 }
 
 impl Component for Form {
@@ -71,59 +71,59 @@ impl Component for Form {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let choices = ctx.props().session.with(WhatIfChoices::of).unwrap_or_default();
+        let choices = ctx.props().session.with_player(WhatIfChoices::of).unwrap_or_default();
         let fault = choices.faults.first().map(|(_, line)| line.clone()).unwrap_or_default();
-        let seconds = choices.moments.first().map(|(_, at)| seconds(*at)).unwrap_or_default();
+        let seconds = choices.moments.first().map(|(_, at)| format_seconds(*at)).unwrap_or_default();
         ctx.link().send_message(Edit::Owner("0".into()));
         Self { choices, fault, seconds, ..Self::default() }
     }
 
     fn update(&mut self, ctx: &Context<Self>, edit: Edit) -> bool {
         let session = &ctx.props().session;
-        self.submitted = matches!(edit, Edit::Submit);
-        self.asked = None;
-        let asks = matches!(edit, Edit::Owner(_) | Edit::Name(_) | Edit::Seconds(_));
+        self.is_submitted = matches!(edit, Edit::Submit);
+        self.clicked_question = None;
+        let needs_old_value = matches!(edit, Edit::Owner(_) | Edit::Name(_) | Edit::Seconds(_));
         let was_for_client = self.is_for_client();
         match edit {
             Edit::Kind(kind) => self.kind = kind,
-            Edit::Owner(nth) => {
-                self.owner = nth.parse().unwrap_or(0);
-                self.name = self.choices.owners.get(self.owner).map_or("", |(.., first)| first).to_owned();
+            Edit::Owner(index) => {
+                self.owner_index = index.parse().unwrap_or(0);
+                self.name = self.choices.owners.get(self.owner_index).map_or("", |(.., first)| first).to_owned();
                 self.value.clear();
-                session.question(Question::Catalogue(self.owner()));
+                session.send_query(Question::Catalogue(self.owner()));
             }
             Edit::Name(name) => (self.name, self.value) = (name, String::new()),
             Edit::Value(value) => self.value = value,
             Edit::Fault(line) => self.fault = line,
             Edit::Command(line) => self.command = line,
             Edit::Seconds(seconds) => self.seconds = seconds,
-            Edit::Ask(question, what) => {
-                self.asked = Some(question);
-                session.what_if(what);
+            Edit::RunQuestion(question, what_if) => {
+                self.clicked_question = Some(question);
+                session.start_what_if(what_if);
             }
-            Edit::Submit => self.what().into_iter().for_each(|what| session.what_if(what)),
+            Edit::Submit => self.to_what_if().into_iter().for_each(|what_if| session.start_what_if(what_if)),
         }
         if self.is_for_client() != was_for_client {
             self.seconds = self.moments().first().map(|(_, at)| at.clone()).unwrap_or_default();
         }
-        if let Some(at) = self.at().filter(|_| asks) {
+        if let Some(at) = self.time().filter(|_| needs_old_value) {
             // No client exists at time zero.
             let at = if at == SimTime::ZERO { self.choices.end } else { at };
-            session.question(Question::At(at, Box::new(Question::Setting(self.owner(), self.name.clone()))));
+            session.send_query(Question::At(at, Box::new(Question::Setting(self.owner(), self.name.clone()))));
         }
         true
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let Props { session, close, modes } = ctx.props();
-        let other = if session.with(|p| p.scene().ensemble.is_some()) == Some(true) { "KRaft" } else { "ZooKeeper" };
+        let Props { session, close, compare_modes } = ctx.props();
+        let other = if session.with_player(|p| p.scene().ensemble.is_some()) == Some(true) { "KRaft" } else { "ZooKeeper" };
         let kind = |(kind, label): (Kind, &'static str)| {
             let onclick = ctx.link().callback(move |_| Edit::Kind(kind));
             html! { <button type="button" aria-pressed={(kind == self.kind).to_string()} {onclick}>{ label }</button> }
         };
         let kinds = [(Kind::Setting, "A setting"), (Kind::Fault, "A fault"), (Kind::Command, "A command")];
         let change = match self.kind {
-            Kind::Setting => self.setting(ctx),
+            Kind::Setting => self.setting_fields(ctx),
             Kind::Fault => select(ctx, "Fault", self.choices.faults.clone(), &self.fault, Edit::Fault),
             Kind::Command => input(ctx, "Command", &self.command, "cut broker 1 broker 2", Edit::Command),
         };
@@ -131,10 +131,10 @@ impl Component for Form {
             event.prevent_default();
             Edit::Submit
         });
-        let (what, computes) = (self.what(), session.computes_what_if());
-        let wrong = match self.at() {
-            None => Some(format!("Enter a time from 0 to {} seconds.", seconds(self.choices.end))),
-            Some(_) => session.branches().refused.filter(|_| self.submitted && !computes),
+        let (what_if, is_running) = (self.to_what_if(), session.is_computing_what_if());
+        let error = match self.time() {
+            None => Some(format!("Enter a time from 0 to {} seconds.", format_seconds(self.choices.end))),
+            Some(_) => session.branches().refused.filter(|_| self.is_submitted && !is_running),
         };
         let body = html! {
             <form class="what-if" id="what-if" {onsubmit}>
@@ -144,17 +144,17 @@ impl Component for Form {
                 <h3>{ "Ask your own question" }</h3>
                 <div class="seg" role="group" aria-label="What to change">{ for kinds.map(kind) }</div>
                 <div>{ change }</div>
-                <div>{ self.moment(ctx) }</div>
-                if let Some(what) = &what { <code>{ &what.line }</code> }
-                if let Some(wrong) = wrong { <p class="wrong" role="alert">{ wrong }</p> }
-                <p>{ "Or see " }<button type="button" class="link" onclick={modes}>{ format!("the same session with {other}") }</button>{ "." }</p>
+                <div>{ self.time_fields(ctx) }</div>
+                if let Some(what_if) = &what_if { <code>{ &what_if.line }</code> }
+                if let Some(error) = error { <p class="wrong" role="alert">{ error }</p> }
+                <p>{ "Or see " }<button type="button" class="link" onclick={compare_modes}>{ format!("the same session with {other}") }</button>{ "." }</p>
             </form>
         };
         let buttons = html! {
             <>
                 <button class="btn line" onclick={close.reform(|_| ())}>{ "Cancel" }</button>
-                <button class="btn primary" type="submit" form="what-if" disabled={what.is_none() || computes}>
-                    { if computes { "Running…" } else { "Run and compare" } }
+                <button class="btn primary" type="submit" form="what-if" disabled={what_if.is_none() || is_running}>
+                    { if is_running { "Running…" } else { "Run and compare" } }
                 </button>
             </>
         };
@@ -170,33 +170,33 @@ impl Form {
     /// Renders the questions that take one click.
     fn questions(&self, ctx: &Context<Self>) -> Html {
         let session = &ctx.props().session;
-        let (activity, is_running) = (session.activity(), session.computes_what_if());
-        let all =
-            session.with(|it| ready_questions(&activity.actions, it.scene(), it.chronicle(), SimTime(it.now() as u64)));
-        let button = |(question, what): (String, WhatIf)| {
-            let is_asked = is_running && self.asked.as_ref() == Some(&question);
-            let note = match what.at {
-                _ if is_asked => "Running…".into(),
+        let (activity, is_running) = (session.activity(), session.is_computing_what_if());
+        let questions =
+            session.with_player(|player| suggested_what_ifs(&activity.actions, player.scene(), player.timeline(), SimTime(player.now() as u64)));
+        let button = |(question, what_if): (String, WhatIf)| {
+            let is_clicked = is_running && self.clicked_question.as_ref() == Some(&question);
+            let note = match what_if.at {
+                _ if is_clicked => "Running…".into(),
                 SimTime::ZERO => "from its start".into(),
                 at => format!("at {:.1} s", at.0 as f64 / 1e6),
             };
             let text = plain_prose(&question);
             let onclick =
-                ctx.link().batch_callback(move |_| (!is_running).then(|| Edit::Ask(question.clone(), what.clone())));
+                ctx.link().batch_callback(move |_| (!is_running).then(|| Edit::RunQuestion(question.clone(), what_if.clone())));
             // A button that became `disabled` would lose the focus.
             html! { <button type="button" aria-disabled={is_running.then_some("true")} {onclick}><span>{ text }</span>{ " " }<small>{ note }</small></button> }
         };
-        let error = session.branches().refused.filter(|_| self.asked.is_some() && !is_running);
+        let error = session.branches().refused.filter(|_| self.clicked_question.is_some() && !is_running);
         html! {
             <div class="ready-questions first" role="group" aria-label="Questions" tabindex="-1">
-                { for all.into_iter().flatten().map(button) }
+                { for questions.into_iter().flatten().map(button) }
                 if let Some(error) = error { <p class="wrong" role="alert">{ error }</p> }
             </div>
         }
     }
 
     fn owner(&self) -> Owner {
-        self.choices.owners.get(self.owner).map_or(Owner::Brokers, |(_, owner, _)| owner.clone())
+        self.choices.owners.get(self.owner_index).map_or(Owner::Brokers, |(_, owner, _)| owner.clone())
     }
 
     fn is_for_client(&self) -> bool {
@@ -206,65 +206,65 @@ impl Form {
     /// The suggested times, with their labels. A client needs a restart at any time but the first.
     fn moments(&self) -> Vec<(String, String)> {
         let start = self.is_for_client().then(|| ("from its start".to_owned(), SimTime::ZERO));
-        start.iter().chain(&self.choices.moments).map(|(words, at)| (words.clone(), seconds(*at))).collect()
+        start.iter().chain(&self.choices.moments).map(|(text, at)| (text.clone(), format_seconds(*at))).collect()
     }
 
-    fn at(&self) -> Option<SimTime> {
+    fn time(&self) -> Option<SimTime> {
         // The field is rounded to milliseconds, so use a preset's exact time if one matches.
-        let offered = self.choices.moments.iter().map(|(_, at)| *at).find(|at| seconds(*at) == self.seconds);
-        let typed = terrarium_model::text::decimal(self.seconds.trim()).filter(|it| *it >= 0.0);
-        offered.or(typed.map(|it| SimTime((it * 1e6) as u64)).filter(|at| *at <= self.choices.end))
+        let preset = self.choices.moments.iter().map(|(_, at)| *at).find(|at| format_seconds(*at) == self.seconds);
+        let typed = terrarium_model::text::parse_decimal(self.seconds.trim()).filter(|it| *it >= 0.0);
+        preset.or(typed.map(|it| SimTime((it * 1e6) as u64)).filter(|at| *at <= self.choices.end))
     }
 
     /// The change, once the form is filled in.
-    fn what(&self) -> Option<WhatIf> {
-        let (at, value) = (self.at()?, self.value.trim());
-        let what = match self.kind {
+    fn to_what_if(&self) -> Option<WhatIf> {
+        let (at, value) = (self.time()?, self.value.trim());
+        let what_if = match self.kind {
             Kind::Setting if value.is_empty() => return None,
             Kind::Setting => WhatIf::setting(at, self.owner(), &self.name, value),
             Kind::Fault => WhatIf::command(at, &self.fault),
             Kind::Command => WhatIf::command(at, &self.command),
         };
-        (!what.line.is_empty()).then_some(what)
+        (!what_if.line.is_empty()).then_some(what_if)
     }
 
-    fn setting(&self, ctx: &Context<Self>) -> Html {
+    fn setting_fields(&self, ctx: &Context<Self>) -> Html {
         let (session, owner) = (&ctx.props().session, self.owner());
-        let owners = self.choices.owners.iter().enumerate().map(|(n, (words, ..))| (words.clone(), n.to_string()));
-        let catalogue = session.catalogue().filter(|catalogue| catalogue.owner == owner);
-        let known = catalogue.iter().flat_map(|it| &it.configs).filter(|it| it.meaning.is_some() && it.fixed.is_none());
-        let meaning = known.clone().find(|it| it.name == self.name).and_then(|it| it.meaning.clone());
+        let owners = self.choices.owners.iter().enumerate().map(|(n, (text, ..))| (text.clone(), n.to_string()));
+        let catalog = session.catalog().filter(|catalog| catalog.owner == owner);
+        let configs = catalog.iter().flat_map(|it| &it.configs).filter(|it| it.meaning.is_some() && it.fixed.is_none());
+        let meaning = configs.clone().find(|it| it.name == self.name).and_then(|it| it.meaning.clone());
         let old = session.setting(&owner, &self.name).flatten().map(|old| format!("instead of {old}"));
         html! {
             <>
-                { select(ctx, "For", owners.collect(), &self.owner.to_string(), Edit::Owner) }
-                { select(ctx, "Setting", known.map(|it| (it.name.clone(), it.name.clone())).collect(), &self.name, Edit::Name) }
+                { select(ctx, "For", owners.collect(), &self.owner_index.to_string(), Edit::Owner) }
+                { select(ctx, "Setting", configs.map(|it| (it.name.clone(), it.name.clone())).collect(), &self.name, Edit::Name) }
                 { input(ctx, "New value", &self.value, &old.unwrap_or_default(), Edit::Value) }
                 <small>{ meaning }</small>
             </>
         }
     }
 
-    fn moment(&self, ctx: &Context<Self>) -> Html {
-        let mut all = self.moments();
-        if all.iter().all(|(_, at)| *at != self.seconds) {
-            all.push(("at another time".into(), self.seconds.clone()));
+    fn time_fields(&self, ctx: &Context<Self>) -> Html {
+        let mut options = self.moments();
+        if options.iter().all(|(_, at)| *at != self.seconds) {
+            options.push(("at another time".into(), self.seconds.clone()));
         }
         html! {
             <>
-                { select(ctx, "When", all, &self.seconds, Edit::Seconds) }
+                { select(ctx, "When", options, &self.seconds, Edit::Seconds) }
                 { input(ctx, "Time (seconds)", &self.seconds, "", Edit::Seconds) }
             </>
         }
     }
 }
 
-fn seconds(at: SimTime) -> String {
+fn format_seconds(at: SimTime) -> String {
     format!("{}.{:03}", at.0 / 1_000_000, at.0 / 1_000 % 1_000)
 }
 
 fn input(ctx: &Context<Form>, label: &'static str, text: &str, hint: &str, edit: fn(String) -> Edit) -> Html {
-    let oninput = ctx.link().callback(move |event: InputEvent| edit(value(event.target())));
+    let oninput = ctx.link().callback(move |event: InputEvent| edit(input_value(event.target())));
     html! { <label>{ label }<input class="mono" autocomplete="off" spellcheck="false" value={text.to_owned()} placeholder={hint.to_owned()} {oninput} /></label> }
 }
 
@@ -272,15 +272,15 @@ fn input(ctx: &Context<Form>, label: &'static str, text: &str, hint: &str, edit:
 fn select(
     ctx: &Context<Form>,
     label: &'static str,
-    all: Vec<(String, String)>,
+    options: Vec<(String, String)>,
     chosen: &str,
     edit: fn(String) -> Edit,
 ) -> Html {
-    let onchange = ctx.link().callback(move |event: Event| edit(value(event.target())));
+    let onchange = ctx.link().callback(move |event: Event| edit(input_value(event.target())));
     // Browsers ignore `selected` on an option that the user has picked before, so the key forces a new element.
-    let option = |(words, value): (String, String)| {
-        let (selected, key) = (value == chosen, format!("{words} {value} {}", value == chosen));
-        html! { <option {key} {selected} {value}>{ words }</option> }
+    let option = |(text, value): (String, String)| {
+        let (selected, key) = (value == chosen, format!("{text} {value} {}", value == chosen));
+        html! { <option {key} {selected} {value}>{ text }</option> }
     };
-    html! { <label>{ label }<select aria-label={label} {onchange}>{ for all.into_iter().map(option) }</select></label> }
+    html! { <label>{ label }<select aria-label={label} {onchange}>{ for options.into_iter().map(option) }</select></label> }
 }

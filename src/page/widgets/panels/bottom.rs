@@ -1,14 +1,14 @@
 //! The area below the stage: either the play bar, or the drawer with the playback controls, the timeline, and the tabs.
 
 use super::records::Browser;
-use super::{applications, branches, details, groups, metrics, timeline, transport};
+use super::{applications, branches, inspector, groups, metrics, timeline, transport};
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels;
 use crate::widgets::rail::tools_button;
-use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::playbar::{playbar, scrubber};
 use crate::widgets::terminal;
 use terrarium_model::forms::free_client;
@@ -34,9 +34,9 @@ fn label(tab: Tab) -> &'static str {
 }
 
 /// Returns the tabs that apply to this session and window.
-pub(crate) fn offered(cluster: &Cluster) -> Vec<Tab> {
-    let has_registry = cluster.session.with(|player| player.scene().registry.is_some()).unwrap_or_default();
-    let has_applications = cluster.session.with(|player| !player.scene().processes.is_empty()).unwrap_or_default();
+pub(crate) fn available_tabs(cluster: &Cluster) -> Vec<Tab> {
+    let has_registry = cluster.session.with_player(|player| player.scene().registry.is_some()).unwrap_or_default();
+    let has_applications = cluster.session.with_player(|player| !player.scene().processes.is_empty()).unwrap_or_default();
     Tab::ALL
         .into_iter()
         .filter(|tab| *tab != Tab::Applications || has_applications)
@@ -51,7 +51,7 @@ pub(crate) fn bottom(cluster: &Cluster) -> Html {
     if cluster.has_drawer() {
         return drawer(cluster);
     }
-    let tab = |tab: Tab| html! { <button class="btn" onclick={cluster.sender.callback(move |_| open(tab))}>{ label(tab) }</button> };
+    let tab = |tab: Tab| html! { <button class="btn" onclick={cluster.sender.callback(move |_| open_tab_action(tab))}>{ label(tab) }</button> };
     let buttons = html! {
         if cluster.has_panels() {
             <div class="panel-buttons">
@@ -60,27 +60,27 @@ pub(crate) fn bottom(cluster: &Cluster) -> Html {
             </div>
         }
     };
-    html! { <div class="bottom">{ terminal::refusal(cluster) }{ playbar(cluster, buttons) }</div> }
+    html! { <div class="bottom">{ terminal::error_bar(cluster) }{ playbar(cluster, buttons) }</div> }
 }
 
 fn drawer(cluster: &Cluster) -> Html {
     let close = cluster.sender.callback(|_| Action::Panel(Panel::Drawer, false));
-    let offered = offered(cluster);
-    let shown = if offered.contains(&cluster.route.tab) { cluster.route.tab } else { Tab::Timeline };
-    let made = timeline::made(cluster);
+    let available = available_tabs(cluster);
+    let shown = if available.contains(&cluster.route.tab) { cluster.route.tab } else { Tab::Timeline };
+    let layout = timeline::compute_layout(cluster);
     let content = match shown {
-        Tab::Timeline => timeline::lanes(made.as_ref()),
-        Tab::Log => panels::log(cluster),
+        Tab::Timeline => timeline::lanes(layout.as_ref()),
+        Tab::Log => panels::event_log(cluster),
         Tab::Logs => super::logs::tab(cluster),
         Tab::Messages => panels::messages(cluster),
         Tab::ZooKeeper => super::znodes::znodes(cluster),
         Tab::Groups => groups::groups(cluster),
         Tab::Applications => applications::applications(cluster),
-        Tab::Records => browser(cluster),
+        Tab::Records => record_browser(cluster),
         Tab::Schemas => super::schemas::schemas(cluster),
         Tab::Metrics => metrics::metrics(cluster),
         Tab::Tables => panels::tables(cluster),
-        Tab::Inspector => details::details(cluster),
+        Tab::Inspector => inspector::inspector(cluster),
         // The terminal is rendered separately.
         Tab::Terminal => Html::default(),
     };
@@ -88,18 +88,18 @@ fn drawer(cluster: &Cluster) -> Html {
     html! {
         <section class="bottom" aria-label="Playback and panels">
             <h2 class="vh">{ label(shown) }</h2>
-            <div class="tabs">{ tabs(&cluster.sender, &offered, shown) }{ branches::buttons(cluster) }if shown != Tab::Terminal { { room(cluster) } }
+            <div class="tabs">{ tabs(&cluster.sender, &available, shown) }{ branches::buttons(cluster) }if shown != Tab::Terminal { { resize_button(cluster) } }
                 { tools_button(&cluster.shell) }
                 <button class="tbtn close" onclick={close} aria-label="Close the panel">{ icon("x", 14) }</button>
             </div>
             { transport::transport(cluster) }
             if cluster.session.tour().is_some() { <div class="tour-row" role="group" aria-label="Steps">{ scrubber(cluster) }</div> }
-            { timeline::track(cluster, made.as_ref()) }
-            { branches::lines(cluster, made.as_ref()) }
+            { timeline::track(cluster, layout.as_ref()) }
+            { branches::lines(cluster, layout.as_ref()) }
             if shown != Tab::Terminal {
                 <div class="panel" role="tabpanel" id="panel" aria-labelledby={tab_id(shown)} tabindex="0" style={height}>{ content }</div>
             }
-            { terminal::refusal(cluster) }
+            { terminal::error_bar(cluster) }
         </section>
     }
 }
@@ -107,24 +107,24 @@ fn drawer(cluster: &Cluster) -> Html {
 /// Returns a panel's minimum height. Long lists also get whatever the stage can spare.
 fn height(cluster: &Cluster, tab: Tab) -> f64 {
     // The top bar, the caption, a stage that needs no scrolling, and the playback controls.
-    const REST: f64 = 580.0;
+    const RESERVED_HEIGHT: f64 = 580.0;
     let window = cluster.canvas.height;
-    let (least, most) = ((window * 0.2).clamp(130.0, 220.0), window * 0.45);
+    let (min_height, max_height) = ((window * 0.2).clamp(130.0, 220.0), window * 0.45);
     match tab {
-        _ if cluster.panels.tall => most,
-        Tab::Timeline | Tab::Log => least,
+        _ if cluster.panels.is_drawer_tall => max_height,
+        Tab::Timeline | Tab::Log => min_height,
         // On a phone, each line wraps several times.
         Tab::Logs if cluster.canvas.width <= 640.0 => window * 0.4,
         // An expanded line needs room for its explanation.
-        Tab::Logs => (window - REST).max(210.0).min(most),
-        _ => (window - REST).min(most).max(least),
+        Tab::Logs => (window - RESERVED_HEIGHT).max(210.0).min(max_height),
+        _ => (window - RESERVED_HEIGHT).min(max_height).max(min_height),
     }
 }
 
 /// Renders the button that expands or shrinks the panel.
-fn room(cluster: &Cluster) -> Html {
-    let is_tall = cluster.panels.tall;
-    let change = cluster.sender.callback(move |_| Action::Tall(!is_tall));
+fn resize_button(cluster: &Cluster) -> Html {
+    let is_tall = cluster.panels.is_drawer_tall;
+    let change = cluster.sender.callback(move |_| Action::ExpandPanel(!is_tall));
     let label = if is_tall { "Shrink the panel" } else { "Expand the panel" };
     html! {
         <button class={classes!("tbtn", "room", is_tall.then_some("tall"))} onclick={change} aria-expanded={is_tall.to_string()}
@@ -132,35 +132,35 @@ fn room(cluster: &Cluster) -> Html {
     }
 }
 
-fn browser(cluster: &Cluster) -> Html {
-    let look = |p: &terrarium_model::playback::Player| {
+fn record_browser(cluster: &Cluster) -> Html {
+    let read = |p: &terrarium_model::playback::Player| {
         let scene = p.scene();
         let partitions: Vec<TopicPartition> = scene.partitions.keys().cloned().collect();
         (partitions, scene.producers.keys().cloned().collect::<Vec<_>>(), free_client(scene, "me"))
     };
-    let (partitions, producers, me) = cluster.session.with(look).unwrap_or_default();
-    let ask = {
+    let (partitions, producers, new_producer_name) = cluster.session.with_player(read).unwrap_or_default();
+    let browse = {
         let session = cluster.session.clone();
         Callback::from(move |query| session.browse(query))
     };
-    let send = cluster.sender.callback(Action::Do);
-    let see = cluster.sender.callback(|it| SelectAction::Record(Some(it)));
-    html! { <Browser {partitions} selected={cluster.partition()} {producers} {me} records={cluster.session.records()} {ask} {send} {see} /> }
+    let send = cluster.sender.callback(Action::RunCommand);
+    let inspect = cluster.sender.callback(|it| SelectAction::Record(Some(it)));
+    html! { <Browser {partitions} selected={cluster.partition()} {producers} {new_producer_name} records={cluster.session.records()} {browse} {send} {inspect} /> }
 }
 
 /// The message that opens a tab. The terminal also takes the focus, or typing would trigger shortcuts.
-pub(crate) fn open(tab: Tab) -> Action {
-    if tab == Tab::Terminal { Action::Typing(terminal::TerminalAction::Begin) } else { Action::Tab(tab) }
+pub(crate) fn open_tab_action(tab: Tab) -> Action {
+    if tab == Tab::Terminal { Action::Terminal(terminal::TerminalAction::Open) } else { Action::Tab(tab) }
 }
 
-fn tabs(sender: &Sender, offered: &[Tab], shown: Tab) -> Html {
-    let at = offered.iter().position(|tab| *tab == shown).unwrap_or(0);
-    let beside = |n: usize| offered[n % offered.len()];
-    let (next, before) = (beside(at + 1), beside(at + offered.len() - 1));
-    let keys = sender.batch_callback(move |event: KeyboardEvent| {
+fn tabs(sender: &Sender, available: &[Tab], shown: Tab) -> Html {
+    let index = available.iter().position(|tab| *tab == shown).unwrap_or(0);
+    let tab_at = |n: usize| available[n % available.len()];
+    let (next, previous) = (tab_at(index + 1), tab_at(index + available.len() - 1));
+    let onkeydown = sender.batch_callback(move |event: KeyboardEvent| {
         let tab = match event.key().as_str() {
             "ArrowRight" => next,
-            "ArrowLeft" => before,
+            "ArrowLeft" => previous,
             _ => return None,
         };
         event.prevent_default();
@@ -168,19 +168,19 @@ fn tabs(sender: &Sender, offered: &[Tab], shown: Tab) -> Html {
         focus(tab);
         Some(Action::Tab(tab))
     });
-    let one = |tab: &Tab| {
+    let button = |tab: &Tab| {
         let tab = *tab;
-        let choose = sender.callback(move |_| open(tab));
+        let choose = sender.callback(move |_| open_tab_action(tab));
         html! {
             <button class="tab" role="tab" id={tab_id(tab)} aria-controls="panel" aria-selected={(tab == shown).to_string()}
                 tabindex={if tab == shown { "0" } else { "-1" }} onclick={choose}>{ label(tab) }</button>
         }
     };
-    html! { <div class="list" role="tablist" aria-label="Panels" onkeydown={keys}>{ for offered.iter().map(one) }</div> }
+    html! { <div class="list" role="tablist" aria-label="Panels" onkeydown={onkeydown}>{ for available.iter().map(button) }</div> }
 }
 
 fn tab_id(tab: Tab) -> String {
-    format!("tab-{}", tab.word())
+    format!("tab-{}", tab.keyword())
 }
 
 fn focus(tab: Tab) {

@@ -1,6 +1,6 @@
 //! The sandbox's branch controls: the buttons, the lines on the timeline, and the Branches dialog.
 
-use super::timeline::{TimelineLayout, wide};
+use super::timeline::{TimelineLayout, span_style};
 use crate::base::reports::Branch;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
@@ -39,7 +39,7 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
     };
     let (parent, at, sides) = (fork.parent, fork.at, Sides::Branches([fork.parent, *id]));
     let parent_name = list.get(parent).map_or("", |parent| &parent.name);
-    let (session, scripted) = (cluster.session.clone(), cluster.session.clone());
+    let (session, script_session) = (cluster.session.clone(), cluster.session.clone());
     let has_script = session.has_hidden_script();
     let detail = match has_script {
         true => "The scenario’s remaining faults and restarts will still happen.".to_owned(),
@@ -49,7 +49,7 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
         <div class="branch-bar" role="status">
             { icon("branch", 16) }
             <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p>
-            if has_script { <button class="btn line" onclick={move |_| scripted.cancel_script()}>{ "Stop the scenario" }</button> }
+            if has_script { <button class="btn line" onclick={move |_| script_session.cancel_script()}>{ "Stop the scenario" }</button> }
             else if !cluster.has_drawer() {
                 <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
             }
@@ -60,7 +60,7 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
 
 /// Whether the cluster is in ZooKeeper mode.
 pub(crate) fn has_zookeeper(cluster: &Cluster) -> bool {
-    cluster.session.with(|player| player.scene().ensemble.is_some()).unwrap_or_default()
+    cluster.session.with_player(|player| player.scene().ensemble.is_some()).unwrap_or_default()
 }
 
 /// Describes where a branch forked.
@@ -71,14 +71,14 @@ fn origin(branch: &Branch, list: &BranchList) -> String {
 }
 
 /// Renders a line for each branch, from its fork to its end. Clicking one opens the branch.
-pub(crate) fn lines(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
+pub(crate) fn lines(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html {
     let list = cluster.session.branches();
-    let Some((whole, ..)) = made.filter(|_| list.all.len() > 1) else { return Html::default() };
+    let Some((timeline, ..)) = layout.filter(|_| list.all.len() > 1) else { return Html::default() };
     let line = |(n, BranchView { branch, end }): (usize, &BranchView)| {
         let (id, fork) = (branch.id, branch.fork.as_ref());
-        let from = fork.map_or(0.0, |fork| fork.at.0 as f64 / whole.end);
+        let from = fork.map_or(0.0, |fork| fork.at.0 as f64 / timeline.end);
         let parent = fork.and_then(|fork| list.all.iter().position(|it| it.branch.id == fork.parent));
-        let style = format!("{}; --up: {}", wide(from, end.0 as f64 / whole.end), n - parent.unwrap_or(n));
+        let style = format!("{}; --up: {}", span_style(from, end.0 as f64 / timeline.end), n - parent.unwrap_or(n));
         let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
         html! {
             <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}
@@ -89,11 +89,11 @@ pub(crate) fn lines(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
             </button>
         }
     };
-    let open = list.get(list.open).map(|branch| format!("Branch {} is open.", branch.name));
+    let open_announcement = list.get(list.open).map(|branch| format!("Branch {} is open.", branch.name));
     html! {
         <div class="branch-lines" role="group" aria-label="Branches">
             <div>{ for list.all.iter().enumerate().map(line) }</div>
-            <span class="vh" aria-live="polite">{ open }</span>
+            <span class="vh" aria-live="polite">{ open_announcement }</span>
         </div>
     }
 }

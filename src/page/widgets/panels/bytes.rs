@@ -8,38 +8,37 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-/// Bytes per line.
-const LINE: usize = 8;
+const BYTES_PER_LINE: usize = 8;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) it: Rc<Dissection>,
+    pub(crate) dissection: Rc<Dissection>,
     /// Called with the matching request or response.
-    pub(crate) see: Callback<EventId>,
+    pub(crate) inspect: Callback<EventId>,
 }
 
 #[function_component(Bytes)]
 pub(crate) fn bytes(props: &Props) -> Html {
-    let marked = use_state(|| None::<usize>);
-    let it = props.it.clone();
-    let mark = {
-        let (marked, it) = (marked.clone(), it.clone());
+    let highlighted = use_state(|| None::<usize>);
+    let dissection = props.dissection.clone();
+    let highlight = {
+        let (highlighted, dissection) = (highlighted.clone(), dissection.clone());
         move |target: Option<web_sys::EventTarget>| {
             let element = target.and_then(|t| t.dyn_into::<Element>().ok());
             let Some(element) = element else { return };
             let number = |name: &str| element.get_attribute(name).and_then(|n| n.parse::<usize>().ok());
             if let Some(row) = number("data-row") {
-                marked.set(Some(row));
+                highlighted.set(Some(row));
             } else if let Some(byte) = number("data-byte") {
-                marked.set(it.row_at(byte as u32));
+                highlighted.set(dissection.row_at(byte as u32));
             }
         }
     };
-    let over = Callback::from(move |event: MouseEvent| mark(event.target()));
-    let keys = {
-        let (marked, count) = (marked.clone(), it.rows.len());
+    let onmouseover = Callback::from(move |event: MouseEvent| highlight(event.target()));
+    let onkeydown = {
+        let (highlighted, count) = (highlighted.clone(), dissection.rows.len());
         Callback::from(move |event: KeyboardEvent| {
-            let to = match (event.key().as_str(), *marked) {
+            let to = match (event.key().as_str(), *highlighted) {
                 ("ArrowDown", None) | ("Home", _) => 0,
                 ("ArrowDown", Some(n)) => (n + 1).min(count.saturating_sub(1)),
                 ("ArrowUp", Some(n)) => n.saturating_sub(1),
@@ -48,49 +47,49 @@ pub(crate) fn bytes(props: &Props) -> Html {
             };
             event.prevent_default();
             event.stop_propagation();
-            marked.set(Some(to));
+            highlighted.set(Some(to));
         })
     };
-    let range = marked.and_then(|n| it.rows.get(n)).map(|row| row.from as usize..row.to as usize);
-    let active = marked.map(|n| format!("field-{n}"));
+    let range = highlighted.and_then(|n| dissection.rows.get(n)).map(|row| row.from as usize..row.to as usize);
+    let active = highlighted.map(|n| format!("field-{n}"));
     html! {
         <section class="sec frame-of">
             <h3>{ "Fields and bytes" }</h3>
-            if let Some(other) = it.other { { self::other(props, other) } }
-            <div class="tree" role="listbox" tabindex="0" aria-label="Fields" aria-activedescendant={active} onmouseover={over.clone()} onkeydown={keys}>
-                { for it.rows.iter().enumerate().map(|(n, field)| row(n, field, *marked == Some(n))) }
+            if let Some(other) = dissection.other { { self::counterpart_button(props, other) } }
+            <div class="tree" role="listbox" tabindex="0" aria-label="Fields" aria-activedescendant={active} onmouseover={onmouseover.clone()} onkeydown={onkeydown}>
+                { for dissection.rows.iter().enumerate().map(|(n, field)| row(n, field, *highlighted == Some(n))) }
             </div>
-            if let Some(trouble) = &it.trouble { <p class="bad">{ trouble }</p> }
-            <div class="hex" onmouseover={over} tabindex="0" role="group" aria-label="Bytes">{ for it.bytes.chunks(LINE).enumerate().map(|(n, line)| self::line(n, line, range.as_ref())) }</div>
-            if it.bytes.len() < it.size as usize { <p class="q">{ format!("Showing the first {} of {} bytes.", it.bytes.len(), it.size) }</p> }
+            if let Some(trouble) = &dissection.trouble { <p class="bad">{ trouble }</p> }
+            <div class="hex" onmouseover={onmouseover} tabindex="0" role="group" aria-label="Bytes">{ for dissection.bytes.chunks(BYTES_PER_LINE).enumerate().map(|(n, line)| self::hex_line(n, line, range.as_ref())) }</div>
+            if dissection.bytes.len() < dissection.size as usize { <p class="q">{ format!("Showing the first {} of {} bytes.", dissection.bytes.len(), dissection.size) }</p> }
         </section>
     }
 }
 
-fn other(props: &Props, other: EventId) -> Html {
-    let see = props.see.reform(move |_: MouseEvent| other);
-    html! { <button class="btn line" onclick={see}>{ "Show the matching request or response" }</button> }
+fn counterpart_button(props: &Props, id: EventId) -> Html {
+    let onclick = props.inspect.reform(move |_: MouseEvent| id);
+    html! { <button class="btn line" onclick={onclick}>{ "Show the matching request or response" }</button> }
 }
 
-fn row(n: usize, row: &Row, marked: bool) -> Html {
+fn row(n: usize, row: &Row, highlighted: bool) -> Html {
     let style = format!("padding-left: {}px", 6 + usize::from(row.depth) * 10);
     let class = if row.value.is_empty() { "branch" } else { "" };
     html! {
-        <div key={n} id={format!("field-{n}")} class={class} role="option" aria-selected={marked.to_string()} data-row={n.to_string()} {style}>
+        <div key={n} id={format!("field-{n}")} class={class} role="option" aria-selected={highlighted.to_string()} data-row={n.to_string()} {style}>
             <span data-row={n.to_string()}>{ &row.name }</span><code data-row={n.to_string()}>{ &row.value }</code>
         </div>
     }
 }
 
-fn line(n: usize, line: &[u8], marked: Option<&std::ops::Range<usize>>) -> Html {
-    let at = n * LINE;
-    let class = |byte: usize| marked.filter(|range| range.contains(&byte)).map(|_| "on");
+fn hex_line(n: usize, line: &[u8], highlighted: Option<&std::ops::Range<usize>>) -> Html {
+    let start = n * BYTES_PER_LINE;
+    let class = |byte: usize| highlighted.filter(|range| range.contains(&byte)).map(|_| "on");
     let hex = line.iter().enumerate().map(|(i, byte)| {
-        html! { <span class={classes!(class(at + i))} data-byte={(at + i).to_string()}>{ format!("{byte:02x}") }</span> }
+        html! { <span class={classes!(class(start + i))} data-byte={(start + i).to_string()}>{ format!("{byte:02x}") }</span> }
     });
     let text = line.iter().enumerate().map(|(i, byte)| {
         let shown = if (0x20..0x7f).contains(byte) { char::from(*byte) } else { '·' };
-        html! { <span class={classes!(class(at + i))} data-byte={(at + i).to_string()}>{ shown }</span> }
+        html! { <span class={classes!(class(start + i))} data-byte={(start + i).to_string()}>{ shown }</span> }
     });
-    html! { <div key={n}><i>{ format!("{at:04x}") }</i><b>{ for hex }</b><em>{ for text }</em></div> }
+    html! { <div key={n}><i>{ format!("{start:04x}") }</i><b>{ for hex }</b><em>{ for text }</em></div> }
 }

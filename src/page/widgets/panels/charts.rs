@@ -8,7 +8,7 @@ use terrarium_model::picture::Color;
 use yew::prelude::*;
 
 /// A chart's minimum width before the columns wrap, and the space between columns.
-const NARROWEST: f64 = 200.0;
+const MIN_CHART_WIDTH: f64 = 200.0;
 
 const GAP: f64 = 16.0;
 
@@ -17,14 +17,14 @@ pub(crate) struct Plot {
     pub(crate) axes: Axes,
     pub(crate) runs: Rc<Vec<RunMetrics>>,
     /// The index of the run to draw as a line.
-    pub(crate) line: usize,
+    pub(crate) line_run: usize,
     pub(crate) color: Color,
 }
 
 pub(crate) struct Column {
-    pub(crate) head: Html,
+    pub(crate) header: Html,
     pub(crate) plots: Vec<Plot>,
-    pub(crate) foot: Html,
+    pub(crate) footer: Html,
 }
 
 #[derive(Properties)]
@@ -50,7 +50,7 @@ pub(crate) struct Charts {
     /// The time under the pointer.
     hovered: Option<SimTime>,
     /// The drawings from the last render, each with what it was drawn from.
-    drawn: std::cell::RefCell<Vec<((Plot, f64), Html)>>,
+    cache: std::cell::RefCell<Vec<((Plot, f64), Html)>>,
 }
 
 impl Component for Charts {
@@ -68,16 +68,16 @@ impl Component for Charts {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { columns, width, height, playback } = ctx.props();
-        let across = ((width + GAP) / (NARROWEST + GAP)).floor().min(columns.len().min(4) as f64).max(1.0);
-        let width = ((width + GAP) / across - GAP).floor();
-        let (cursor, before) = (self.hovered.or(playback.as_ref().map(|(now, _)| *now)), self.drawn.take());
+        let column_count = ((width + GAP) / (MIN_CHART_WIDTH + GAP)).floor().min(columns.len().min(4) as f64).max(1.0);
+        let width = ((width + GAP) / column_count - GAP).floor();
+        let (cursor, cached) = (self.hovered.or(playback.as_ref().map(|(now, _)| *now)), self.cache.take());
         let figure = |plot: &Plot| {
-            let (axes, run, key) = (plot.axes, plot.runs.get(plot.line), (plot.clone(), width));
-            let svg = before.iter().find(|(known, _)| *known == key).map(|(_, svg)| svg.clone()).unwrap_or_else(|| {
-                let chart = Chart { axes, run, all: &plot.runs.iter().collect::<Vec<_>>(), color: plot.color };
+            let (axes, run, key) = (plot.axes, plot.runs.get(plot.line_run), (plot.clone(), width));
+            let svg = cached.iter().find(|(cached_key, _)| *cached_key == key).map(|(_, svg)| svg.clone()).unwrap_or_else(|| {
+                let chart = Chart { axes, run, all_runs: &plot.runs.iter().collect::<Vec<_>>(), color: plot.color };
                 Html::from_html_unchecked(chart.svg(width, *height).into())
             });
-            self.drawn.borrow_mut().push((key, svg.clone()));
+            self.cache.borrow_mut().push((key, svg.clone()));
             let time = move |event: &MouseEvent| axes.time_at(event.offset_x().into(), width);
             let onmousemove = ctx.link().callback(move |event| Some(time(&event)));
             let onclick = playback.as_ref().map(|(_, seek)| seek.reform(move |event| time(&event)));
@@ -96,8 +96,8 @@ impl Component for Charts {
                 </figure>
             }
         };
-        let column = |it: &Column| html! { <div>{ it.head.clone() }{ for it.plots.iter().map(figure) }{ it.foot.clone() }</div> };
-        let style = format!("grid-template-columns: repeat({across}, {width}px)");
+        let column = |column: &Column| html! { <div>{ column.header.clone() }{ for column.plots.iter().map(figure) }{ column.footer.clone() }</div> };
+        let style = format!("grid-template-columns: repeat({column_count}, {width}px)");
         html! { <div class="plots" {style}>{ for columns.iter().map(column) }</div> }
     }
 }

@@ -1,13 +1,13 @@
 //! The Groups tab: members and their assignments, lag, and each rebalance request by request.
 
-use super::metrics::steps;
-use super::seconds;
+use super::metrics::step_line_path;
+use super::format_seconds;
 use crate::base::reports::{MemberChange, MemberInfo};
 use crate::base::{Sort, TopicPartition};
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
-use crate::widgets::stage::choice::SelectAction;
-use crate::widgets::terms::{marked, named};
+use crate::widgets::stage::selection::SelectAction;
+use crate::widgets::terms::{link_terms, term_link};
 use std::sync::Arc;
 use terrarium_model::forms::member_line;
 use terrarium_model::inspector::{Note, Round, share_records};
@@ -21,22 +21,21 @@ use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 /// The maximum number of charts. The partitions with the most lag get them.
-const CHARTS: usize = 12;
+const MAX_CHARTS: usize = 12;
 
-/// The maximum number of rows in the lag table.
-const ROWS: usize = 200;
+const MAX_LAG_ROWS: usize = 200;
 
 const WIDTH: f64 = 190.0;
 
 const HEIGHT: f64 = 88.0;
 
 /// Returns the group to show: the chosen one if it still exists, or the selection's group, or else the first.
-pub(crate) fn chosen(cluster: &Cluster) -> Option<Arc<str>> {
+pub(crate) fn selected_group(cluster: &Cluster) -> Option<Arc<str>> {
     let selected = cluster.selected();
     let find = |player: &Player| {
         let scene = player.scene();
-        let known = |group: &Arc<str>| scene.groups.contains_key(group);
-        let of_selection = || {
+        let exists = |group: &Arc<str>| scene.groups.contains_key(group);
+        let from_selection = || {
             if let Some(Selection::Group(id)) = &selected {
                 return Some(id.clone());
             }
@@ -44,13 +43,13 @@ pub(crate) fn chosen(cluster: &Cluster) -> Option<Arc<str>> {
             scene.consumers.values().find(|consumer| consumer.host == host)?.group.clone()
         };
         let first = || scene.groups.keys().next().cloned();
-        cluster.choice.group.clone().filter(known).or_else(|| of_selection().filter(known)).or_else(first)
+        cluster.selection.group.clone().filter(exists).or_else(|| from_selection().filter(exists)).or_else(first)
     };
-    cluster.session.with(find).flatten()
+    cluster.session.with_player(find).flatten()
 }
 
 pub(crate) fn groups(cluster: &Cluster) -> Html {
-    let Some(group) = chosen(cluster) else {
+    let Some(group) = selected_group(cluster) else {
         let add = cluster.sender.callback(|_| Action::Add(terrarium_model::forms::Addition::Group));
         return html! {
             <div class="groups">
@@ -59,20 +58,20 @@ pub(crate) fn groups(cluster: &Cluster) -> Html {
             </div>
         };
     };
-    let look = |player: &Player| {
+    let render = |player: &Player| {
         let scene = player.scene();
         let view = scene.groups.get(&group)?;
         Some(html! {
             <>
-                { head(cluster, scene, &group, view) }
+                { header(cluster, scene, &group, view) }
                 { charts(cluster, player, &group, view) }
                 { members(&cluster.sender, scene, view) }
-                { lags(player, &group, view) }
-                { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::details::table) }
+                { lag_table(player, &group, view) }
+                { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::inspector::table) }
             </>
         })
     };
-    let shown = cluster.session.with(look).flatten();
+    let shown = cluster.session.with_player(render).flatten();
     html! {
         <div class="groups">
             { shown }
@@ -82,7 +81,7 @@ pub(crate) fn groups(cluster: &Cluster) -> Html {
     }
 }
 
-fn head(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
+fn header(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
     let choice = |name: &Arc<str>| {
         let (pressed, to) = ((name == group).to_string(), name.clone());
         let choose = cluster.sender.callback(move |_| Action::Group(to.clone()));
@@ -99,14 +98,14 @@ fn head(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) ->
         _ => "classic",
     };
     let protocol = view.protocol.as_deref().map(|protocol| format!(", {protocol}")).unwrap_or_default();
-    let now = cluster.session.with(Player::now).unwrap_or_default();
-    let drain = cluster.session.with(|p| drain(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
+    let now = cluster.session.with_player(Player::now).unwrap_or_default();
+    let catch_up = cluster.session.with_player(|p| catch_up_text(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
     html! {
         <div class="bar">
             <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div>
             <span class={classes!("state", state_class(view.state))}>{ view.state.name() }</span>
-            <span>{ marked(&format!("{kind}{protocol}, {generation}, {coordinator}")) }</span>
-            <span>{ named("lag", "Lag") }{ format!(" {}. {drain}", scene.group_lag(view)) }</span>
+            <span>{ link_terms(&format!("{kind}{protocol}, {generation}, {coordinator}")) }</span>
+            <span>{ term_link("lag", "Lag") }{ format!(" {}. {catch_up}", scene.group_lag(view)) }</span>
         </div>
     }
 }
@@ -123,7 +122,7 @@ fn state_class(state: GroupState) -> &'static str {
     }
 }
 
-fn drain(drain: Drain) -> String {
+fn catch_up_text(drain: Drain) -> String {
     match drain {
         Drain::Drained => "The group is caught up.".into(),
         Drain::In(seconds) if seconds < 1.0 => "At this rate, the group will catch up in under a second.".into(),
@@ -140,18 +139,18 @@ fn drain(drain: Drain) -> String {
 
 fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> Html {
     let scene = player.scene();
-    let mut all: Vec<(TopicPartition, i64)> =
+    let mut lags: Vec<(TopicPartition, i64)> =
         view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag_of(view, tp, *at).unwrap_or(0))).collect();
-    all.order_by_key(|(tp, lag)| (-lag, tp.clone()));
-    all.truncate(CHARTS);
-    all.order();
-    if all.is_empty() {
-        let words = if view.is_share() { "fetched any records" } else { "committed any offsets" };
-        return html! { <p class="q">{ format!("The group hasn’t {words} yet.") }</p> };
+    lags.order_by_key(|(tp, lag)| (-lag, tp.clone()));
+    lags.truncate(MAX_CHARTS);
+    lags.order();
+    if lags.is_empty() {
+        let activity = if view.is_share() { "fetched any records" } else { "committed any offsets" };
+        return html! { <p class="q">{ format!("The group hasn’t {activity} yet.") }</p> };
     }
     let history =
-        cluster.session.lag_history(group, all.iter().map(|(tp, _)| tp.clone()).collect()).unwrap_or_default();
-    let one = |(tp, lag): &(TopicPartition, i64)| {
+        cluster.session.lag_history(group, lags.iter().map(|(tp, _)| tp.clone()).collect()).unwrap_or_default();
+    let figure = |(tp, lag): &(TopicPartition, i64)| {
         let class = format!("part p{}", tp.partition.rem_euclid(8));
         html! {
             <figure key={tp.to_string()}>
@@ -162,8 +161,8 @@ fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> 
     };
     html! {
         <>
-            <div class="charts">{ for all.iter().map(one) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { named("share group", "finished") } else { named("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip has fewer samples." }</p>
+            <div class="charts">{ for lags.iter().map(figure) }</div>
+            <p class="q"><span class="hwline"></span>{ " " }{ link_terms("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { term_link("share group", "finished") } else { term_link("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip has fewer samples." }</p>
         </>
     }
 }
@@ -179,10 +178,10 @@ fn chart(history: &[LagSample], now: f64, end: f64) -> Html {
     let span = (end.max(last.at) - first.at).max(1.0);
     let x = |at: f64| 34.0 + (at - first.at) / span * (WIDTH - 38.0);
     let y = |value: i64| HEIGHT - 16.0 - (value - low) as f64 / (high - low) as f64 * (HEIGHT - 24.0);
-    let ends = steps(shown().map(|s| (x(s.at), y(s.end))), x(now));
-    let committed = steps(shown().map(|s| (x(s.at), y(s.committed))), x(now));
-    let back: String = shown().rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
-    let band = format!("{ends}{back}Z");
+    let ends = step_line_path(shown().map(|s| (x(s.at), y(s.end))), x(now));
+    let committed = step_line_path(shown().map(|s| (x(s.at), y(s.committed))), x(now));
+    let return_path: String = shown().rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
+    let band = format!("{ends}{return_path}Z");
     let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
     let time = |at: f64, x: f64, anchor: &'static str| {
         html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format!("{:.0} s", at / 1e6) }</text> }
@@ -203,35 +202,35 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
         return html! { <p class="q">{ "The group has no members." }</p> };
     }
     let row = |member: &MemberInfo| {
-        let known = scene.consumer_of(member);
-        let name = known.map_or_else(|| member.client.clone(), |(name, _)| name.clone());
-        let see = known.map(|(_, consumer)| {
+        let consumer_entry = scene.consumer_of(member);
+        let name = consumer_entry.map_or_else(|| member.client.clone(), |(name, _)| name.clone());
+        let inspect = consumer_entry.map(|(_, consumer)| {
             let host = consumer.host;
             sender.callback(move |_| SelectAction::Inspect(Selection::Client(host)))
         });
-        let holdings = match known {
-            Some((_, consumer)) => scene.holdings(consumer),
+        let assignments = match consumer_entry {
+            Some((_, consumer)) => scene.assignment_statuses(consumer),
             None => member.assigned.iter().map(|tp| (tp.clone(), AssignmentStatus::Owned)).collect(),
         };
-        let leads = if view.leader.as_ref() == Some(&member.id) { ", leader" } else { "" };
+        let leader_suffix = if view.leader.as_ref() == Some(&member.id) { ", leader" } else { "" };
         let state = member_state(member, view);
         html! {
             <tr key={member.id.to_string()}>
                 <th scope="row">
-                    if let Some(see) = see { <button class="link" onclick={see}>{ name.to_string() }</button> } else { { name.to_string() } }
+                    if let Some(inspect) = inspect { <button class="link" onclick={inspect}>{ name.to_string() }</button> } else { { name.to_string() } }
                 </th>
                 <td class="mono id">{ member.id.to_string() }</td>
                 <td>{ member.instance.as_deref().unwrap_or("–").to_owned() }</td>
-                <td>{ for holdings.iter().map(held) }</td>
-                <td>{ state }{ leads }</td>
+                <td>{ for assignments.iter().map(assignment_chip) }</td>
+                <td>{ state }{ leader_suffix }</td>
             </tr>
         }
     };
     html! {
         <table class="grid">
             <caption>{ "Members" }</caption>
-            <thead><tr><th scope="col">{ "Member" }</th><th scope="col">{ marked("Member ID") }</th><th scope="col">{ marked("group.instance.id") }</th>
-                <th scope="col">{ crate::widgets::terms::named("Assignment", "Assignment") }</th><th scope="col">{ "State" }</th></tr></thead>
+            <thead><tr><th scope="col">{ "Member" }</th><th scope="col">{ link_terms("Member ID") }</th><th scope="col">{ link_terms("group.instance.id") }</th>
+                <th scope="col">{ crate::widgets::terms::term_link("Assignment", "Assignment") }</th><th scope="col">{ "State" }</th></tr></thead>
             <tbody>{ for view.members.iter().map(row) }</tbody>
         </table>
     }
@@ -241,12 +240,12 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
 /// target assignment yet.
 fn member_state(member: &MemberInfo, view: &GroupView) -> Html {
     if let Some((epoch, target)) = &member.target {
-        let is_there = target.iter().all(|tp| member.assigned.contains(tp)) && target.len() == member.assigned.len();
+        let is_reconciled = target.iter().all(|tp| member.assigned.contains(tp)) && target.len() == member.assigned.len();
         let target = target.iter().map(|tp| (tp.clone(), AssignmentStatus::Owned)).collect::<Vec<_>>();
         return html! {
             <>
                 { format!("epoch {epoch}, ") }
-                if is_there { { "has its assignment" } } else { { "reconciling to " }{ for target.iter().map(held) } }
+                if is_reconciled { { "has its assignment" } } else { { "reconciling to " }{ for target.iter().map(assignment_chip) } }
             </>
         };
     }
@@ -261,31 +260,31 @@ fn member_state(member: &MemberInfo, view: &GroupView) -> Html {
     }
 }
 
-fn held((tp, holding): &(TopicPartition, AssignmentStatus)) -> Html {
-    let (class, word) = match holding {
+fn assignment_chip((tp, status): &(TopicPartition, AssignmentStatus)) -> Html {
+    let (class, label) = match status {
         AssignmentStatus::Owned => ("owned", ""),
         AssignmentStatus::Revoked => ("revoked", " revoked"),
         AssignmentStatus::Assigned => ("next", " next"),
     };
-    let part = format!("part p{}", tp.partition.rem_euclid(8));
+    let partition_class = format!("part p{}", tp.partition.rem_euclid(8));
     html! {
         <span class={classes!("held", class)} key={tp.to_string()} title={tp.to_string()}>
-            <span class={part}>{ format!("P{}", tp.partition) }</span>{ word }<span class="vh">{ format!(" of {}", tp.topic) }</span>
+            <span class={partition_class}>{ format!("P{}", tp.partition) }</span>{ label }<span class="vh">{ format!(" of {}", tp.topic) }</span>
         </span>
     }
 }
 
-fn lags(player: &Player, group: &str, view: &GroupView) -> Html {
+fn lag_table(player: &Player, group: &str, view: &GroupView) -> Html {
     let scene = player.scene();
     let row = |(tp, committed): &(TopicPartition, i64)| {
         let owner = view.owner(tp);
         let position = owner
             .and_then(|member| scene.consumer_of(member))
-            .and_then(|(_, consumer)| consumer.positions.iter().find(|(of, _)| of == tp).map(|(_, at)| at.to_string()));
+            .and_then(|(_, consumer)| consumer.positions.iter().find(|(other, _)| other == tp).map(|(_, at)| at.to_string()));
         let end = scene.leader_replica(tp).map(|(_, replica)| replica.hw.to_string());
         let lag = scene.lag_of(view, tp, *committed);
         let none = || "–".to_owned();
-        let readers: Vec<&str> =
+        let owners: Vec<&str> =
             view.members.iter().filter(|it| it.assigned.contains(tp)).map(|it| &*it.client).collect();
         html! {
             <tr key={tp.to_string()} class={lag.is_none().then_some("alarm")}>
@@ -293,7 +292,7 @@ fn lags(player: &Player, group: &str, view: &GroupView) -> Html {
                 <td class="r">{ *committed }</td>if !view.is_share() { <td class="r">{ position.unwrap_or_else(none) }</td> }
                 <td class="r">{ end.unwrap_or_else(none) }</td>
                 <td class="r">{ lag.map_or_else(none, |lag| lag.to_string()) }</td>
-                <td>{ if readers.is_empty() { none() } else { readers.join(", ") } }</td>
+                <td>{ if owners.is_empty() { none() } else { owners.join(", ") } }</td>
             </tr>
         }
     };
@@ -304,15 +303,15 @@ fn lags(player: &Player, group: &str, view: &GroupView) -> Html {
     html! {
         <table class="grid">
             <caption>{ format!("Offsets for {group}") }</caption>
-            <thead><tr><th scope="col">{ marked("Partition") }</th><th scope="col" class="r">{ named(term, label) }</th>if !view.is_share() { <th scope="col" class="r">{ marked("Position") }</th> }
-                <th scope="col" class="r">{ named("high watermark", "Log end") }</th><th scope="col" class="r">{ marked("Lag") }</th><th scope="col">{ "Read by" }</th></tr></thead>
-            <tbody>{ for view.committed.iter().take(ROWS).map(row) }</tbody>
+            <thead><tr><th scope="col">{ link_terms("Partition") }</th><th scope="col" class="r">{ term_link(term, label) }</th>if !view.is_share() { <th scope="col" class="r">{ link_terms("Position") }</th> }
+                <th scope="col" class="r">{ term_link("high watermark", "Log end") }</th><th scope="col" class="r">{ link_terms("Lag") }</th><th scope="col">{ "Read by" }</th></tr></thead>
+            <tbody>{ for view.committed.iter().take(MAX_LAG_ROWS).map(row) }</tbody>
         </table>
     }
 }
 
 /// The ways to reset offsets. A share group has only the first four.
-const RESETS: [(&str, &str); 6] = [
+const RESET_OPTIONS: [(&str, &str); 6] = [
     ("--to-earliest", "to earliest"),
     ("--to-latest", "to latest"),
     ("--to-offset", "to offset"),
@@ -323,24 +322,24 @@ const RESETS: [(&str, &str); 6] = [
 
 fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
     let topic = cluster.partition().map(|tp| tp.topic.to_string());
-    let member = cluster.session.with(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
-    let act = |line: String| cluster.sender.callback(move |_: MouseEvent| Action::Do(line.clone()));
-    let tool = cluster.session.with(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
-    let is_share = cluster.session.with(|p| p.scene().is_share(group)).unwrap_or_default();
-    let describe = act(format!("{tool} --describe --group {}", quoted(group)));
-    let delete = act(format!("{tool} --delete --group {}", quoted(group)));
-    let run = cluster.sender.callback(Action::Do);
+    let member = cluster.session.with_player(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
+    let run_on_click = |line: String| cluster.sender.callback(move |_: MouseEvent| Action::RunCommand(line.clone()));
+    let tool = cluster.session.with_player(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
+    let is_share = cluster.session.with_player(|p| p.scene().is_share(group)).unwrap_or_default();
+    let describe = run_on_click(format!("{tool} --describe --group {}", quoted(group)));
+    let delete = run_on_click(format!("{tool} --delete --group {}", quoted(group)));
+    let run = cluster.sender.callback(Action::RunCommand);
     let compare = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Rebalancing(MemberChange::Joins)));
     html! {
         <>
             <div class="acts row start">
-                if let Some(member) = member { <button class="btn line" onclick={act(member)}>{ "Add a member" }</button> }
+                if let Some(member) = member { <button class="btn line" onclick={run_on_click(member)}>{ "Add a member" }</button> }
                 <button class="btn line" onclick={describe}>{ "Describe" }</button>
                 if !is_share { <button class="btn line" onclick={compare}>{ "Compare how groups rebalance" }</button> }
                 <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
             </div>
-            <Reset group={group.clone()} {tool} ways={if is_share { 4 } else { RESETS.len() }} {run} />
-            { answer(cluster, group) }
+            <Reset group={group.clone()} {tool} option_count={if is_share { 4 } else { RESET_OPTIONS.len() }} {run} />
+            { last_output(cluster, group) }
         </>
     }
 }
@@ -349,28 +348,28 @@ fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
 struct ResetProps {
     group: Arc<str>,
     tool: &'static str,
-    /// How many of `RESETS` the tool supports.
-    ways: usize,
+    /// How many of `RESET_OPTIONS` the tool supports.
+    option_count: usize,
     run: Callback<String>,
 }
 
 /// The form that resets a group's committed offsets.
 #[function_component(Reset)]
 fn reset(props: &ResetProps) -> Html {
-    let (how, what) = (use_node_ref(), use_node_ref());
+    let (option_select, value_input) = (use_node_ref(), use_node_ref());
     let submit = {
-        let (how, what, group, run) = (how.clone(), what.clone(), props.group.clone(), props.run.clone());
+        let (option_select, value_input, group, run) = (option_select.clone(), value_input.clone(), props.group.clone(), props.run.clone());
         let tool = props.tool;
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let how = how.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
-            let value = what.cast::<HtmlInputElement>().map(|i| i.value()).unwrap_or_default();
-            let value = match how.as_str() {
+            let flag = option_select.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
+            let value = value_input.cast::<HtmlInputElement>().map(|i| i.value()).unwrap_or_default();
+            let value = match flag.as_str() {
                 "--to-earliest" | "--to-latest" => String::new(),
                 _ => format!(" {}", value.trim()),
             };
             let group = quoted(&group);
-            run.emit(format!("{tool} --group {group} --reset-offsets {how}{value} --all-topics --execute"));
+            run.emit(format!("{tool} --group {group} --reset-offsets {flag}{value} --all-topics --execute"));
         })
     };
     let option = |(n, (flag, label)): (usize, &(&'static str, &'static str))| {
@@ -378,8 +377,8 @@ fn reset(props: &ResetProps) -> Html {
     };
     html! {
         <form class="bar" onsubmit={submit} aria-label="Reset offsets">
-            <label>{ "Reset offsets" }<select ref={how}>{ for RESETS.iter().take(props.ways).enumerate().map(option) }</select></label>
-            <label>{ "value" }<input ref={what} class="mono" autocomplete="off" /></label>
+            <label>{ "Reset offsets" }<select ref={option_select}>{ for RESET_OPTIONS.iter().take(props.option_count).enumerate().map(option) }</select></label>
+            <label>{ "value" }<input ref={value_input} class="mono" autocomplete="off" /></label>
             <button class="btn line" type="submit">{ "Reset" }</button>
             <span class="q">{ "You can reset or delete a group only when it has no members." }</span>
         </form>
@@ -387,20 +386,20 @@ fn reset(props: &ResetProps) -> Html {
 }
 
 /// Renders the output of the last command for this group.
-fn answer(cluster: &Cluster, group: &str) -> Html {
-    let about = |line: &str| {
+fn last_output(cluster: &Cluster, group: &str) -> Html {
+    let is_for_group = |line: &str| {
         let mut words = line.split_whitespace();
         words
             .next()
             .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
             && words.any(|word| word == group)
     };
-    let typed = cluster.session.typed();
-    let Some(last) = typed.iter().rev().find(|typed| about(&typed.line)) else { return Html::default() };
-    let text = match &last.answer {
+    let entries = cluster.session.terminal_entries();
+    let Some(last) = entries.iter().rev().find(|entry| is_for_group(&entry.line)) else { return Html::default() };
+    let text = match &last.result {
         None => "…".to_owned(),
         Some(Ok(text)) => text.trim_end().to_owned(),
-        Some(Err(refusal)) => refusal.message.clone(),
+        Some(Err(rejection)) => rejection.message.clone(),
     };
     html! { <pre class="answer" role="status" tabindex="0">{ format!("› {}\n{text}", last.line) }</pre> }
 }
@@ -413,42 +412,42 @@ fn rebalances(cluster: &Cluster, group: &str) -> Html {
         return Html::default();
     }
     let last = report.rounds.len() - 1;
-    let one = |(n, round): (usize, &Round)| self::round(&cluster.sender, n, round, n == last);
+    let render_round = |(n, round): (usize, &Round)| self::round(&cluster.sender, n, round, n == last);
     html! {
         <section class="rounds">
             <h3>{ "Rebalances" }</h3>
-            { for report.rounds.iter().enumerate().rev().map(one) }
+            { for report.rounds.iter().enumerate().rev().map(render_round) }
         </section>
     }
 }
 
-fn round(sender: &Sender, n: usize, round: &Round, open: bool) -> Html {
-    let word = if round.is_of_consumers { "Epoch" } else { "Generation" };
-    let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{word} {generation}"));
-    let took = match round.to {
+fn round(sender: &Sender, n: usize, round: &Round, is_open: bool) -> Html {
+    let noun = if round.is_of_consumers { "Epoch" } else { "Generation" };
+    let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{noun} {generation}"));
+    let duration_text = match round.to {
         Some(to) => {
-            format!("{} s to {} s, {:.3} s", seconds(round.from.0), seconds(to.0), (to.0 - round.from.0) as f64 / 1e6)
+            format!("{} s to {} s, {:.3} s", format_seconds(round.from.0), format_seconds(to.0), (to.0 - round.from.0) as f64 / 1e6)
         }
-        None => format!("since {} s", seconds(round.from.0)),
+        None => format!("since {} s", format_seconds(round.from.0)),
     };
     let reason =
         round.reason.as_deref().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
     html! {
-        <details key={n} open={open}>
-            <summary><b>{ generation }</b>{ format!(", {took}{reason}") }</summary>
-            <ol class="log">{ for round.notes.iter().map(|note| noted(sender, note)) }</ol>
+        <details key={n} open={is_open}>
+            <summary><b>{ generation }</b>{ format!(", {duration_text}{reason}") }</summary>
+            <ol class="log">{ for round.notes.iter().map(|note| note_item(sender, note)) }</ol>
         </details>
     }
 }
 
-fn noted(sender: &Sender, note: &Note) -> Html {
+fn note_item(sender: &Sender, note: &Note) -> Html {
     let (at, id) = (note.at, note.id);
-    let go = sender.callback(move |_| PlaybackAction::Seek(at));
-    let see = sender.callback(move |_| SelectAction::Visit(id, at));
+    let seek = sender.callback(move |_| PlaybackAction::Seek(at));
+    let inspect = sender.callback(move |_| SelectAction::GoToMessage(id, at));
     html! {
         <li key={id.0} class={(!note.is_message).then_some("notable")}>
-            <button class="link" onclick={go} title="Go to this moment"><time>{ seconds(at.0) }</time></button>
-            if note.is_message { <button class="link" onclick={see} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
+            <button class="link" onclick={seek} title="Go to this moment"><time>{ format_seconds(at.0) }</time></button>
+            if note.is_message { <button class="link" onclick={inspect} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
         </li>
     }
 }

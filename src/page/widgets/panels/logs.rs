@@ -5,19 +5,19 @@ use crate::base::logs::LogLine;
 use crate::browser::dom;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
-use crate::widgets::dialog::compose::value;
+use crate::widgets::dialog::add_form::input_value;
 use crate::widgets::filter::FilterField;
 use crate::widgets::links::{error_link, verdict_badge};
-use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::text::plain_prose;
 use terrarium_model::logs::{LogFilter, LogRow};
 use yew::prelude::*;
 
 /// Renders the controls that change a filter.
-pub(crate) fn filters(filter: &LogFilter, processes: &[String], changed: &Callback<LogFilter>) -> Html {
+pub(crate) fn filters(filter: &LogFilter, processes: &[String], on_change: &Callback<LogFilter>) -> Html {
     let change = |edit: fn(&mut LogFilter, String)| {
         let filter = filter.clone();
-        changed.reform(move |text| {
+        on_change.reform(move |text| {
             let mut filter = filter.clone();
             edit(&mut filter, text);
             filter
@@ -27,13 +27,13 @@ pub(crate) fn filters(filter: &LogFilter, processes: &[String], changed: &Callba
         label: "Filter log lines",
         placeholder: "Filter",
         text: &filter.text,
-        change: change(|filter, text| filter.text = text),
+        on_change: change(|filter, text| filter.text = text),
     };
     let option = |name: &str| {
         let (selected, label) = (name == filter.process, if name.is_empty() { "All processes" } else { name });
         html! { <option key={name} {selected} value={name.to_owned()}>{ label }</option> }
     };
-    let onchange = change(|filter, name| filter.process = name).reform(|event: Event| value(event.target()));
+    let onchange = change(|filter, name| filter.process = name).reform(|event: Event| input_value(event.target()));
     let onclick = change(|filter, _| filter.only_warnings ^= true).reform(|_| String::new());
     let controls = html! {
         <>
@@ -45,22 +45,22 @@ pub(crate) fn filters(filter: &LogFilter, processes: &[String], changed: &Callba
 }
 
 pub(crate) fn tab(cluster: &Cluster) -> Html {
-    let filter = &cluster.choice.logs_filter;
+    let filter = &cluster.selection.logs_filter;
     let page = cluster.session.logs(filter);
     let controls = filters(filter, &page.processes, &cluster.sender.callback(SelectAction::FilterLogs));
-    let start = match (page.has_earlier, page.is_incomplete) {
+    let start_note = match (page.has_earlier, page.is_incomplete) {
         (true, _) => "To see earlier lines, rewind or use the filter.",
         (_, true) => "Each process keeps only its latest lines. Rewind to see older ones.",
         _ if !page.rows.is_empty() => "These logs have a selection of the lines that Kafka prints.",
         _ if *filter == LogFilter::default() => "No log lines yet.",
         _ => "No log lines match these filters.",
     };
-    let end = if page.has_later { "Click the last line to see more." } else { "" };
-    html! { <div class="logs">{ controls }{ lines(cluster, &page.rows, [start, end]) }</div> }
+    let end_note = if page.has_later { "Click the last line to see more." } else { "" };
+    html! { <div class="logs">{ controls }{ lines(cluster, &page.rows, [start_note, end_note]) }</div> }
 }
 
 /// Renders the lines from `start` up to the playhead, so that they give nothing away.
-pub(crate) fn so_far(cluster: &Cluster, start: SimTime) -> Html {
+pub(crate) fn lines_so_far(cluster: &Cluster, start: SimTime) -> Html {
     let (page, now) = (cluster.session.logs(&LogFilter::default()), cluster.session.playhead());
     let rows = &page.rows[page.rows.partition_point(|row| row.line.at < start)..];
     let rows = &rows[..rows.partition_point(|row| row.line.at.0 as f64 <= now)];
@@ -68,16 +68,16 @@ pub(crate) fn so_far(cluster: &Cluster, start: SimTime) -> Html {
     lines(cluster, rows, [note, ""])
 }
 
-fn lines(cluster: &Cluster, rows: &[LogRow], [start, end]: [&str; 2]) -> Html {
+fn lines(cluster: &Cluster, rows: &[LogRow], [start_note, end_note]: [&str; 2]) -> Html {
     let now = cluster.session.playhead();
-    let selected = rows.iter().position(|row| Some(&row.line) == cluster.choice.log_line.as_ref());
+    let selected = rows.iter().position(|row| Some(&row.line) == cluster.selection.log_line.as_ref());
     let item = |(index, row): (usize, &LogRow)| {
         let (line, is_selected) = (row.line.clone(), selected == Some(index));
         let class = (line.at.0 as f64 > now).then_some("later");
         // A lesson stays on its step.
-        let seeks = !cluster.session.is_for_lessons();
+        let should_seek = !cluster.session.is_for_lessons();
         let onclick = cluster.sender.batch_callback(move |_| {
-            let seek = seeks.then(|| Action::from(PlaybackAction::Seek(line.at)));
+            let seek = should_seek.then(|| Action::from(PlaybackAction::Seek(line.at)));
             seek.into_iter().chain([SelectAction::LogLine(line.clone()).into()])
         });
         let line = &row.line;
@@ -92,12 +92,12 @@ fn lines(cluster: &Cluster, rows: &[LogRow], [start, end]: [&str; 2]) -> Html {
         }
     };
     // Playback would scroll the list back, so scrolling pauses it.
-    let is_playing = cluster.session.playing();
+    let is_playing = cluster.session.is_playing();
     let pause = cluster.sender.batch_callback(move |()| is_playing.then_some(Action::Play(false)));
     html! {
         <div class="log-lines" translate="no" onwheel={pause.reform(drop)} onpointerdown={pause.reform(drop)}
             data-moment={format!("{now} {}", rows.len())}>
-            <p>{ start }</p><ol>{ for rows.iter().enumerate().map(item) }</ol><p>{ end }</p>
+            <p>{ start_note }</p><ol>{ for rows.iter().enumerate().map(item) }</ol><p>{ end_note }</p>
         </div>
     }
 }
@@ -131,7 +131,7 @@ pub(crate) fn follow_playhead() {
     // This fails only for an invalid name.
     let _ = list.set_attribute("data-followed", &moment);
     match dom::find(".log-lines :focus") {
-        Some(_) => dom::center(".log-lines li:has([aria-expanded=true])", ".log-lines"),
-        None => dom::center(".log-lines .later, .log-lines > :last-child", ".log-lines"),
+        Some(_) => dom::scroll_to_center(".log-lines li:has([aria-expanded=true])", ".log-lines"),
+        None => dom::scroll_to_center(".log-lines .later, .log-lines > :last-child", ".log-lines"),
     }
 }

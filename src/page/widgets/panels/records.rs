@@ -1,10 +1,10 @@
 //! The Records tab: browses the leader's log, and sends a record through a producer.
 
 use crate::base::TopicPartition;
-use crate::widgets::terms::marked;
+use crate::widgets::terms::link_terms;
 use std::rc::Rc;
 use std::sync::Arc;
-use terrarium_model::inspector::{BrowsedRecord, Format, From, Query, Records, SegmentView, send_line, shown};
+use terrarium_model::inspector::{BrowsedRecord, Format, From, Query, Records, SegmentView, send_line, format_bytes};
 use terrarium_model::text::quoted;
 use wasm_bindgen::JsCast;
 use web_sys::{EventTarget, HtmlInputElement, HtmlSelectElement};
@@ -19,15 +19,15 @@ pub(crate) struct Props {
     /// The producers that can send a record.
     pub(crate) producers: Vec<Arc<str>>,
     /// An unused name for a producer that sends only what the user types.
-    pub(crate) me: String,
+    pub(crate) new_producer_name: String,
     /// The requested records, once they have arrived.
     pub(crate) records: Option<Rc<Records>>,
     /// Requests records.
-    pub(crate) ask: Callback<Query>,
+    pub(crate) browse: Callback<Query>,
     /// Runs a command.
     pub(crate) send: Callback<String>,
     /// Inspects a record.
-    pub(crate) see: Callback<(TopicPartition, i64)>,
+    pub(crate) inspect: Callback<(TopicPartition, i64)>,
 }
 
 const FORMATS: [(Format, &str); 3] = [(Format::Text, "Text"), (Format::Json, "JSON"), (Format::Hex, "Hex")];
@@ -39,12 +39,12 @@ pub(crate) fn browser(props: &Props) -> Html {
     let filter = use_state(String::new);
     let format = use_state(Format::default);
     let tp = (*chosen).clone().filter(|tp| props.partitions.contains(tp)).or_else(|| props.selected.clone());
-    let query = tp.clone().map(|tp| Query { tp, from: place(&from), filter: (*filter).clone() });
+    let query = tp.clone().map(|tp| Query { tp, from: parse_start(&from), filter: (*filter).clone() });
     {
-        let ask = props.ask.clone();
+        let browse = props.browse.clone();
         use_effect_with(query, move |query| {
             if let Some(query) = query.clone() {
-                ask.emit(query);
+                browse.emit(query);
             }
         });
     }
@@ -52,27 +52,27 @@ pub(crate) fn browser(props: &Props) -> Html {
     let choose = {
         let partitions = props.partitions.clone();
         Callback::from(move |event: Event| {
-            let name = value(event.target());
+            let name = input_value(event.target());
             chosen.set(partitions.iter().find(|tp| tp.to_string() == name).cloned());
         })
     };
     let seek = {
         let from = from.clone();
-        Callback::from(move |event: Event| from.set((value(event.target()), from.1.clone())))
+        Callback::from(move |event: Event| from.set((input_value(event.target()), from.1.clone())))
     };
-    let number = {
+    let set_start = {
         let from = from.clone();
-        Callback::from(move |event: InputEvent| from.set((from.0.clone(), value(event.target()))))
+        Callback::from(move |event: InputEvent| from.set((from.0.clone(), input_value(event.target()))))
     };
-    let wanted = {
+    let set_filter = {
         let filter = filter.clone();
-        Callback::from(move |event: InputEvent| filter.set(value(event.target())))
+        Callback::from(move |event: InputEvent| filter.set(input_value(event.target())))
     };
     let option = |other: &TopicPartition| {
         let name = other.to_string();
         html! { <option value={name.clone()} selected={*other == tp}>{ name }</option> }
     };
-    let seg = FORMATS.map(|(kind, label)| {
+    let format_buttons = FORMATS.map(|(kind, label)| {
         let (set, pressed) = (format.clone(), (*format == kind).to_string());
         html! { <button aria-pressed={pressed} onclick={Callback::from(move |_| set.set(kind))}>{ label }</button> }
     });
@@ -85,17 +85,17 @@ pub(crate) fn browser(props: &Props) -> Html {
                     <option value="offset" selected={from.0 == "offset"}>{ "offset" }</option>
                     <option value="time" selected={from.0 == "time"}>{ "timestamp (ms)" }</option>
                 </select></label>
-                if from.0 != "latest" { <input type="number" class="mono" aria-label="Starting point" value={from.1.clone()} oninput={number} /> }
-                <label>{ "Contains" }<input type="search" aria-label="Contains text in the key, value, or headers" value={(*filter).clone()} oninput={wanted} /></label>
-                <div class="seg" role="group" aria-label="Format">{ for seg }</div>
+                if from.0 != "latest" { <input type="number" class="mono" aria-label="Starting point" value={from.1.clone()} oninput={set_start} /> }
+                <label>{ "Contains" }<input type="search" aria-label="Contains text in the key, value, or headers" value={(*filter).clone()} oninput={set_filter} /></label>
+                <div class="seg" role="group" aria-label="Format">{ for format_buttons }</div>
             </div>
-            <Sender tp={tp.clone()} producers={props.producers.clone()} me={props.me.clone()} send={props.send.clone()} />
-            { props.records.as_ref().map(|records| table(records, *format, &tp, &props.see)) }
+            <Sender tp={tp.clone()} producers={props.producers.clone()} new_producer_name={props.new_producer_name.clone()} send={props.send.clone()} />
+            { props.records.as_ref().map(|records| table(records, *format, &tp, &props.inspect)) }
         </div>
     }
 }
 
-fn place(from: &(String, String)) -> From {
+fn parse_start(from: &(String, String)) -> From {
     let number = from.1.trim().parse().unwrap_or(0);
     match from.0.as_str() {
         "offset" => From::Offset(number),
@@ -104,7 +104,7 @@ fn place(from: &(String, String)) -> From {
     }
 }
 
-fn value(target: Option<EventTarget>) -> String {
+fn input_value(target: Option<EventTarget>) -> String {
     let Some(target) = target else { return String::new() };
     match target.dyn_into::<HtmlInputElement>() {
         Ok(input) => input.value(),
@@ -112,11 +112,11 @@ fn value(target: Option<EventTarget>) -> String {
     }
 }
 
-fn table(records: &Records, format: Format, tp: &TopicPartition, see: &Callback<(TopicPartition, i64)>) -> Html {
+fn table(records: &Records, format: Format, tp: &TopicPartition, on_inspect: &Callback<(TopicPartition, i64)>) -> Html {
     let Some(leader) = records.leader else {
         return html! { <p class="empty">{ "This partition has no leader right now, so its log can’t be read." }</p> };
     };
-    let said = format!(
+    let summary = format!(
         "Log on broker {leader}, the leader: offsets {} to {}, high watermark {}. {} shown{}.",
         records.start,
         records.leo,
@@ -125,37 +125,37 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, see: &Callback<
         if records.more { ", more available" } else { "" }
     );
     let row = |record: &BrowsedRecord| {
-        let open = record.offset >= records.hw;
-        let it = (tp.clone(), record.offset);
-        let inspect = see.reform(move |_: MouseEvent| it.clone());
-        let text = |bytes: &Option<Vec<u8>>| shown(bytes.as_deref(), format);
-        let part = |bytes: &Option<Vec<u8>>, decoded: &Option<(i32, String)>| match decoded {
+        let is_uncommitted = record.offset >= records.hw;
+        let record_id = (tp.clone(), record.offset);
+        let inspect = on_inspect.reform(move |_: MouseEvent| record_id.clone());
+        let text = |bytes: &Option<Vec<u8>>| format_bytes(bytes.as_deref(), format);
+        let cell = |bytes: &Option<Vec<u8>>, decoded: &Option<(i32, String)>| match decoded {
             Some((id, json)) if format != Format::Hex => {
-                html! { <td><pre>{ shown(Some(json.as_bytes()), format) }{ " " }<span class="avro">{ format!("Avro, ID {id}") }</span></pre></td> }
+                html! { <td><pre>{ format_bytes(Some(json.as_bytes()), format) }{ " " }<span class="avro">{ format!("Avro, ID {id}") }</span></pre></td> }
             }
             _ => html! { <td><pre>{ text(bytes) }</pre></td> },
         };
         let headers: Vec<String> = record.headers.iter().map(|(name, v)| format!("{name}={}", text(v))).collect();
         html! {
-            <tr key={record.offset} class={open.then_some("open")}>
+            <tr key={record.offset} class={is_uncommitted.then_some("open")}>
                 <th scope="row" class="mono"><button class="link" onclick={inspect} title="Inspect this record">{ record.offset }</button></th>
                 <td class="r">{ record.timestamp_ms }</td>
-                { part(&record.key, &record.decoded[0]) }{ part(&record.value, &record.decoded[1]) }
+                { cell(&record.key, &record.decoded[0]) }{ cell(&record.value, &record.decoded[1]) }
                 <td><pre>{ headers.join(" ") }</pre></td>
                 <td class="r">{ format!("e{}", record.epoch) }</td>
                 <td class="r">{ if record.producer_id < 0 { "–".to_owned() } else { record.producer_id.to_string() } }</td>
-                <td>{ if open { "not committed" } else { "" } }</td>
+                <td>{ if is_uncommitted { "not committed" } else { "" } }</td>
             </tr>
         }
     };
     html! {
         <>
-            { files(records) }
-            <p class="q">{ marked(&said) }</p>
+            { segment_list(records) }
+            <p class="q">{ link_terms(&summary) }</p>
             <table class="grid">
-                <thead><tr><th scope="col">{ marked("Offset") }</th><th scope="col" class="r">{ marked("Timestamp") }</th><th scope="col">{ marked("Key") }</th>
-                    <th scope="col">{ "Value" }</th><th scope="col">{ marked("Headers") }</th><th scope="col" class="r">{ crate::widgets::terms::named("Leader epoch", "Epoch") }</th>
-                    <th scope="col" class="r">{ marked("Producer ID") }</th><th scope="col">{ "State" }</th></tr></thead>
+                <thead><tr><th scope="col">{ link_terms("Offset") }</th><th scope="col" class="r">{ link_terms("Timestamp") }</th><th scope="col">{ link_terms("Key") }</th>
+                    <th scope="col">{ "Value" }</th><th scope="col">{ link_terms("Headers") }</th><th scope="col" class="r">{ crate::widgets::terms::term_link("Leader epoch", "Epoch") }</th>
+                    <th scope="col" class="r">{ link_terms("Producer ID") }</th><th scope="col">{ "State" }</th></tr></thead>
                 <tbody>{ for records.rows.iter().rev().map(row) }</tbody>
             </table>
         </>
@@ -163,23 +163,23 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, see: &Callback<
 }
 
 /// Renders the log's segment files, oldest first.
-fn files(records: &Records) -> Html {
+fn segment_list(records: &Records) -> Html {
     let middle = records.segments.len() / 2;
-    let one = |(n, it): (usize, &SegmentView)| {
+    let item = |(n, segment): (usize, &SegmentView)| {
         let offsets =
-            if it.end > it.base { format!("{} to {}", it.base, it.end - 1) } else { format!("from {}", it.base) };
-        let class = classes!(it.goes.is_some().then_some("goes"), it.is_active.then_some("active"));
+            if segment.end > segment.base { format!("{} to {}", segment.base, segment.end - 1) } else { format!("from {}", segment.base) };
+        let class = classes!(segment.goes.is_some().then_some("goes"), segment.is_active.then_some("active"));
         html! {
             <>
                 if n == middle && records.left_out > 0 { <li class="more">{ format!("{} more", records.left_out) }</li> }
-                <li {class} title={it.why()}><b class="mono">{ offsets }</b><span>{ it.content() }</span><i>{ it.fate() }</i></li>
+                <li {class} title={segment.deletion_explanation()}><b class="mono">{ offsets }</b><span>{ segment.content() }</span><i>{ segment.retention_status() }</i></li>
             </>
         }
     };
     html! {
         <div class="files">
-            <h3>{ marked("Segments") }</h3>
-            <ol>{ for records.segments.iter().enumerate().map(one) }</ol>
+            <h3>{ link_terms("Segments") }</h3>
+            <ol>{ for records.segments.iter().enumerate().map(item) }</ol>
         </div>
     }
 }
@@ -188,7 +188,7 @@ fn files(records: &Records) -> Html {
 struct SenderProps {
     tp: TopicPartition,
     producers: Vec<Arc<str>>,
-    me: String,
+    new_producer_name: String,
     send: Callback<String>,
 }
 
@@ -197,7 +197,7 @@ struct SenderProps {
 fn sender(props: &SenderProps) -> Html {
     let [producer, key, body] = [use_node_ref(), use_node_ref(), use_node_ref()];
     if props.producers.is_empty() {
-        let line = format!("producer {} --topic {}", props.me, quoted(&props.tp.topic));
+        let line = format!("producer {} --topic {}", props.new_producer_name, quoted(&props.tp.topic));
         let add = props.send.reform(move |_: MouseEvent| line.clone());
         return html! {
             <p class="bar">{ "You need a producer to send a record." }<button class="btn line" onclick={add}>{ "Add one" }</button></p>
@@ -209,8 +209,8 @@ fn sender(props: &SenderProps) -> Html {
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             let text = |node: &NodeRef| node.cast::<HtmlInputElement>().map(|i| i.value()).unwrap_or_default();
-            let who = producer.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
-            send.emit(send_line(&who, &tp, &text(&key), &text(&body)));
+            let producer_name = producer.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
+            send.emit(send_line(&producer_name, &tp, &text(&key), &text(&body)));
         })
     };
     html! {

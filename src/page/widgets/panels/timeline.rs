@@ -13,82 +13,80 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// The width of the labels to the left of the tracks, in CSS pixels.
-const LABELS: f64 = 104.0;
+const LABEL_WIDTH: f64 = 104.0;
 
 /// The timeline, with the positions of the playhead and the end of the history as fractions of its width.
 pub(crate) type TimelineLayout = (Timeline, f64, f64);
 
 /// Lays out the timeline for the page's width.
-pub(crate) fn made(cluster: &Cluster) -> Option<TimelineLayout> {
-    let width = (cluster.canvas.center_width() - LABELS).max(200.0);
+pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
+    let width = (cluster.canvas.center_width() - LABEL_WIDTH).max(200.0);
     let longest = cluster.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
-    let make = |p: &Player| {
-        let whole = timeline(p.chronicle(), p.scene(), p.end().max(longest), width);
-        let (now, tip) = (p.now() / whole.end, p.end() / whole.end);
-        (whole, now, tip)
+    let make = |player: &Player| {
+        let view = timeline(player.timeline(), player.scene(), player.end().max(longest), width);
+        let (now, history_end) = (player.now() / view.end, player.end() / view.end);
+        (view, now, history_end)
     };
-    cluster.session.with(make)
+    cluster.session.with_player(make)
 }
 
 /// Renders the scrubber, with the markers above it and a ruler below.
-pub(crate) fn track(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
-    let Some((whole, now, tip)) = made else { return Html::default() };
-    let (now, tip) = (*now, *tip);
-    let ribbon = cluster.session.with(|p| p.ribbon().pieces(whole.end, PIECES)).unwrap_or_default();
+pub(crate) fn track(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html {
+    let Some((view, now, history_end)) = layout else { return Html::default() };
+    let (now, history_end) = (*now, *history_end);
+    let ribbon = cluster.session.with_player(|p| p.ribbon().pieces(view.end, MAX_RIBBON_PIECES)).unwrap_or_default();
     let scrub = cluster.sender.batch_callback(|event: InputEvent| {
         let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
         Some(Action::from(PlaybackAction::Seek(SimTime((input.value_as_number().max(0.0) * 1e3) as u64))))
     });
     // On the scrubber, the arrow keys scrub instead of stepping.
-    let keys = Callback::from(|event: KeyboardEvent| {
+    let onkeydown = Callback::from(|event: KeyboardEvent| {
         if event.key().starts_with("Arrow") && !event.shift_key() {
             event.stop_propagation();
         }
     });
-    let logs = (cluster.route.tab == Tab::Logs).then(|| cluster.session.logs(&cluster.choice.logs_filter));
-    let warnings = logs.iter().flat_map(|page| &page.warnings).map(|time| time.0 as f64 / whole.end);
-    let warnings = warnings.filter(|x| *x <= 1.0).map(|x| html! { <i class="warning" style={at(x)}></i> });
+    let logs = (cluster.route.tab == Tab::Logs).then(|| cluster.session.logs(&cluster.selection.logs_filter));
+    let warnings = logs.iter().flat_map(|page| &page.warnings).map(|time| time.0 as f64 / view.end);
+    let warnings = warnings.filter(|x| *x <= 1.0).map(|x| html! { <i class="warning" style={position_style(x)}></i> });
     let ms = |us: f64| format!("{:.0}", us / 1e3);
-    let text = format!("{:.3} seconds", now * whole.end / 1e6);
+    let text = format!("{:.3} seconds", now * view.end / 1e6);
     html! {
         <div class="scrub" role="group" aria-label="Timeline">
             <span class="lab" aria-hidden="true">{ "Session" }</span>
             <div class="tracks">
-                <div class="baseline" aria-hidden="true"><i class="done" style={wide(0.0, now)}></i><i class="rest" style={wide(now, tip)}></i>{ for warnings }</div>
-                <input type="range" min="0" max={ms(whole.end)} step="1" value={ms(now * whole.end)} oninput={scrub} onkeydown={keys}
+                <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i>{ for warnings }</div>
+                <input type="range" min="0" max={ms(view.end)} step="1" value={ms(now * view.end)} oninput={scrub} onkeydown={onkeydown}
                     aria-label="Moment" aria-valuetext={text} />
-                { for whole.marks.iter().map(|marks| self::marks(&cluster.sender, marks, now)) }
+                { for view.marks.iter().map(|marks| self::marks(&cluster.sender, marks, now)) }
                 <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon.iter().map(piece) }</div>
-                <div class="ruler" aria-hidden="true">{ for whole.ticks.iter().map(|(x, label)| html! { <span style={at(*x)}>{ label }</span> }) }</div>
+                <div class="ruler" aria-hidden="true">{ for view.ticks.iter().map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> }) }</div>
             </div>
         </div>
     }
 }
 
-/// The maximum number of pieces in the speed ribbon.
-const PIECES: usize = 160;
+const MAX_RIBBON_PIECES: usize = 160;
 
 /// Renders a piece of the speed ribbon. Faster playback makes it thicker.
 fn piece(piece: &Piece) -> Html {
-    html! { <i style={format!("{}; height: {:.0}px", wide(piece.from, piece.to), 1.0 + piece.thickness * 8.0)}></i> }
+    html! { <i style={format!("{}; height: {:.0}px", span_style(piece.from, piece.to), 1.0 + piece.thickness * 8.0)}></i> }
 }
 
 fn marks(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
-    let (name, class) = face(marks.kind);
+    let (name, class) = icon_and_shape(marks.kind);
     let moment = marks.at;
-    let go = sender.callback(move |_| PlaybackAction::Seek(moment));
-    let many = if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
-    let label = format!("{many}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
+    let seek = sender.callback(move |_| PlaybackAction::Seek(moment));
+    let count_prefix = if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
+    let label = format!("{count_prefix}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
     let ahead = (marks.x > now).then_some("ahead");
     html! {
-        <button class={classes!("knot", class, ahead)} style={at(marks.x)} onclick={go} title={label.clone()} aria-label={label}>
+        <button class={classes!("knot", class, ahead)} style={position_style(marks.x)} onclick={seek} title={label.clone()} aria-label={label}>
             { icon(name, 12) }if marks.count > 1 { <b>{ marks.count }</b> }
         </button>
     }
 }
 
-/// Returns a marker's icon and shape.
-pub(crate) fn face(kind: MarkKind) -> (&'static str, &'static str) {
+pub(crate) fn icon_and_shape(kind: MarkKind) -> (&'static str, &'static str) {
     match kind {
         MarkKind::Command => ("you", "square"),
         MarkKind::Repair => ("check", "square"),
@@ -119,18 +117,18 @@ pub(crate) fn face(kind: MarkKind) -> (&'static str, &'static str) {
 }
 
 /// Renders a lane for each partition and each group member.
-pub(crate) fn lanes(made: Option<&TimelineLayout>) -> Html {
-    let Some((whole, now, tip)) = made else { return Html::default() };
-    let (now, tip) = (*now, *tip);
-    if whole.lanes.is_empty() {
+pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
+    let Some((view, now, history_end)) = layout else { return Html::default() };
+    let (now, history_end) = (*now, *history_end);
+    if view.lanes.is_empty() {
         return html! { <p class="empty">{ "Each partition gets a lane here that shows its leader over time." }</p> };
     }
     html! {
         <div class="lanes">
-            { for whole.lanes.iter().map(lane) }
-            { for whole.members.iter().map(member) }
-            <div class="over" aria-hidden="true"><i class="veil" style={wide(now, tip)}></i><i class="head" style={at(now)}></i></div>
-            if whole.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", whole.more) }</p> }
+            { for view.lanes.iter().map(lane) }
+            { for view.members.iter().map(member) }
+            <div class="over" aria-hidden="true"><i class="veil" style={span_style(now, history_end)}></i><i class="head" style={position_style(now)}></i></div>
+            if view.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", view.more) }</p> }
         </div>
     }
 }
@@ -153,7 +151,7 @@ fn member(lane: &MemberLane) -> Html {
         let stripe = |tp: &TopicPartition| html! { <i class={format!("p{}", tp.partition.rem_euclid(8))}></i> };
         let chip = |tp: &TopicPartition| html! { <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span> };
         html! {
-            <span class={classes!("spell", span.rebalances.then_some("deals"))} style={wide(span.from, span.to)} title={format!("{}{state}", names.join(", "))}>
+            <span class={classes!("spell", span.rebalances.then_some("deals"))} style={span_style(span.from, span.to)} title={format!("{}{state}", names.join(", "))}>
                 <span class="stripes">{ for span.partitions.iter().take(6).map(stripe) }</span>
                 if !span.rebalances { <span class="chips">{ for span.partitions.iter().take(6).map(chip) }</span> }
             </span>
@@ -185,20 +183,20 @@ fn span(span: &Span) -> Html {
         Health::UnderReplicated => ", under-replicated",
         Health::Whole | Health::Offline => "",
     };
-    let below = span.health == Health::BelowMinIsr && !span.down;
+    let is_below_min_isr = span.health == Health::BelowMinIsr && !span.down;
     html! {
-        <span class={classes!("span", class)} style={wide(span.from, span.to)} title={format!("{text}{state}")}>
-            <span class="tag">{ text }</span>if below { <span class="tag why">{ "below min ISR" }</span> }
+        <span class={classes!("span", class)} style={span_style(span.from, span.to)} title={format!("{text}{state}")}>
+            <span class="tag">{ text }</span>if is_below_min_isr { <span class="tag why">{ "below min ISR" }</span> }
         </span>
     }
 }
 
 /// Returns the style that positions an element at a fraction of the width.
-pub(crate) fn at(x: f64) -> String {
+pub(crate) fn position_style(x: f64) -> String {
     format!("left: {:.3}%", x * 100.0)
 }
 
 /// Returns the style for an element that spans two fractions of the width.
-pub(crate) fn wide(from: f64, to: f64) -> String {
+pub(crate) fn span_style(from: f64, to: f64) -> String {
     format!("left: {:.3}%; width: {:.3}%", from * 100.0, (to - from).max(0.0) * 100.0)
 }

@@ -1,20 +1,20 @@
 //! The ZooKeeper tab: the controller, the brokers' sessions, the latest writes, and the znode tree.
 
-use super::seconds;
+use super::format_seconds;
 use crate::widgets::cluster::Cluster;
-use crate::widgets::terms::{marked, named};
+use crate::widgets::terms::{link_terms, term_link};
 use terrarium_model::inspector::{ZnodeRow, watched_absent, znode_rows};
 use terrarium_model::playback::Player;
 use terrarium_model::scene::{BrokerView, EnsembleView, Process, Scene, ZnodeWrite, is_recent};
 use yew::prelude::*;
 
 /// The maximum number of sessions to list, and of a znode's watchers to name.
-const SESSIONS: usize = 12;
+const MAX_SESSIONS: usize = 12;
 
-const NAMED: usize = 4;
+const MAX_NAMED_WATCHERS: usize = 4;
 
 pub(crate) fn znodes(cluster: &Cluster) -> Html {
-    let look = |player: &Player| {
+    let render = |player: &Player| {
         let (scene, now) = (player.scene(), player.now());
         let ensemble = scene.ensemble.as_ref()?;
         Some(html! {
@@ -24,7 +24,7 @@ pub(crate) fn znodes(cluster: &Cluster) -> Html {
             </div>
         })
     };
-    cluster.session.with(look).flatten().unwrap_or_default()
+    cluster.session.with_player(render).flatten().unwrap_or_default()
 }
 
 fn controller(ensemble: &EnsembleView) -> Html {
@@ -32,23 +32,23 @@ fn controller(ensemble: &EnsembleView) -> Html {
     let text =
         race.map_or("No broker holds /controller. The first one to create it becomes the controller.".into(), |race| {
             let (winner, at, epoch) = (race.winner, race.at.0 as f64 / 1e6, ensemble.controller_epoch);
-            let refused: Vec<String> = race.refused.iter().map(|id| format!("broker {id}")).collect();
-            let refused =
-                if refused.is_empty() { String::new() } else { format!(" Rejected: {}.", refused.join(", ")) };
-            format!("Broker {winner} created /controller first, at {at:.1} s, with controller epoch {epoch}.{refused}")
+            let rejected: Vec<String> = race.refused.iter().map(|id| format!("broker {id}")).collect();
+            let rejected =
+                if rejected.is_empty() { String::new() } else { format!(" Rejected: {}.", rejected.join(", ")) };
+            format!("Broker {winner} created /controller first, at {at:.1} s, with controller epoch {epoch}.{rejected}")
         });
-    html! { <><h3>{ marked("Controller") }</h3><p class="race">{ text }</p></> }
+    html! { <><h3>{ link_terms("Controller") }</h3><p class="race">{ text }</p></> }
 }
 
 fn sessions(scene: &Scene, now: f64) -> Html {
     let row = |(id, view): (&i32, &BrokerView)| {
-        let left = view.session.map(|it| ((it.until.0 as f64 - now).max(0.0), it.span().0 as f64));
-        let text = match left {
+        let remaining = view.session.map(|it| ((it.until.0 as f64 - now).max(0.0), it.span().0 as f64));
+        let text = match remaining {
             _ if view.fenced => "none".into(),
             None => "frozen".into(),
-            Some((left, _)) => format!("{:.1} s left", left / 1e6),
+            Some((remaining, _)) => format!("{:.1} s left", remaining / 1e6),
         };
-        let width = format!("width: {:.0}%", left.map_or(0.0, |(left, all)| 100.0 * left / all.max(1.0)));
+        let width = format!("width: {:.0}%", remaining.map_or(0.0, |(remaining, all)| 100.0 * remaining / all.max(1.0)));
         let is_late = scene.broker_process(*id) != Process::Running
             || view.session.is_some_and(|it| now > (it.since + view.heartbeat).0 as f64);
         html! {
@@ -56,7 +56,7 @@ fn sessions(scene: &Scene, now: f64) -> Html {
         }
     };
     html! {
-        <><h3>{ named("ZooKeeper session", "Sessions") }</h3><ul class="sessions-left">{ for scene.brokers.iter().take(SESSIONS).map(row) }</ul></>
+        <><h3>{ term_link("ZooKeeper session", "Sessions") }</h3><ul class="sessions-left">{ for scene.brokers.iter().take(MAX_SESSIONS).map(row) }</ul></>
     }
 }
 
@@ -66,7 +66,7 @@ fn writes(ensemble: &EnsembleView, now: f64) -> Html {
         let more =
             if write.changes.len() > 2 { format!(" and {} more", write.changes.len() - 2) } else { String::new() };
         html! {
-            <li class={is_recent(write.at, now).then_some("fresh")}><time>{ seconds(write.at.0) }</time>
+            <li class={is_recent(write.at, now).then_some("fresh")}><time>{ format_seconds(write.at.0) }</time>
                 <span>{ changes.collect::<Vec<_>>().join(", ") + &more }</span></li>
         }
     };
@@ -98,7 +98,7 @@ fn tree(scene: &Scene, now: f64) -> Html {
     });
     html! {
         <table>
-            <thead><tr><th scope="col">{ marked("Znode") }</th><th scope="col">{ named("ZooKeeper watch", "Watched by") }</th>
+            <thead><tr><th scope="col">{ link_terms("Znode") }</th><th scope="col">{ term_link("ZooKeeper watch", "Watched by") }</th>
                 <th scope="col">{ "Version" }</th><th scope="col">{ "Data" }</th></tr></thead>
             <tbody>{ for znode_rows(scene, now).into_iter().map(row).chain(absent) }</tbody>
         </table>
@@ -110,7 +110,7 @@ fn watchers(scene: &Scene, hosts: &[u32]) -> String {
     let names: Vec<_> = hosts.iter().map(|host| scene.host_name(*host)).collect();
     match names.len() {
         0 | 1 => names.concat(),
-        n if n > NAMED => format!("{n} brokers"),
+        n if n > MAX_NAMED_WATCHERS => format!("{n} brokers"),
         _ => format!("brokers {}", names.join(", ").replace("broker ", "")),
     }
 }

@@ -1,7 +1,7 @@
 //! The `BroadcastChannel` between a presentation and its speaker notes. It connects two windows of one browser, without
 //! a server.
 
-use crate::browser::keep;
+use crate::browser::local_storage;
 use gloo::events::EventListener;
 use serde::{Deserialize, Serialize};
 use terrarium_model::lesson::Slide;
@@ -51,25 +51,24 @@ pub(crate) enum PresentedContent {
 /// One end of the channel.
 pub(crate) struct NotesChannel {
     channel: BroadcastChannel,
-    _heard: EventListener,
+    _listener: EventListener,
 }
 
 impl NotesChannel {
     /// Opens the channel. Returns `None` if the browser doesn't support it.
-    pub(crate) fn open(heard: impl Fn(NotesMessage) + 'static) -> Option<Self> {
-        let channel = BroadcastChannel::new(&keep::own("terrarium-notes")).ok()?;
-        let hear = move |event: &web_sys::Event| {
+    pub(crate) fn open(on_message: impl Fn(NotesMessage) + 'static) -> Option<Self> {
+        let channel = BroadcastChannel::new(&local_storage::scoped_key("terrarium-notes")).ok()?;
+        let handle_event = move |event: &web_sys::Event| {
             let data = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
             // Ignore messages that don't decode, because the other window may be a different version.
-            let said = data.and_then(|data| decode(&js_sys::Uint8Array::new(&data).to_vec()));
-            said.into_iter().for_each(&heard);
+            let message = data.and_then(|data| decode(&js_sys::Uint8Array::new(&data).to_vec()));
+            message.into_iter().for_each(&on_message);
         };
-        Some(Self { _heard: EventListener::new(&channel, "message", hear), channel })
+        Some(Self { _listener: EventListener::new(&channel, "message", handle_event), channel })
     }
 
-    /// Broadcasts a message.
-    pub(crate) fn say(&self, said: &NotesMessage) {
+    pub(crate) fn broadcast(&self, message: &NotesMessage) {
         // This fails only for a value that can't be cloned, or after the page has unloaded.
-        let _ = self.channel.post_message(&js_sys::Uint8Array::from(encode(said).as_slice()));
+        let _ = self.channel.post_message(&js_sys::Uint8Array::from(encode(message).as_slice()));
     }
 }

@@ -10,7 +10,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// The preset conditions, which take no arguments, and their labels.
-const READY: [(&str, &str); 4] = [
+const PRESETS: [(&str, &str); 4] = [
     ("isr shrinks", "an ISR shrinks"),
     ("leader changes", "a leader changes"),
     ("group rebalances", "a group rebalances"),
@@ -30,36 +30,36 @@ pub(crate) fn button(cluster: &Cluster) -> Html {
 
 /// Shows which breakpoint stopped playback, if one did.
 pub(crate) fn bar(cluster: &Cluster) -> Html {
-    let Some(hit) = cluster.session.hit() else { return Html::default() };
-    let go_on = cluster.sender.callback(|_| PlaybackAction::Toggle);
+    let Some(hit) = cluster.session.breakpoint_hit() else { return Html::default() };
+    let resume = cluster.sender.callback(|_| PlaybackAction::Toggle);
     html! {
         <div class="notice hit" role="status">
-            { icon("flag", 16) }<p>{ hit.to_string() }</p><button class="btn line" onclick={go_on}>{ "Continue" }</button>
+            { icon("flag", 16) }<p>{ hit.to_string() }</p><button class="btn line" onclick={resume}>{ "Continue" }</button>
         </div>
     }
 }
 
 pub(crate) fn dialog(cluster: &Cluster) -> Html {
-    let set = cluster.session.breakpoints();
-    let switch = |(text, label): (&str, &str)| {
-        let place = set.iter().position(|known| known == text);
-        let line = place.map_or_else(|| format!("break when {text}"), |at| format!("break remove {}", at + 1));
-        let toggle = cluster.sender.callback(move |_| Action::Do(line.clone()));
+    let breakpoints = cluster.session.breakpoints();
+    let checkbox = |(text, label): (&str, &str)| {
+        let index = breakpoints.iter().position(|other| other == text);
+        let line = index.map_or_else(|| format!("break when {text}"), |at| format!("break remove {}", at + 1));
+        let toggle = cluster.sender.callback(move |_| Action::RunCommand(line.clone()));
         html! {
-            <button key={text} class="tick-box" role="checkbox" aria-checked={place.is_some().to_string()} onclick={toggle}>
+            <button key={text} class="tick-box" role="checkbox" aria-checked={index.is_some().to_string()} onclick={toggle}>
                 <i>{ icon("check", 13) }</i><span class={(text == label).then_some("mono")}>{ label }</span>
             </button>
         }
     };
-    let own = set.iter().filter(|text| READY.iter().all(|(ready, _)| ready != text));
-    let last = cluster.session.typed().pop().filter(|typed| typed.line.starts_with("break "));
-    let refused = last.and_then(|typed| typed.answer.clone()?.err());
+    let custom = breakpoints.iter().filter(|text| PRESETS.iter().all(|(preset, _)| preset != text));
+    let last = cluster.session.terminal_entries().pop().filter(|entry| entry.line.starts_with("break "));
+    let rejection = last.and_then(|entry| entry.result.clone()?.err());
     let body = html! {
         <div class="inquiry">
             <h3>{ "Stop when" }</h3>
-            <div>{ for READY.into_iter().chain(own.map(|text| (text.as_str(), text.as_str()))).map(switch) }</div>
-            <Own run={cluster.sender.callback(Action::Do)} />
-            if let Some(refused) = refused { <p class="bad" role="alert">{ refused.message }</p> }
+            <div>{ for PRESETS.into_iter().chain(custom.map(|text| (text.as_str(), text.as_str()))).map(checkbox) }</div>
+            <Own run={cluster.sender.callback(Action::RunCommand)} />
+            if let Some(rejection) = rejection { <p class="bad" role="alert">{ rejection.message }</p> }
             <p class="q">
                 { "For example: " }<code>{ "key alice is read" }</code>{ ", " }<code>{ "leader changes orders-0" }</code>{ ", or " }
                 <code>{ "hw(orders-0) > 100" }</code>{ ". Breakpoints don’t affect the cluster, and they aren’t saved." }
@@ -79,10 +79,10 @@ struct Props {
 
 /// The field for a custom condition.
 #[function_component(Own)]
-fn own(props: &Props) -> Html {
+fn custom_condition(props: &Props) -> Html {
     let text = use_state(String::new);
-    let (typed, line) = (text.setter(), format!("break when {}", *text));
-    let oninput = move |event: InputEvent| typed.set(event.target_unchecked_into::<HtmlInputElement>().value());
+    let (setter, line) = (text.setter(), format!("break when {}", *text));
+    let oninput = move |event: InputEvent| setter.set(event.target_unchecked_into::<HtmlInputElement>().value());
     let onsubmit = props.run.reform(move |event: SubmitEvent| {
         event.prevent_default();
         line.clone()

@@ -1,7 +1,7 @@
 //! The main stage's canvas, and hit testing on it. All positions are in CSS pixels from its top left corner.
 
 use super::Listing;
-use super::screen::{Casting, Look, Screen};
+use super::screen::{CastSource, StageOptions, Screen};
 use crate::base::TopicPartition;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -17,9 +17,9 @@ pub(crate) type RecordId = (TopicPartition, i32, i64);
 pub(crate) struct SharedScreen(Rc<RefCell<Option<Screen>>>);
 
 impl SharedScreen {
-    /// Calls `act` with the screen, if there is one.
-    pub(crate) fn with<T>(&self, act: impl FnOnce(&mut Screen) -> T) -> Option<T> {
-        self.0.borrow_mut().as_mut().map(act)
+    /// Calls `action` with the screen, if there is one.
+    pub(crate) fn with<T>(&self, action: impl FnOnce(&mut Screen) -> T) -> Option<T> {
+        self.0.borrow_mut().as_mut().map(action)
     }
 
     /// The frontmost selectable thing at a position.
@@ -34,8 +34,8 @@ impl SharedScreen {
     pub(crate) fn term_at(&self, x: f64, y: f64) -> Option<(&'static str, Rect)> {
         self.with(|screen| {
             let (x, y) = screen.to_units(x, y);
-            let mut there = screen.picture().labels.iter().rev().filter(|label| label.area.holds(x, y));
-            there.find_map(|label| Some((label.term?, screen.to_pixels(label.area))))
+            let mut hits = screen.picture().labels.iter().rev().filter(|label| label.area.holds(x, y));
+            hits.find_map(|label| Some((label.term?, screen.to_pixels(label.area))))
         })?
     }
 
@@ -72,9 +72,9 @@ pub(crate) struct Canvas {
     pub(crate) node: NodeRef,
     pub(crate) screen: SharedScreen,
     /// How the frame loop should draw it.
-    pub(crate) look: Rc<RefCell<Look>>,
+    pub(crate) options: Rc<RefCell<StageOptions>>,
     /// Where the cast comes from, unless a lesson decides that.
-    pub(crate) casting: Casting,
+    pub(crate) cast_source: CastSource,
     /// The window's width.
     pub(crate) width: f64,
     /// The window's height.
@@ -88,7 +88,7 @@ pub(crate) struct Canvas {
 
 impl Canvas {
     /// Keeps a screen on the current canvas element, which a change of view replaces.
-    pub(crate) fn settle(&self) {
+    pub(crate) fn attach_screen(&self) {
         let canvas = self.node.cast::<HtmlCanvasElement>();
         if canvas.as_ref().and_then(|canvas| self.screen.with(|screen| screen.is_on(canvas))) != Some(true) {
             self.screen.0.replace(canvas.and_then(Screen::new));
@@ -97,7 +97,7 @@ impl Canvas {
     }
 
     /// Drops everything that was drawn or listed for the previous session.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.screen.with(Screen::invalidate);
         self.listing.take();
         self.zoom = 0;
@@ -110,20 +110,20 @@ impl Canvas {
     }
 
     /// Converts an area of the canvas to the window's coordinates.
-    pub(crate) fn in_window(&self, area: Rect) -> Rect {
-        in_window(&self.node, area)
+    pub(crate) fn to_window_area(&self, area: Rect) -> Rect {
+        to_window_area(&self.node, area)
     }
 
     /// Scrolls to something that is out of sight.
-    pub(crate) fn reveal(&self, selection: &Selection) {
+    pub(crate) fn scroll_into_view(&self, selection: &Selection) {
         if let Some(area) = self.screen.area_of(selection) {
-            self.screen.with(|screen| screen.reveal(area));
+            self.screen.with(|screen| screen.scroll_into_view(area));
         }
     }
 }
 
 /// Converts an area of an element to the window's coordinates.
-pub(crate) fn in_window(element: &NodeRef, area: Rect) -> Rect {
+pub(crate) fn to_window_area(element: &NodeRef, area: Rect) -> Rect {
     let Some(bounds) = element.cast::<Element>().map(|element| element.get_bounding_client_rect()) else { return area };
     Rect { x: area.x + bounds.left(), y: area.y + bounds.top(), ..area }
 }

@@ -1,6 +1,6 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
-use super::choice::SelectAction;
+use super::selection::SelectAction;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use std::f64::consts::TAU;
@@ -13,7 +13,7 @@ use terrarium_model::stage::Selection;
 use yew::prelude::*;
 
 /// The caption before the prediction, in a lesson that asks for a cause.
-const HIDDEN: &str = "Something is wrong. The stage shows only the symptoms for now.";
+const CAUSES_HIDDEN_CAPTION: &str = "Something is wrong. The stage shows only the symptoms for now.";
 
 /// The text above the stage.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -37,8 +37,8 @@ pub(crate) fn current(cluster: &Cluster) -> Narration {
         caption = Narration { headline: headline.into(), detail, class, is_live: false };
     }
     cluster.canvas.screen.with(|screen| {
-        caption.headline = screen.picture().rename(&caption.headline);
-        caption.detail = screen.picture().rename(&caption.detail);
+        caption.headline = screen.picture().apply_aliases(&caption.headline);
+        caption.detail = screen.picture().apply_aliases(&caption.detail);
     });
     caption
 }
@@ -47,33 +47,33 @@ fn narration(cluster: &Cluster) -> Narration {
     let step = cluster
         .session
         .current_step()
-        .and_then(|n| cluster.session.with(|player| player.tour()?.steps.get(n).cloned())?);
+        .and_then(|n| cluster.session.with_player(|player| player.tour()?.steps.get(n).cloned())?);
     if let Some(step) = step {
         return Narration { headline: step.caption, detail: step.detail, class: tone_class(step.tone), is_live: false };
     }
-    let live = cluster.speech.caption();
+    let live = cluster.announcer.caption();
     if let Some(lesson) = cluster.session.lesson() {
         let subject = lesson.stage_in(cluster.lesson.step);
         let headline = match subject {
-            _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
+            _ if cluster.lesson.hides_causes => Some(CAUSES_HIDDEN_CAPTION.to_owned()),
             _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => {
                 lesson.watch.first().map(|text| format!("Coming up: {text}"))
             }
             _ if cluster.lesson.step == Step::Task => {
-                let event = cluster.session.with(|player| {
+                let event = cluster.session.with_player(|player| {
                     // An event from before the latest move would read as that move's result.
-                    let mut cast = cluster.canvas.look.borrow().cast(player);
+                    let mut cast = cluster.canvas.options.borrow().cast(player);
                     cast.judged_from = cast.judged_from.max(cluster.lesson.moved_at);
                     latest_event(player.scene(), &cast)
                 });
                 // A wait explains why nothing is happening, and a loss matters more than anything that is.
-                let is_brokers_news = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
-                let is_live = is_brokers_news || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
-                event.flatten().or_else(|| cluster.session.with(|it| summary(subject, it.scene()))).filter(|_| !is_live)
+                let is_broker_event = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
+                let is_live = is_broker_event || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
+                event.flatten().or_else(|| cluster.session.with_player(|it| summary(subject, it.scene()))).filter(|_| !is_live)
             }
             // The live caption talks about brokers, which a lesson about a topic hasn't introduced.
-            Subject::Topic(_) => cluster.session.with(|player| summary(subject, player.scene())),
-            _ if live.weight == CaptionWeight::Calm => cluster.session.with(|player| summary(subject, player.scene())),
+            Subject::Topic(_) => cluster.session.with_player(|player| summary(subject, player.scene())),
+            _ if live.weight == CaptionWeight::Calm => cluster.session.with_player(|player| summary(subject, player.scene())),
             _ => None,
         };
         if let Some(headline) = headline {
@@ -139,44 +139,44 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
         && cluster.has_panels()
         && !cluster.has_drawer()
         && caption.is_live
-        && cluster.speech.caption().weight == CaptionWeight::Calm
+        && cluster.announcer.caption().weight == CaptionWeight::Calm
     {
         caption.detail = "*Click anything* to change it.".into();
     }
-    if caption.is_live && cluster.session.is_in_tour() && !cluster.session.playing() {
+    if caption.is_live && cluster.session.is_in_tour() && !cluster.session.is_playing() {
         caption.detail = "*Play* the scenario, or take it one step at a time.".into();
     }
-    let now = cluster.session.with(Player::now).unwrap_or_default();
-    let wait = cluster.speech.caption().wait.as_ref().filter(|_| caption.is_live);
+    let now = cluster.session.with_player(Player::now).unwrap_or_default();
+    let wait = cluster.announcer.caption().wait.as_ref().filter(|_| caption.is_live);
     html! {
         <section class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
-            if let Some(wait) = wait { { ring(wait, now, 32.0) } }
-            <p title={caption.detail.replace(['`', '*'], "")}><b>{ sentence(&caption.headline) }</b>{ " " }<span>{ sentence(&caption.detail) }</span></p>
-            if caption.is_live && cluster.has_panels() { { why(cluster) } }
+            if let Some(wait) = wait { { countdown_ring(wait, now, 32.0) } }
+            <p title={caption.detail.replace(['`', '*'], "")}><b>{ render_caption(&caption.headline) }</b>{ " " }<span>{ render_caption(&caption.detail) }</span></p>
+            if caption.is_live && cluster.has_panels() { { why_button(cluster) } }
             { status }
         </section>
     }
 }
 
 /// Renders the button that opens the inspector at the caption's subject, where its causes are listed.
-fn why(cluster: &Cluster) -> Html {
-    let caption = cluster.speech.caption();
-    let Some(about) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
+fn why_button(cluster: &Cluster) -> Html {
+    let caption = cluster.announcer.caption();
+    let Some(subject) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
         return Html::default();
     };
-    let see = cluster.sender.batch_callback(move |_| {
-        vec![SelectAction::Explain(about.clone()).into(), Action::Panel(Panel::Inspector, true)]
+    let explain = cluster.sender.batch_callback(move |_| {
+        vec![SelectAction::Explain(subject.clone()).into(), Action::Panel(Panel::Inspector, true)]
     });
-    html! { <button class="btn line" onclick={see} title="What led to it">{ "Why?" }</button> }
+    html! { <button class="btn line" onclick={explain} title="What led to it">{ "Why?" }</button> }
 }
 
 /// Renders a caption, with names as code and the emphasized phrase highlighted.
-pub(crate) fn sentence(text: &str) -> Html {
-    let name = |words: CaptionSpan<'_>| match words {
+pub(crate) fn render_caption(text: &str) -> Html {
+    let name = |span: CaptionSpan<'_>| match span {
         CaptionSpan::Name(name) => html! { <code translate="no">{ name.to_owned() }</code> },
         CaptionSpan::Plain(text) | CaptionSpan::New(text) => html! { { text.to_owned() } },
     };
-    let piece = |words: CaptionSpan<'_>| match words {
+    let piece = |span: CaptionSpan<'_>| match span {
         CaptionSpan::New(text) => html! { <mark>{ for names(text).map(name) }</mark> },
         other => name(other),
     };
@@ -184,15 +184,15 @@ pub(crate) fn sentence(text: &str) -> Html {
 }
 
 /// Renders a countdown ring. It fills between the last heartbeat and the timeout, and shows the elapsed seconds inside.
-fn ring(wait: &Wait, now: f64, size: f64) -> Html {
-    let Some(part) = wait.fraction(now) else { return Html::default() };
+fn countdown_ring(wait: &Wait, now: f64, size: f64) -> Html {
+    let Some(fraction) = wait.fraction(now) else { return Html::default() };
     let seconds = ((now - wait.since.0 as f64) / 1e6).max(0.0);
     let length = 17.0 * TAU;
-    let done = format!("{:.1} {length:.1}", part * length);
+    let dash_array = format!("{:.1} {length:.1}", fraction * length);
     html! {
         <svg class={classes!("deadline", wait.overdue.then_some("late"))} viewBox="0 0 40 40" width={size.to_string()} height={size.to_string()} aria-hidden="true">
             <circle cx="20" cy="20" r="17" />
-            <circle class="part" cx="20" cy="20" r="17" stroke-dasharray={done} transform="rotate(-90 20 20)" />
+            <circle class="part" cx="20" cy="20" r="17" stroke-dasharray={dash_array} transform="rotate(-90 20 20)" />
             <text x="20" y="25.2" text-anchor="middle">{ format!("{seconds:.0}") }</text>
         </svg>
     }

@@ -11,7 +11,7 @@ pub(super) struct Damage {
     /// One bit for each of 64 columns.
     rows: Vec<u64>,
     /// The side of a cell in device pixels.
-    cell: f64,
+    cell_size: f64,
     /// Device pixels per unit.
     scale: f64,
 }
@@ -19,15 +19,15 @@ pub(super) struct Damage {
 impl Damage {
     /// Marks every op that is in only one of the frames. The ops that are left are the same, in the same order.
     pub(super) fn between(mut old: &[Op], mut new: &[Op], (width, height): (u32, u32), scale: f64) -> Self {
-        let cell = width.div_ceil(64).max(16);
-        let mut damage = Self { rows: vec![0; height.div_ceil(cell) as usize], cell: cell.into(), scale };
-        while let (Some(was), Some(is)) = (old.first(), new.first()) {
-            if was == is {
+        let cell_size = width.div_ceil(64).max(16);
+        let mut damage = Self { rows: vec![0; height.div_ceil(cell_size) as usize], cell_size: cell_size.into(), scale };
+        while let (Some(old_op), Some(new_op)) = (old.first(), new.first()) {
+            if old_op == new_op {
                 (old, new) = (&old[1..], &new[1..]);
                 continue;
             }
-            let find = |op: &Op, among: &[Op]| among.iter().take(LOOKAHEAD).position(|other| other == op);
-            let (removed, added) = match (find(is, old), find(was, new)) {
+            let find = |op: &Op, ops: &[Op]| ops.iter().take(LOOKAHEAD).position(|other| other == op);
+            let (removed, added) = match (find(new_op, old), find(old_op, new)) {
                 (Some(removed), Some(added)) if added < removed => (0, added),
                 (Some(removed), _) => (removed, 0),
                 (None, Some(added)) => (0, added),
@@ -51,7 +51,7 @@ impl Damage {
             let (rows, columns) = self.cells(area);
             self.rows[rows].iter().any(|row| row & columns != 0)
         };
-        is_marked(op.bounds()) && pieces(op).is_none_or(|mut pieces| pieces.any(is_marked))
+        is_marked(op.bounds()) && segment_bounds(op).is_none_or(|mut pieces| pieces.any(is_marked))
     }
 
     /// The marked cells as rectangles in device pixels.
@@ -62,8 +62,8 @@ impl Damage {
             while rest != 0 {
                 let first = rest.trailing_zeros();
                 let count = (rest >> first).trailing_ones();
-                let (x, w) = (f64::from(first) * self.cell, f64::from(count) * self.cell);
-                areas.push(Rect::new(x, y as f64 * self.cell, w, self.cell));
+                let (x, w) = (f64::from(first) * self.cell_size, f64::from(count) * self.cell_size);
+                areas.push(Rect::new(x, y as f64 * self.cell_size, w, self.cell_size));
                 rest &= u64::MAX.checked_shl(first + count).unwrap_or(0);
             }
         }
@@ -75,7 +75,7 @@ impl Damage {
             let (rows, columns) = self.cells(area);
             self.rows[rows].iter_mut().for_each(|row| *row |= columns);
         };
-        match pieces(op) {
+        match segment_bounds(op) {
             Some(pieces) => pieces.for_each(mark),
             None => mark(op.bounds()),
         }
@@ -83,7 +83,7 @@ impl Damage {
 
     /// The rows and columns that an area covers, with a margin for antialiasing.
     fn cells(&self, area: Rect) -> (std::ops::Range<usize>, u64) {
-        let index = |at: f64, margin: f64| ((at * self.scale + margin) / self.cell) as usize;
+        let index = |at: f64, margin: f64| ((at * self.scale + margin) / self.cell_size) as usize;
         let end = (index(area.bottom(), 2.0) + 1).min(self.rows.len());
         let (left, right) = (index(area.x, -2.0).min(63), index(area.right(), 2.0).min(63));
         (index(area.y, -2.0).min(end)..end, (u64::MAX << left) & (u64::MAX >> (63 - right)))
@@ -91,7 +91,7 @@ impl Damage {
 }
 
 /// The bounds of each segment of an unfilled line. A wire's own bounds can cover most of the stage.
-fn pieces(op: &Op) -> Option<impl Iterator<Item = Rect>> {
+fn segment_bounds(op: &Op) -> Option<impl Iterator<Item = Rect>> {
     let (Shape::Line(points), None, Some(stroke)) = (&op.shape, op.fill, op.stroke) else { return None };
     let dot = move |(x, y): Point| Rect::new(x, y, 0.0, 0.0).grown(stroke.width / 2.0);
     Some(points.windows(2).map(move |pair| dot(pair[0]).around(&dot(pair[1]))))

@@ -3,7 +3,7 @@
 //! Both are drawn on their own 16:9 canvas, so they fit on a slide whatever the window's size. A video is recorded in real
 //! time while the session plays.
 
-use super::screen::Look;
+use super::screen::StageOptions;
 use super::surface::Surface;
 use crate::browser::download;
 use crate::browser::icons::icon;
@@ -26,7 +26,7 @@ const WIDTH: f64 = 1120.0;
 
 const HEIGHT: f64 = 630.0;
 
-const CAPTION: f64 = 74.0;
+const CAPTION_HEIGHT: f64 = 74.0;
 
 const PNG_PIXELS: (u32, u32) = (1920, 1080);
 
@@ -39,11 +39,10 @@ const FORMATS: [(&str, &str); 4] =
 /// How long a video without a tour is, and how long a video rests on its last frame, in milliseconds.
 const CLIP_MS: f64 = 15_000.0;
 
-const REST_MS: f64 = 1_500.0;
+const LAST_FRAME_MS: f64 = 1_500.0;
 
-/// An export action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Export {
+pub(crate) enum ExportAction {
     /// Save the current frame.
     Image,
     /// Start recording a video.
@@ -68,11 +67,11 @@ struct Recording {
     recorder: MediaRecorder,
     has_tour: bool,
     /// When the first frame was recorded, and when playback ended, in milliseconds.
-    started: Option<f64>,
-    ended: Option<f64>,
+    started_ms: Option<f64>,
+    ended_ms: Option<f64>,
     /// `None` once the recorder has been stopped.
-    frames: Option<Interval>,
-    _saves: EventListener,
+    frame_timer: Option<Interval>,
+    _save_listener: EventListener,
 }
 
 impl Drop for Recording {
@@ -84,29 +83,29 @@ impl Drop for Recording {
 
 impl Cluster {
     /// Handles an export action. Returns whether the page has to be rendered again.
-    pub(crate) fn export(&mut self, action: Export) -> bool {
+    pub(crate) fn export(&mut self, action: ExportAction) -> bool {
         self.exporter.status = match action {
-            Export::Frame if self.route.dialog == Some(Dialog::Share) => {
+            ExportAction::Frame if self.route.dialog == Some(Dialog::Share) => {
                 if let Some(mut recording) = self.exporter.recording.take() {
-                    self.record(&mut recording);
+                    self.record_frame(&mut recording);
                     self.exporter.recording = Some(recording);
                 }
                 return false;
             }
             // Closing the dialog cancels the recording.
-            Export::Frame | Export::Cancel => {
+            ExportAction::Frame | ExportAction::Cancel => {
                 self.exporter.recording = None;
-                self.session.stand_still();
+                self.session.pause_if_playing();
                 ""
             }
-            Export::Saved => {
+            ExportAction::Saved => {
                 self.exporter.recording = None;
                 "The video is in your downloads."
             }
-            Export::Image => {
+            ExportAction::Image => {
                 self.save_image().map_or("This browser can't save the image.", |()| "The image is in your downloads.")
             }
-            Export::Video => {
+            ExportAction::Video => {
                 self.exporter.recording = self.start_recording();
                 if self.exporter.recording.is_some() { "Recording. Keep this tab visible." } else { UNSUPPORTED }
             }
@@ -127,60 +126,60 @@ impl Cluster {
         options.set_mime_type(format);
         let stream = surface.canvas().capture_stream().ok()?;
         let recorder = MediaRecorder::new_with_media_stream_and_media_recorder_options(&stream, &options).ok()?;
-        let (name, link) = (self.file_name(extension), self.sender.clone());
-        let saves = EventListener::new(&recorder, "dataavailable", move |event| {
+        let (name, sender) = (self.file_name(extension), self.sender.clone());
+        let save_listener = EventListener::new(&recorder, "dataavailable", move |event| {
             if let Some(blob) = event.unchecked_ref::<BlobEvent>().data() {
-                download::offer_blob(&name, blob);
+                download::save_blob(&name, blob);
             }
-            link.send_message(Action::Export(Export::Saved));
+            sender.send_message(Action::Export(ExportAction::Saved));
         });
-        let link = self.sender.clone();
-        let frames = Some(Interval::new(33, move || link.send_message(Action::Export(Export::Frame))));
+        let sender = self.sender.clone();
+        let frame_timer = Some(Interval::new(33, move || sender.send_message(Action::Export(ExportAction::Frame))));
         let tour = self.session.tour();
         match &tour {
             Some(tour) => self.session.play_steps(tour.start, tour.end()),
-            None => self.session.play_on(),
+            None => self.session.resume(),
         }
         Some(Recording {
             surface,
             recorder,
             has_tour: tour.is_some(),
-            started: None,
-            ended: None,
-            frames,
-            _saves: saves,
+            started_ms: None,
+            ended_ms: None,
+            frame_timer,
+            _save_listener: save_listener,
         })
     }
 
-    fn record(&self, recording: &mut Recording) {
-        if recording.frames.is_none() || recording.started.is_none() && self.session.is_seeking() {
+    fn record_frame(&self, recording: &mut Recording) {
+        if recording.frame_timer.is_none() || recording.started_ms.is_none() && self.session.is_seeking() {
             return;
         }
         let now = Date::now();
         // A canvas that doesn't change emits no frames, so the resting picture is repainted.
-        if recording.ended.is_some() {
+        if recording.ended_ms.is_some() {
             recording.surface.restyle();
         }
         self.paint_frame(&mut recording.surface, VIDEO_PIXELS, true);
         // The recorder rejects these calls only if it's already in that state.
-        let started = *recording.started.get_or_insert_with(|| {
+        let started = *recording.started_ms.get_or_insert_with(|| {
             let _ = recording.recorder.start();
             now
         });
-        if !recording.has_tour && now > started + CLIP_MS - REST_MS {
-            self.session.stand_still();
+        if !recording.has_tour && now > started + CLIP_MS - LAST_FRAME_MS {
+            self.session.pause_if_playing();
         }
-        if !self.session.playing() && now > *recording.ended.get_or_insert(now) + REST_MS {
-            recording.frames = None;
+        if !self.session.is_playing() && now > *recording.ended_ms.get_or_insert(now) + LAST_FRAME_MS {
+            recording.frame_timer = None;
             let _ = recording.recorder.stop();
         }
     }
 
-    fn paint_frame(&self, surface: &mut Surface, pixels: (u32, u32), moving: bool) {
+    fn paint_frame(&self, surface: &mut Surface, pixels: (u32, u32), is_moving: bool) {
         // A video moves even for someone who prefers reduced motion, because it's made for others.
-        let look = Look { selected: None, still: self.preferences.still && !moving, ..self.look() };
+        let options = StageOptions { selected: None, reduced_motion: self.preferences.reduced_motion && !is_moving, ..self.stage_options() };
         let Some(mut picture) =
-            self.session.with(|player| look.draw(player, WIDTH, HEIGHT - CAPTION, self.session.playing()))
+            self.session.with_player(|player| options.draw(player, WIDTH, HEIGHT - CAPTION_HEIGHT, self.session.is_playing()))
         else {
             return;
         };
@@ -192,7 +191,7 @@ impl Cluster {
         };
         picture.ops.push(line(&caption.headline, 6.0, "font-text", 26.0, "ink"));
         picture.ops.push(line(&caption.detail, 43.0, "font-ui", 16.0, "ink-2"));
-        surface.paint(picture, pixels, f64::from(pixels.1) / (top + CAPTION).max(HEIGHT), moving);
+        surface.paint(picture, pixels, f64::from(pixels.1) / (top + CAPTION_HEIGHT).max(HEIGHT), is_moving);
     }
 
     fn file_name(&self, extension: &str) -> String {
@@ -217,7 +216,7 @@ pub(crate) fn save_picture(picture: Picture, title: &str) -> Option<()> {
 
 fn save_png(surface: &Surface, name: String) -> Option<()> {
     let save = Closure::once_into_js(move |blob: Option<Blob>| {
-        blob.into_iter().for_each(|blob| download::offer_blob(&name, blob))
+        blob.into_iter().for_each(|blob| download::save_blob(&name, blob))
     });
     surface.canvas().to_blob(save.unchecked_ref()).ok()
 }
@@ -237,28 +236,28 @@ fn video_format() -> Option<(&'static str, &'static str)> {
 /// The export section of the Share dialog.
 pub(crate) fn section(cluster: &Cluster) -> Html {
     let click = |action| cluster.sender.callback(move |_| Action::Export(action));
-    let obstacle = match () {
+    let unavailable_reason = match () {
         () if video_format().is_none() => Some(UNSUPPORTED),
         () if cluster.session.is_for_lessons() && cluster.lesson.step < Step::Run => {
             Some("You can save a video after you've made your prediction.")
         }
         () => None,
     };
-    let covers = if cluster.session.tour().is_some() {
+    let description = if cluster.session.tour().is_some() {
         "The video shows every step, with captions."
     } else {
         "The video shows the next 15 seconds, with captions."
     };
     let (action, label) = match cluster.exporter.recording {
-        Some(_) => (Export::Cancel, "Cancel recording"),
-        None => (Export::Video, "Save video"),
+        Some(_) => (ExportAction::Cancel, "Cancel recording"),
+        None => (ExportAction::Video, "Save video"),
     };
     html! {
         <section class="export">
             <h3>{ "For slides and chat" }</h3>
-            <button class="btn line" onclick={click(Export::Image)}>{ icon("screen", 16) }{ "Save image" }</button>
-            <button class="btn line" onclick={click(action)} disabled={obstacle.is_some()}>{ icon("play", 16) }{ label }</button>
-            <p>{ obstacle.unwrap_or(covers) }</p>
+            <button class="btn line" onclick={click(ExportAction::Image)}>{ icon("screen", 16) }{ "Save image" }</button>
+            <button class="btn line" onclick={click(action)} disabled={unavailable_reason.is_some()}>{ icon("play", 16) }{ label }</button>
+            <p>{ unavailable_reason.unwrap_or(description) }</p>
             <p class="q" aria-live="polite">{ cluster.exporter.status }</p>
         </section>
     }

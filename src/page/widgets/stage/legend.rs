@@ -5,7 +5,7 @@ use terrarium_model::picture::Mark;
 use yew::prelude::*;
 
 /// While time is passing, a mark stays in the legend for this many frames, so that each message doesn't make it flicker.
-const LINGER: u32 = 120;
+const LINGER_FRAMES: u32 = 120;
 
 /// The marks that are on a screen, each with the number of frames until it leaves.
 #[derive(Default)]
@@ -13,14 +13,14 @@ pub(crate) struct RecentMarks(Vec<(Mark, u32)>);
 
 impl RecentMarks {
     /// Takes in a frame's marks, and returns whether the list has changed.
-    pub(super) fn update(&mut self, drawn: &[Mark], moving: bool) -> bool {
+    pub(super) fn update(&mut self, drawn: &[Mark], is_moving: bool) -> bool {
         let before = self.list();
         self.0.retain_mut(|(mark, frames)| {
             *frames -= 1;
-            moving && *frames > 0 && !drawn.contains(mark)
+            is_moving && *frames > 0 && !drawn.contains(mark)
         });
         for mark in drawn {
-            self.0.insert(self.0.partition_point(|(other, _)| other < mark), (*mark, LINGER));
+            self.0.insert(self.0.partition_point(|(other, _)| other < mark), (*mark, LINGER_FRAMES));
         }
         self.list() != before
     }

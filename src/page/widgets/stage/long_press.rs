@@ -14,13 +14,13 @@ pub(crate) struct LongPress {
 }
 
 impl LongPress {
-    /// Handles `pointerdown`. Calls `held` if a single finger or a pen stays down.
-    pub(super) fn start(&self, event: &PointerEvent, held: impl FnOnce() + 'static) {
+    /// Handles `pointerdown`. Calls `on_long_press` if a single finger or a pen stays down.
+    pub(super) fn start(&self, event: &PointerEvent, on_long_press: impl FnOnce() + 'static) {
         let has_fired = self.has_fired.clone();
         has_fired.set(false);
         let fire = move || {
             has_fired.set(true);
-            held();
+            on_long_press();
         };
         self.timer.set((event.is_primary() && event.pointer_type() != "mouse").then(|| Timeout::new(HOLD_MS, fire)));
     }

@@ -1,6 +1,6 @@
 //! The selection's action menu. Each entry runs a script command, which its tooltip shows.
 
-use super::choice::SelectAction;
+use super::selection::SelectAction;
 use super::suggestions::{acks_question, consumer_line};
 use crate::base::Sort;
 use crate::browser::dom;
@@ -13,16 +13,15 @@ use std::sync::Arc;
 use terrarium_model::forms::Owner;
 use terrarium_model::lesson::Step;
 use terrarium_model::route::Dialog;
-use terrarium_model::scene::{Role, Scene, is_real};
-use terrarium_model::stage::{Rect, Selection, StageAction, Tool, offers};
+use terrarium_model::scene::{Role, Scene, is_real_client};
+use terrarium_model::stage::{Rect, Selection, StageAction, Tool, available_actions};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Menu {
-    /// The menu's subject.
-    pub(crate) of: Selection,
+    pub(crate) subject: Selection,
     /// Where on the canvas the menu was opened, in CSS pixels.
     pub(crate) x: f64,
     pub(crate) y: f64,
@@ -33,17 +32,17 @@ const WIDTH: f64 = 288.0;
 
 /// Renders the menu, if one is open.
 pub(crate) fn menu(cluster: &Cluster) -> Html {
-    let Some(menu) = &cluster.choice.menu else { return Html::default() };
-    let look = |scene: &Scene| {
-        let mut offers = ranked(&menu.of, scene);
+    let Some(menu) = &cluster.selection.menu else { return Html::default() };
+    let read = |scene: &Scene| {
+        let mut actions = ranked_actions(&menu.subject, scene);
         if cluster.session.is_for_lessons() {
-            clone_consumer(&mut offers, &menu.of, scene);
+            clone_consumer(&mut actions, &menu.subject, scene);
         }
-        (menu.of.name(scene), offers, dialogs(&menu.of, scene), what_if(cluster, &menu.of, scene))
+        (menu.subject.name(scene), actions, dialogs(&menu.subject, scene), what_if(cluster, &menu.subject, scene))
     };
-    let (name, offers, dialogs, what_if) = cluster.session.with(|player| look(player.scene())).unwrap_or_default();
-    let run = cluster.sender.callback(Action::Do);
-    let mut entries: Vec<Html> = offers.iter().map(|offer| entry(&run, offer)).collect();
+    let (name, actions, dialogs, what_if) = cluster.session.with_player(|player| read(player.scene())).unwrap_or_default();
+    let run = cluster.sender.callback(Action::RunCommand);
+    let mut entries: Vec<Html> = actions.iter().map(|action| entry(&run, action)).collect();
     let inspect = cluster
         .has_panels()
         .then(|| plain_entry(cluster.sender.callback(|_| Action::Panel(Panel::Inspector, true)), "search", "Inspect"));
@@ -54,17 +53,17 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
         plain_entry(cluster.sender.callback(move |_| Action::Open(dialog.clone())), icon, &label)
     };
     // A challenge is about fixing things, so it doesn't lead with a fault.
-    let at = if cluster.lesson.step == Step::Task { 0 } else { second };
-    entries.splice(at..at, dialogs.into_iter().map(open));
+    let insert_at = if cluster.lesson.step == Step::Task { 0 } else { second };
+    entries.splice(insert_at..insert_at, dialogs.into_iter().map(open));
     let scale = if cluster.route.present { 1.4 } else { 1.0 };
-    let at = cluster.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
-    let place =
-        Place { at, window: (cluster.canvas.width, cluster.canvas.height), scale, canvas: cluster.canvas.node.clone() };
-    popup(name, &[], entries, place, cluster.sender.callback(|()| SelectAction::CloseMenu))
+    let at = cluster.canvas.to_window_area(Rect::new(menu.x, menu.y, 0.0, 0.0));
+    let placement =
+        Placement { at, window: (cluster.canvas.width, cluster.canvas.height), scale, canvas: cluster.canvas.node.clone() };
+    popup(name, &[], entries, placement, cluster.sender.callback(|()| SelectAction::CloseMenu))
 }
 
 /// Where a menu opens.
-pub(crate) struct Place {
+pub(crate) struct Placement {
     /// The position in the window.
     pub(crate) at: Rect,
     /// The window's size.
@@ -75,19 +74,19 @@ pub(crate) struct Place {
 }
 
 /// Renders a menu, with some notes below its name.
-pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: Place, close: Callback<()>) -> Html {
-    let Place { at, window, scale, canvas } = place;
+pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, placement: Placement, close: Callback<()>) -> Html {
+    let Placement { at, window, scale, canvas } = placement;
     let (width, height) = (WIDTH * scale, ((entries.len() + notes.len()) as f64 * 34.0 + 48.0) * scale);
     let (x, y) = (at.x.min(window.0 - width - 8.0).max(8.0), at.y.min(window.1 - height - 8.0).max(8.0));
     let style =
         format!("left: {x:.0}px; top: {y:.0}px; width: {width:.0}px; max-height: calc(100dvh - {:.0}px)", y + 8.0);
     let (close, escape) = (close.reform(drop::<MouseEvent>), close);
-    let keys = move |event: KeyboardEvent| keys(&event, &canvas).into_iter().for_each(|()| escape.emit(()));
+    let onkeydown = move |event: KeyboardEvent| handle_key(&event, &canvas).into_iter().for_each(|()| escape.emit(()));
     html! {
         <>
             <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>
             // For screen readers, all content must be inside a landmark.
-            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={keys}>
+            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={onkeydown}>
                 <h2 aria-hidden="true" translate="no">{ name }</h2>
                 { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
                 if entries.is_empty() && notes.is_empty() {
@@ -101,16 +100,16 @@ pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: P
 }
 
 /// The actions for a selection, with the most useful one first.
-pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
-    let mut all = offers(of, scene);
-    let is_running = all.iter().any(|offer| offer.tool == Some(Tool::Crash));
-    let group = if let Selection::Client(host) = of { group_of(*host, scene) } else { None };
+pub(crate) fn ranked_actions(subject: &Selection, scene: &Scene) -> Vec<StageAction> {
+    let mut actions = available_actions(subject, scene);
+    let is_running = actions.iter().any(|action| action.tool == Some(Tool::Crash));
+    let group = if let Selection::Client(host) = subject { group_of(*host, scene) } else { None };
     // Some pictures have no coordinator to click.
-    let of_group = group.iter().flat_map(|id| offers(&Selection::Group(id.clone()), scene));
-    let reset = of_group.filter(|offer| offer.line.contains("--reset-offsets"));
-    all.splice(0..0, reset.map(|offer| StageAction { label: "Reset its group’s offsets to earliest".into(), ..offer }));
+    let group_actions = group.iter().flat_map(|id| available_actions(&Selection::Group(id.clone()), scene));
+    let reset = group_actions.filter(|action| action.line.contains("--reset-offsets"));
+    actions.splice(0..0, reset.map(|action| StageAction { label: "Reset its group’s offsets to earliest".into(), ..action }));
     if let Some((group, line)) = group.and_then(|group| Some((group.clone(), consumer_line(scene, Some(&group))?))) {
-        all.push(StageAction {
+        actions.push(StageAction {
             label: format!("Add a consumer to {group}"),
             icon: "plus",
             tool: None,
@@ -118,16 +117,16 @@ pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
             breaks: false,
         });
     }
-    all.order_by_key(|offer| match offer.tool {
-        None if offer.icon == "plus" && matches!(of, Selection::Group(_)) => 0,
-        Some(Tool::Pause) if !offer.breaks => 0,
+    actions.order_by_key(|action| match action.tool {
+        None if action.icon == "plus" && matches!(subject, Selection::Group(_)) => 0,
+        Some(Tool::Pause) if !action.breaks => 0,
         Some(Tool::Restart) if !is_running => 0,
         Some(Tool::Crash) => 1,
-        None if offer.icon == "plus" => 2,
-        None if offer.icon == "stop" => 3,
+        None if action.icon == "plus" => 2,
+        None if action.icon == "stop" => 3,
         _ => 4,
     });
-    all
+    actions
 }
 
 /// The group of a consumer, even if it's down.
@@ -137,43 +136,43 @@ fn group_of(host: u32, scene: &Scene) -> Option<Arc<str>> {
 }
 
 /// Makes an added consumer one more instance of the same application, with its settings.
-fn clone_consumer(offers: &mut [StageAction], of: &Selection, scene: &Scene) {
-    let original = match of {
+fn clone_consumer(actions: &mut [StageAction], subject: &Selection, scene: &Scene) {
+    let original = match subject {
         Selection::Client(host) => scene.hosts.get(host).map(|it| &it.name),
         Selection::Group(id) => scene.consumers.iter().find(|(_, it)| it.group.as_ref() == Some(id)).map(|it| it.0),
         _ => None,
     };
-    let Some((original, offer)) = original.zip(offers.iter_mut().find(|it| it.line.starts_with("consumer "))) else {
+    let Some((original, action)) = original.zip(actions.iter_mut().find(|it| it.line.starts_with("consumer "))) else {
         return;
     };
     let stem = original.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_free = |name: &String| scene.hosts.values().all(|host| *host.name != **name);
     let name = (2..).map(|n| format!("{stem}{n}")).find(is_free).expect("the range is unbounded");
-    offer.line = format!("clone consumer {original} {name}");
+    action.line = format!("clone consumer {original} {name}");
 }
 
 /// The forms for a selection, each with its icon and its label.
-fn dialogs(of: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dialog)> {
+fn dialogs(subject: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dialog)> {
     let settings = |label: &str, owner| ("gear", label.to_owned(), Dialog::Configs(owner));
-    let client = match of {
-        Selection::Client(host) => scene.hosts.get(host).filter(|it| !is_real(*host) && it.program.is_none()),
+    let client = match subject {
+        Selection::Client(host) => scene.hosts.get(host).filter(|it| !is_real_client(*host) && it.program.is_none()),
         _ => None,
     };
-    match (client, of.partition()) {
-        (Some(it), _) if it.role == Role::Producer => {
-            let send = it.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(it.name.to_string())));
-            [settings("Settings…", Owner::Producer(it.name.clone()))].into_iter().chain(send).collect()
+    match (client, subject.partition()) {
+        (Some(host), _) if host.role == Role::Producer => {
+            let send = host.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(host.name.to_string())));
+            [settings("Settings…", Owner::Producer(host.name.clone()))].into_iter().chain(send).collect()
         }
-        (Some(it), _) if it.role == Role::Consumer => vec![settings("Settings…", Owner::Consumer(it.name.clone()))],
+        (Some(host), _) if host.role == Role::Consumer => vec![settings("Settings…", Owner::Consumer(host.name.clone()))],
         (_, Some(tp)) => vec![settings("Topic settings…", Owner::Topic(tp.topic.clone()))],
         _ => Vec::new(),
     }
 }
 
 /// For a producer, the entry that compares its `acks` setting with another one.
-fn what_if(cluster: &Cluster, of: &Selection, scene: &Scene) -> Option<Html> {
-    let is_it = |host| *of == Selection::Client(host) && !is_real(host) && !cluster.session.is_for_lessons();
-    let (name, _) = scene.producers.iter().find(|(_, producer)| is_it(producer.host))?;
+fn what_if(cluster: &Cluster, subject: &Selection, scene: &Scene) -> Option<Html> {
+    let is_subject = |host| *subject == Selection::Client(host) && !is_real_client(host) && !cluster.session.is_for_lessons();
+    let (name, _) = scene.producers.iter().find(|(_, producer)| is_subject(producer.host))?;
     let (question, label) = acks_question(scene, name)?;
     Some(plain_entry(cluster.sender.callback(move |_| Action::Suggest(question.clone())), "branch", &label))
 }
@@ -183,30 +182,30 @@ fn plain_entry(onclick: Callback<MouseEvent>, name: &str, label: &str) -> Html {
 }
 
 /// Renders an entry that passes its script line to `run`.
-pub(crate) fn entry(run: &Callback<String>, offer: &StageAction) -> Html {
-    let line = offer.line.clone();
-    let act = run.reform(move |_| line.clone());
-    let key = offer.tool.map(|t| t.key().to_string());
+pub(crate) fn entry(run: &Callback<String>, action: &StageAction) -> Html {
+    let line = action.line.clone();
+    let onclick = run.reform(move |_| line.clone());
+    let key = action.tool.map(|t| t.key().to_string());
     html! {
-        <button class={classes!("entry", offer.breaks.then_some("fault"))} role="menuitem" onclick={act}
-            title={offer.line.clone()} aria-keyshortcuts={key.clone()}>
-            { icon(offer.icon, 18) }<span>{ &offer.label }</span>
+        <button class={classes!("entry", action.breaks.then_some("fault"))} role="menuitem" onclick={onclick}
+            title={action.line.clone()} aria-keyshortcuts={key.clone()}>
+            { icon(action.icon, 18) }<span>{ &action.label }</span>
             if let Some(key) = key { <kbd aria-hidden="true">{ key }</kbd> }
         </button>
     }
 }
 
 /// Handles a key in the menu. Returns `Some` if it closes the menu.
-fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
+fn handle_key(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
     let entries = gloo::utils::document().query_selector_all(".menu .entry").ok()?;
-    let all: Vec<HtmlElement> = (0..entries.length()).filter_map(|n| entries.get(n)?.dyn_into().ok()).collect();
+    let buttons: Vec<HtmlElement> = (0..entries.length()).filter_map(|n| entries.get(n)?.dyn_into().ok()).collect();
     let focused = gloo::utils::document().active_element();
-    let at = all.iter().position(|e| Some(e.as_ref()) == focused.as_ref()).unwrap_or(0);
+    let index = buttons.iter().position(|e| Some(e.as_ref()) == focused.as_ref()).unwrap_or(0);
     let to = match event.key().as_str() {
-        "ArrowDown" => (at + 1) % all.len().max(1),
-        "ArrowUp" => (at + all.len().max(1) - 1) % all.len().max(1),
+        "ArrowDown" => (index + 1) % buttons.len().max(1),
+        "ArrowUp" => (index + buttons.len().max(1) - 1) % buttons.len().max(1),
         "Home" => 0,
-        "End" => all.len().saturating_sub(1),
+        "End" => buttons.len().saturating_sub(1),
         "Escape" | "Tab" => {
             event.prevent_default();
             stage::focus(canvas);
@@ -216,9 +215,9 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
             // The menu's own shortcuts apply here, not the page's.
             event.stop_propagation();
             let has_key = |entry: &&HtmlElement| {
-                entry.get_attribute("aria-keyshortcuts").is_some_and(|own| own.eq_ignore_ascii_case(key))
+                entry.get_attribute("aria-keyshortcuts").is_some_and(|shortcut| shortcut.eq_ignore_ascii_case(key))
             };
-            if let Some(entry) = all.iter().find(has_key).filter(|_| !event.ctrl_key() && !event.meta_key()) {
+            if let Some(entry) = buttons.iter().find(has_key).filter(|_| !event.ctrl_key() && !event.meta_key()) {
                 event.prevent_default();
                 entry.click();
             }
@@ -227,7 +226,7 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
     };
     event.prevent_default();
     event.stop_propagation();
-    if let Some(entry) = all.get(to) {
+    if let Some(entry) = buttons.get(to) {
         // A removed element doesn't need focus.
         let _ = entry.focus();
     }
@@ -240,7 +239,7 @@ pub(crate) fn focus_first() {
 }
 
 /// Explains why a tool did nothing.
-pub(crate) fn no_use(tool: Tool, name: &str) -> String {
+pub(crate) fn no_effect_hint(tool: Tool, name: &str) -> String {
     match tool {
         Tool::Crash => format!("{name} isn’t running, so it can’t crash."),
         Tool::Restart => format!("{name} can’t restart. If it’s paused, resume it first."),

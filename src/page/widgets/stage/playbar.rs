@@ -14,19 +14,18 @@ use terrarium_model::tour::Tour;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-/// How many positions the scrubber has in each of its segments.
-const NOTCHES: f64 = 1_000.0;
+const POSITIONS_PER_SEGMENT: f64 = 1_000.0;
 
 /// The width of an action's mark, and roughly that of the play bar's other controls, in CSS pixels.
 const MARK_WIDTH: f64 = 24.0;
 
 const CONTROLS_WIDTH: f64 = 760.0;
 
-/// The play bar, with `more` at its right end.
-pub(crate) fn playbar(cluster: &Cluster, more: Html) -> Html {
-    let playing = cluster.session.playing();
-    let (name, label) = if playing { ("pause", "Pause") } else { ("play", "Play") };
-    let (now, rate) = cluster.session.with(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
+/// The play bar, with `extra` at its right end.
+pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
+    let is_playing = cluster.session.is_playing();
+    let (name, label) = if is_playing { ("pause", "Pause") } else { ("play", "Play") };
+    let (now, rate) = cluster.session.with_player(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
     let time =
         cluster.start_of_day.map_or(format!("{:.2} s", now / 1e6), |start| time_of_day(start + (now / 1e6) as u32));
     // Before the prediction, scrubbing would give the answer away.
@@ -36,17 +35,17 @@ pub(crate) fn playbar(cluster: &Cluster, more: Html) -> Html {
             <button class="play" onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
             <div class="time">
                 <b role="timer" translate="no" aria-live="off" aria-label="Simulated time">{ time }</b>
-                <small>{ if playing { tempo(rate) } else { "Paused".into() } }</small>
+                <small>{ if is_playing { tempo_label(rate) } else { "Paused".into() } }</small>
             </div>
             if has_scrubber { { scrubber(cluster) } } else { <span class="grow"></span> }
-            { more }
+            { extra }
             { tools_button(&cluster.shell) }
         </div>
     }
 }
 
 /// Names a tempo, given the simulated seconds that pass in one second on screen.
-fn tempo(rate: f64) -> String {
+fn tempo_label(rate: f64) -> String {
     match rate {
         rate if rate <= 0.0 => "Playing".into(),
         rate if rate < 0.01 => "Slow motion".into(),
@@ -59,30 +58,30 @@ fn tempo(rate: f64) -> String {
 /// The scrubber. A tour adds a segment for each step, and buttons for the previous and the next step.
 pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     let (tour, now) = (cluster.session.tour(), cluster.session.playhead());
-    let edges = edges(cluster, tour.as_ref());
+    let edges = segment_edges(cluster, tour.as_ref());
     let count = edges.len() - 1;
-    let mut parts: Vec<f64> = edges.windows(2).map(|segment| filled(segment, now)).collect();
+    let mut fractions: Vec<f64> = edges.windows(2).map(|segment| filled_fraction(segment, now)).collect();
     if tour.as_ref().is_some_and(|tour| now <= tour.end().0 as f64 && count > tour.steps.len()) {
-        parts[count - 1] = 0.0;
+        fractions[count - 1] = 0.0;
     }
-    let position: f64 = parts.iter().sum();
-    let segment = |(n, part): (usize, &f64)| {
+    let position: f64 = fractions.iter().sum();
+    let segment = |(n, fraction): (usize, &f64)| {
         let class = tour.as_ref().map(|tour| tour.steps.get(n).map_or("after", |step| tone_class(step.tone)));
-        html! { <i {class} style={format!("--filled: {:.1}%", part * 100.0)}></i> }
+        html! { <i {class} style={format!("--filled: {:.1}%", fraction * 100.0)}></i> }
     };
     let step = tour.as_ref().zip(cluster.session.current_step());
     let step = step.map(|(tour, n)| format!("Step {} of {}, ", n + 1, tour.steps.len())).unwrap_or_default();
     let marks = action_marks(cluster, &edges, now);
     let oninput = cluster.sender.callback(move |event: InputEvent| {
-        let position = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / NOTCHES;
+        let position = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / POSITIONS_PER_SEGMENT;
         let n = (position as usize).min(count - 1);
         PlaybackAction::Seek(SimTime((edges[n] + (position - n as f64) * (edges[n + 1] - edges[n])) as u64))
     });
     html! {
         <>
             <div class="scrubber">
-                { for parts.iter().enumerate().map(segment) }
-                <input type="range" min="0" max={format!("{:.0}", count as f64 * NOTCHES)} value={format!("{:.0}", position * NOTCHES)}
+                { for fractions.iter().enumerate().map(segment) }
+                <input type="range" min="0" max={format!("{:.0}", count as f64 * POSITIONS_PER_SEGMENT)} value={format!("{:.0}", position * POSITIONS_PER_SEGMENT)}
                     {oninput} aria-label="Time" aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)} />
                 <u style={format!("left: {:.2}%", position / count as f64 * 100.0)}></u>
                 { marks }
@@ -98,8 +97,8 @@ fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
     let width = (cluster.canvas.width - CONTROLS_WIDTH).max(cluster.canvas.width / 3.0);
     let mut groups: Vec<(f64, Vec<&UserAction>)> = Vec::new();
     for action in &activity.actions {
-        let parts = edges.windows(2).map(|segment| filled(segment, action.at.0 as f64));
-        let x = parts.sum::<f64>() / (edges.len() - 1) as f64;
+        let fractions = edges.windows(2).map(|segment| filled_fraction(segment, action.at.0 as f64));
+        let x = fractions.sum::<f64>() / (edges.len() - 1) as f64;
         match groups.last_mut().filter(|(start, _)| (x - *start) * width < MARK_WIDTH) {
             Some((_, group)) => group.push(action),
             None => groups.push((x, vec![action])),
@@ -119,14 +118,14 @@ fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
 }
 
 /// Returns the fraction of a segment that's before `at`.
-fn filled(segment: &[f64], at: f64) -> f64 {
+fn filled_fraction(segment: &[f64], at: f64) -> f64 {
     if at >= segment[1] { 1.0 } else { ((at - segment[0]) / (segment[1] - segment[0])).max(0.0) }
 }
 
 /// The times at which the scrubber's segments start and end. Every step is equally wide, however long it takes.
-fn edges(cluster: &Cluster, tour: Option<&Tour>) -> Vec<f64> {
+fn segment_edges(cluster: &Cluster, tour: Option<&Tour>) -> Vec<f64> {
     let lesson = cluster.session.lesson().map(|lesson| (lesson.moments.bet.0 as f64, lesson.moments.end.0 as f64));
-    let end = cluster.session.with(Player::end).unwrap_or_default();
+    let end = cluster.session.with_player(Player::end).unwrap_or_default();
     let Some(tour) = tour else {
         return match lesson {
             Some((_, task)) if cluster.lesson.step == Step::Task => vec![task, end.max(task)],
@@ -147,14 +146,14 @@ fn step_buttons(cluster: &Cluster, tour: &Tour, now: f64) -> Html {
     // After a lesson's last step comes its question.
     let has_next = tour.next_key(now).is_some() || cluster.session.is_for_lessons() && cluster.lesson.step == Step::Run;
     let has_next = has_next
-        || cluster.route.present && !cluster.session.is_for_lessons() && cluster.route.other("playlist").is_some();
+        || cluster.route.present && !cluster.session.is_for_lessons() && cluster.route.extra_param("playlist").is_some();
     // A button that became `disabled` would lose the focus.
-    let off = |is_off: bool| is_off.then_some("true");
+    let disabled_attribute = |is_disabled: bool| is_disabled.then_some("true");
     html! {
         <>
-            <button class="tbtn previous-step" onclick={previous} aria-disabled={off(now <= tour.start.0 as f64)} aria-label="Previous step"
+            <button class="tbtn previous-step" onclick={previous} aria-disabled={disabled_attribute(now <= tour.start.0 as f64)} aria-label="Previous step"
                 title="Previous step (←)">{ icon("left", 18) }</button>
-            <button class="btn line next-step" onclick={next} aria-disabled={off(!has_next)} aria-label="Next step" title="Next step (→)">{ "Next" }</button>
+            <button class="btn line next-step" onclick={next} aria-disabled={disabled_attribute(!has_next)} aria-label="Next step" title="Next step (→)">{ "Next" }</button>
         </>
     }
 }

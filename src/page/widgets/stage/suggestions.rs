@@ -20,12 +20,12 @@ use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, is_system_topic};
 use yew::prelude::*;
 
-const TAKEOVER: &str = "Who takes over?";
-const REBALANCE: &str = "Who stops reading?";
-const ACKS: &str = "Is acks=1 safe?";
+const TAKEOVER_QUESTION: &str = "Who takes over?";
+const REBALANCE_QUESTION: &str = "Who stops reading?";
+const ACKS_QUESTION: &str = "Is acks=1 safe?";
 
 /// The tab storage key of the [`LossQuestion`].
-const LOSS: &str = "terrarium-loss-question";
+const LOSS_QUESTION_KEY: &str = "terrarium-loss-question";
 
 /// Carries the answer about `acks=1` from its detour back to the session that asked.
 #[derive(Serialize, Deserialize)]
@@ -54,25 +54,25 @@ pub(crate) enum Suggestion {
 impl Cluster {
     /// Carries out a suggestion, and plays so that its result can be seen.
     pub(crate) fn suggest(&mut self, suggestion: Suggestion) {
-        self.choice.leave();
+        self.selection.dismiss();
         let selected = self.partition();
-        let (line, obstacle) = match suggestion {
+        let (line, failure_hint) = match suggestion {
             Suggestion::Dismiss => return self.shell.send(ShellAction::Preference(Preference::Suggestions(false))),
-            Suggestion::Acks(producer, acks) => return self.session.what_if(acks_what_if(&producer, acks)),
+            Suggestion::Acks(producer, acks) => return self.session.start_what_if(acks_what_if(&producer, acks)),
             Suggestion::LoseRecord => return self.show_loss(),
             Suggestion::CrashLeader => (
-                self.session.with(|player| crash_line(player.scene(), selected.as_ref())),
+                self.session.with_player(|player| crash_line(player.scene(), selected.as_ref())),
                 "No partition has a running leader. Add a topic or start a broker first.",
             ),
             Suggestion::AddConsumer => (
                 self.session
-                    .with(|player| consumer_line(player.scene(), player.scene().groups.keys().next().map(|id| &**id))),
+                    .with_player(|player| consumer_line(player.scene(), player.scene().groups.keys().next().map(|id| &**id))),
                 "There's no topic to read yet. Add one first.",
             ),
         };
         match line.flatten() {
             Some(line) => self.run_and_play(&line),
-            None => self.choice.hint = Some(obstacle.into()),
+            None => self.selection.hint = Some(failure_hint.into()),
         }
     }
 
@@ -80,11 +80,11 @@ impl Cluster {
     fn show_loss(&self) {
         let scenario = loss_scenario();
         let asked = SimTime(self.session.playhead() as u64);
-        tab_storage::set(LOSS, &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None });
+        tab_storage::set(LOSS_QUESTION_KEY, &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None });
         let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
-        detour.pending.set(vec![Action::Play(!self.preferences.still)]);
+        detour.pending.set(vec![Action::Play(!self.preferences.reduced_motion)]);
         self.shell.send(ShellAction::Detour(detour));
     }
 
@@ -97,18 +97,18 @@ impl Cluster {
     /// Stores that answer for the sandbox.
     pub(crate) fn remember_loss(&self) {
         if let Some(Answer { text, .. }) = self.loss_answer()
-            && let Some(question) = tab_storage::get::<LossQuestion>(LOSS).filter(|it| it.answer.is_none())
+            && let Some(question) = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY).filter(|it| it.answer.is_none())
         {
             let answer = Some(format!("{text} That was in a separate cluster."));
-            tab_storage::set(LOSS, &LossQuestion { answer, ..question });
+            tab_storage::set(LOSS_QUESTION_KEY, &LossQuestion { answer, ..question });
         }
     }
 
     /// Runs a command, and plays unless the user prefers reduced motion.
     pub(crate) fn run_and_play(&self, line: &str) {
-        self.session.command(line);
-        if !self.preferences.still && !self.session.playing() {
-            self.session.play(true);
+        self.session.run_command(line);
+        if !self.preferences.reduced_motion && !self.session.is_playing() {
+            self.session.set_playing(true);
         }
     }
 }
@@ -118,16 +118,16 @@ fn loss_scenario() -> &'static Scenario {
 }
 
 fn crash_line(scene: &Scene, selected: Option<&TopicPartition>) -> Option<String> {
-    let all = selected.into_iter().chain(scene.partitions.keys()).filter(|tp| !is_system_topic(&tp.topic));
-    let leader = all.filter_map(|tp| scene.partitions.get(tp)?.leader).find(|id| scene.broker_process(*id).is_up())?;
+    let partitions = selected.into_iter().chain(scene.partitions.keys()).filter(|tp| !is_system_topic(&tp.topic));
+    let leader = partitions.filter_map(|tp| scene.partitions.get(tp)?.leader).find(|id| scene.broker_process(*id).is_up())?;
     Some(format!("crash broker {leader}"))
 }
 
 /// The command that adds a consumer to a group, reading the group's topic. Without a group, it starts a new one.
 pub(crate) fn consumer_line(scene: &Scene, group: Option<&str>) -> Option<String> {
     let Some(group) = group else { return Some(Draft::new(Addition::Group, scene, None)?.line()) };
-    let read = scene.groups.get(group).and_then(|view| view.members.iter().flat_map(|member| &member.assigned).next());
-    member_line(scene, group, read.map(|tp| &*tp.topic))
+    let assigned = scene.groups.get(group).and_then(|view| view.members.iter().flat_map(|member| &member.assigned).next());
+    member_line(scene, group, assigned.map(|tp| &*tp.topic))
 }
 
 /// The `acks` question to ask about a producer, and its label.
@@ -147,7 +147,7 @@ fn has_open_panel(cluster: &Cluster) -> bool {
 
 fn has_suggestions(cluster: &Cluster) -> bool {
     let has_topic =
-        cluster.session.with(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
+        cluster.session.with_player(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
     let is_beginner = cluster.preferences.suggestions && cluster.preferences.detail != Detail::Expert;
     is_beginner && has_topic && !cluster.route.embed
 }
@@ -158,24 +158,24 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
     let is_question_from_class = cluster.route.present && cluster.route.detour && cluster.loss_answer().is_none();
     if is_question_from_class || cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
         let activity = cluster.session.activity();
-        let loss = tab_storage::get::<LossQuestion>(LOSS).filter(|it| it.seed == cluster.session.seed().to_string());
+        let loss = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY).filter(|it| it.seed == cluster.session.seed().to_string());
 
-        answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE, answer)));
-        answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER, answer)));
+        answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE_QUESTION, answer)));
+        answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER_QUESTION, answer)));
         // No time passes during its detour, so an action at the same moment is newer.
-        answers.extend(loss.and_then(|it| Some((ACKS, Answer { since: it.asked, text: it.answer? }))));
+        answers.extend(loss.and_then(|it| Some((ACKS_QUESTION, Answer { since: it.asked, text: it.answer? }))));
     } else if let Some(mut answer) = cluster.loss_answer() {
         if cluster.session.playhead() < answer.since.0 as f64 {
             answer.text = "Watch what happens to the records from the producer that uses it.".into();
         }
-        answers.push((ACKS, answer));
+        answers.push((ACKS_QUESTION, answer));
     }
     answers.order_by_key(|(_, answer)| Reverse(answer.since));
     if has_open_panel(cluster) && !cluster.route.detour {
         answers.truncate(1);
     }
-    if let Some((_, newest)) = answers.first_mut().filter(|(question, _)| *question != ACKS)
-        && !cluster.session.playing()
+    if let Some((_, newest)) = answers.first_mut().filter(|(question, _)| *question != ACKS_QUESTION)
+        && !cluster.session.is_playing()
         && cluster.session.playhead() <= newest.since.0 as f64
     {
         newest.text += " Click Play to find out.";
@@ -183,7 +183,7 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
     let row = |(question, answer): &(&'static str, Answer)| {
         html! { <p key={*question}><b>{ *question }</b>{ " " }{ plain_prose(&answer.text) }</p> }
     };
-    let live = if cluster.preferences.muted { "off" } else { "polite" };
+    let live = if cluster.preferences.is_muted { "off" } else { "polite" };
     html! {
         if !answers.is_empty() {
             <div class="try-answers">
@@ -198,34 +198,34 @@ pub(crate) fn greeting(cluster: &Cluster) -> Html {
     if !has_suggestions(cluster) || has_open_panel(cluster) {
         return Html::default();
     }
-    let one = |suggestion, name, label: &'static str, question: &'static str| {
+    let button = |suggestion, name, label: &'static str, question: &'static str| {
         html! { <button class={name} onclick={click(&cluster.sender, suggestion)}>{ icon(name, 22) }<span><b>{ label }</b><small>{ question }</small></span></button> }
     };
     html! {
         <section class="try-this" aria-label="Try this">
             <h2>{ "Try this" }</h2>
-            { one(Suggestion::CrashLeader, "crash", "Crash a leader", TAKEOVER) }
-            { one(Suggestion::AddConsumer, "consumer", "Add a consumer", REBALANCE) }
-            { one(Suggestion::LoseRecord, "lost", "Lose a record", ACKS) }
+            { button(Suggestion::CrashLeader, "crash", "Crash a leader", TAKEOVER_QUESTION) }
+            { button(Suggestion::AddConsumer, "consumer", "Add a consumer", REBALANCE_QUESTION) }
+            { button(Suggestion::LoseRecord, "lost", "Lose a record", ACKS_QUESTION) }
             <button class="tbtn" onclick={click(&cluster.sender, Suggestion::Dismiss)} aria-label="Hide suggestions">{ icon("x", 14) }</button>
         </section>
     }
 }
 
 /// The buttons that a teacher has in presenter mode.
-pub(crate) fn for_teacher(cluster: &Cluster) -> Html {
-    let question = cluster.session.with(|player| {
+pub(crate) fn teacher_buttons(cluster: &Cluster) -> Html {
+    let question = cluster.session.with_player(|player| {
         let scene = player.scene();
         let (producer, _) = scene.producers.iter().min_by_key(|(_, producer)| producer.acks == 1)?;
         acks_question(scene, producer)
     });
-    let is_running = cluster.session.computes_what_if();
+    let is_running = cluster.session.is_computing_what_if();
     html! {
         <>
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
             if cluster.route.detour {
-                <button class="btn line" onclick={cluster.sender.callback(|_| bottom::open(Tab::Terminal))}>{ "Terminal" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(|_| bottom::open_tab_action(Tab::Terminal))}>{ "Terminal" }</button>
             } else {
                 <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
             }

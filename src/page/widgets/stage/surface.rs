@@ -25,7 +25,7 @@ impl Surface {
     /// Returns `None` if the browser has no 2D context.
     pub(crate) fn new(canvas: HtmlCanvasElement) -> Option<Self> {
         let ctx = canvas.get_context("2d").ok()??.dyn_into().ok()?;
-        let pen = Pen { ctx, tokens: SortedMap::new(), glyphs: SortedMap::new(), state: State::default() };
+        let pen = Pen { ctx, tokens: SortedMap::new(), glyphs: SortedMap::new(), state: PenState::default() };
         Some(Self { canvas, pen, picture: Picture::default(), frame: None, is_patched: false })
     }
 
@@ -44,23 +44,23 @@ impl Surface {
         (self.pen.tokens, self.frame) = (SortedMap::new(), None);
     }
 
-    /// Paints a picture at `scale` device pixels per unit. While it's `moving`, only the parts that changed are repainted.
+    /// Paints a picture at `scale` device pixels per unit. While it's `is_moving`, only the parts that changed are repainted.
     /// Clipping can change the antialiasing, so a picture at rest is always painted whole.
-    pub(crate) fn paint(&mut self, picture: Picture, (width, height): (u32, u32), scale: f64, moving: bool) {
+    pub(crate) fn paint(&mut self, picture: Picture, (width, height): (u32, u32), scale: f64, is_moving: bool) {
         let is_same_frame = self.frame.replace((width, height, scale)) == Some((width, height, scale));
         let before = std::mem::replace(&mut self.picture, picture);
         let (ops, ctx) = (&self.picture.ops, self.pen.ctx.clone());
-        if is_same_frame && (moving || !self.is_patched) && before.ops == *ops {
+        if is_same_frame && (is_moving || !self.is_patched) && before.ops == *ops {
             return;
         }
         if (self.canvas.width(), self.canvas.height()) != (width, height) {
             self.canvas.set_width(width);
             self.canvas.set_height(height);
         }
-        let damage = (is_same_frame && moving).then(|| Damage::between(&before.ops, ops, (width, height), scale));
+        let damage = (is_same_frame && is_moving).then(|| Damage::between(&before.ops, ops, (width, height), scale));
         let damage = damage.filter(Damage::is_small);
         self.is_patched = damage.is_some();
-        self.pen.state = State::default();
+        self.pen.state = PenState::default();
         ctx.save();
         if let Some(damage) = &damage {
             ctx.begin_path();
@@ -83,7 +83,7 @@ impl Surface {
 
 /// What the context is set to. Every call into the browser is slow, so the pen skips those that change nothing.
 #[derive(Default)]
-struct State {
+struct PenState {
     fill: &'static str,
     stroke: &'static str,
     width: Option<f64>,
@@ -98,7 +98,7 @@ struct Pen {
     tokens: SortedMap<&'static str, String>,
     /// Parsed paths, by the address and length of their data.
     glyphs: SortedMap<(usize, usize), Path2d>,
-    state: State,
+    state: PenState,
 }
 
 impl Pen {
@@ -118,15 +118,15 @@ impl Pen {
         }
         match &op.shape {
             Shape::Text { text, area, font, align } => self.text(op, text, area, *font, *align),
-            Shape::Glyph { path, at, scale: size, turn } => {
-                let (sin, cos) = if *turn == 0.0 { (0.0, 1.0) } else { libm::sincos(*turn) };
+            Shape::Glyph { path, at, scale: size, rotation } => {
+                let (sin, cos) = if *rotation == 0.0 { (0.0, 1.0) } else { libm::sincos(*rotation) };
                 let (a, b) = (cos * size * scale, sin * size * scale);
                 self.ctx.set_transform(a, b, -b, a, at.0 * scale, at.1 * scale)?;
                 let drawn = self.glyph(op, path, *size);
                 self.ctx.set_transform(scale, 0.0, 0.0, scale, 0.0, 0.0).and(drawn)
             }
             shape => {
-                trace(&self.ctx, shape)?;
+                trace_path(&self.ctx, shape)?;
                 if let Some(fill) = op.fill {
                     self.fill_with(fill, &|| op.bounds())?;
                     self.ctx.fill();
@@ -221,14 +221,14 @@ impl Pen {
 }
 
 /// Makes a shape the context's current path.
-fn trace(ctx: &CanvasRenderingContext2d, shape: &Shape) -> Result<(), JsValue> {
+fn trace_path(ctx: &CanvasRenderingContext2d, shape: &Shape) -> Result<(), JsValue> {
     ctx.begin_path();
     match shape {
         Shape::Box(area, radii) => {
             // A box that's only rounded on its left, such as a partition's cap, can use its whole width for that.
-            let across = if radii[1] + radii[2] == 0.0 { area.w } else { area.w / 2.0 };
-            let most = across.min(area.h / 2.0).max(0.0);
-            let [a, b, c, d] = radii.map(|radius| radius.clamp(0.0, most));
+            let max_width = if radii[1] + radii[2] == 0.0 { area.w } else { area.w / 2.0 };
+            let max_radius = max_width.min(area.h / 2.0).max(0.0);
+            let [a, b, c, d] = radii.map(|radius| radius.clamp(0.0, max_radius));
             if [a, a, a] == [b, c, d] {
                 return ctx.round_rect_with_f64(area.x, area.y, area.w, area.h, a);
             }
@@ -241,8 +241,8 @@ fn trace(ctx: &CanvasRenderingContext2d, shape: &Shape) -> Result<(), JsValue> {
         }
         Shape::Circle((x, y), radius) => ctx.arc(*x, *y, *radius, 0.0, TAU)?,
         Shape::Line(points) => points.iter().for_each(|(x, y)| ctx.line_to(*x, *y)),
-        Shape::Segments(all) => {
-            for [from, to] in all {
+        Shape::Segments(segments) => {
+            for [from, to] in segments {
                 ctx.move_to(from.0, from.1);
                 ctx.line_to(to.0, to.1);
             }

@@ -10,14 +10,14 @@ use yew::prelude::*;
 const WIDTH: f64 = 280.0;
 
 /// The rows of a [`terrarium_model::inspector::RecordView`] that it shows.
-const ROWS: [&str; 4] = ["Key", "Value", "Timestamp", "Header"];
+const SHOWN_ROWS: [&str; 4] = ["Key", "Value", "Timestamp", "Header"];
 
 /// The tooltip of the record that the user is pointing at or has tapped.
 pub(crate) fn tooltip(cluster: &Cluster) -> Html {
-    let Some((record, area)) = cluster.choice.pointed.as_ref().filter(|_| cluster.choice.menu.is_none()) else {
+    let Some((record, area)) = cluster.selection.hovered_record.as_ref().filter(|_| cluster.selection.menu.is_none()) else {
         return Html::default();
     };
-    let area = cluster.canvas.in_window(*area);
+    let area = cluster.canvas.to_window_area(*area);
     let left = (area.center() - WIDTH / 2.0).min(cluster.canvas.width - WIDTH - 8.0).max(8.0);
     let side = match area.middle() < cluster.canvas.height / 2.0 {
         true => format!("top: {:.0}px", area.bottom() + 8.0),
@@ -25,7 +25,7 @@ pub(crate) fn tooltip(cluster: &Cluster) -> Html {
     };
     html! {
         <div class="record-tip" role="tooltip" style={format!("left: {left:.0}px; width: {WIDTH}px; {side}")}>
-            { cluster.session.with(|player| contents(cluster, player, record)) }
+            { cluster.session.with_player(|player| contents(cluster, player, record)) }
         </div>
     }
 }
@@ -36,10 +36,10 @@ fn contents(cluster: &Cluster, player: &Player, (tp, broker, offset): &RecordId)
     let cell = replica.and_then(|replica| replica.tail.iter().find(|cell| cell.offset == *offset));
     // The worker describes the leader's record, and a replica that has diverged has a different one.
     let has_diverged = replica.and_then(|replica| replica.diverges).is_some_and(|from| *offset >= from);
-    let view = cluster.session.peeked().filter(|_| !has_diverged);
+    let view = cluster.session.tooltip_record().filter(|_| !has_diverged);
     let mut rows: Vec<(&str, &str)> = Vec::new();
-    for wanted in ROWS {
-        let found = view.iter().flat_map(|view| &view.rows).filter(|(name, _)| name.starts_with(wanted));
+    for prefix in SHOWN_ROWS {
+        let found = view.iter().flat_map(|view| &view.rows).filter(|(name, _)| name.starts_with(prefix));
         rows.extend(found.map(|(name, value)| (&**name, &**value)));
     }
     if let Some(cell) = cell.filter(|_| rows.is_empty()) {
@@ -53,20 +53,20 @@ fn contents(cluster: &Cluster, player: &Player, (tp, broker, offset): &RecordId)
     html! {
         <>
             <b class={classes!("key", token)}><i aria-hidden="true"></i>{ format!("{tp}, offset {offset}") }</b>
-            <dl class="kv">{ for rows.into_iter().map(|(name, value)| html! { <><dt>{ name }</dt><dd>{ if name == "Timestamp" { date(value) } else { shortened(value) } }</dd></> }) }</dl>
+            <dl class="kv">{ for rows.into_iter().map(|(name, value)| html! { <><dt>{ name }</dt><dd>{ if name == "Timestamp" { format_timestamp(value) } else { trim_padding(value) } }</dd></> }) }</dl>
         </>
     }
 }
 
 /// A workload pads its values with dots, which aren't worth showing.
-fn shortened(value: &str) -> String {
+fn trim_padding(value: &str) -> String {
     if value.ends_with("....") { format!("{}…", value.trim_end_matches('.')) } else { value.to_owned() }
 }
 
 /// A timestamp such as `1767225621707 ms` as a date and time.
-fn date(value: &str) -> String {
+fn format_timestamp(value: &str) -> String {
     // JavaScript throws on a date that's out of range.
-    let ms = terrarium_model::text::decimal(value.trim_end_matches(" ms")).filter(|ms| (0.0..1e14).contains(ms));
+    let ms = terrarium_model::text::parse_decimal(value.trim_end_matches(" ms")).filter(|ms| (0.0..1e14).contains(ms));
     let iso = ms.map(|ms| String::from(js_sys::Date::new(&ms.into()).to_iso_string()));
     iso.map_or_else(|| value.to_owned(), |iso| iso.replace('T', " ").replace('Z', " UTC"))
 }

@@ -21,7 +21,7 @@ pub(crate) enum Zoom {
 
 impl Zoom {
     /// Returns the index of the new level, given the current one.
-    pub(crate) fn from(self, level: usize) -> usize {
+    pub(crate) fn apply(self, level: usize) -> usize {
         match self {
             Self::In => (level + 1).min(LEVELS.len() - 1),
             Self::Out => level.saturating_sub(1),
@@ -32,10 +32,10 @@ impl Zoom {
 
 /// Renders the buttons in the stage's corner.
 pub(crate) fn buttons(cluster: &Cluster) -> Html {
-    let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, off: bool| {
-        let act = cluster.sender.callback(move |_| Action::Zoom(zoom));
+    let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
+        let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));
         html! {
-            <button class="tbtn" onclick={act} disabled={off} aria-label={label} aria-keyshortcuts={key} title={format!("{label} ({key})")}>
+            <button class="tbtn" onclick={onclick} disabled={is_disabled} aria-label={label} aria-keyshortcuts={key} title={format!("{label} ({key})")}>
                 { icon(name, 16) }
             </button>
         }
@@ -50,7 +50,7 @@ pub(crate) fn buttons(cluster: &Cluster) -> Html {
 }
 
 /// Returns the zoom action for Ctrl+wheel, as in drawing applications.
-pub(crate) fn wheel(event: &WheelEvent) -> Option<Action> {
+pub(crate) fn wheel_action(event: &WheelEvent) -> Option<Action> {
     if !event.ctrl_key() || event.delta_y() == 0.0 {
         return None;
     }

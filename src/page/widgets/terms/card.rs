@@ -10,11 +10,11 @@ use yew::prelude::*;
 /// Renders the card, if one is open.
 pub(crate) fn card(cards: &TermCards, ctx: &Context<TermCards>) -> Html {
     let Some(open) = &cards.open else { return Html::default() };
-    let look = |player: &Player| {
-        let moment = moment(player, open.about.as_ref());
+    let read = |player: &Player| {
+        let moment = moment(player, open.subject.as_ref());
         (open.term.now(&moment), open.term.figure(&moment))
     };
-    let (now, picture) = ctx.props().with(look).filter(|_| is_live(ctx.props())).unwrap_or_default();
+    let (live_value, picture) = ctx.props().with_player(read).filter(|_| is_live(ctx.props())).unwrap_or_default();
     let close = ctx.link().callback(|_: MouseEvent| CardAction::Close);
     let body = html! {
         <>
@@ -25,7 +25,7 @@ pub(crate) fn card(cards: &TermCards, ctx: &Context<TermCards>) -> Html {
                     if let Some(short) = open.term.short { <span class="mono">{ short }</span> }
                     <button class="tbtn" aria-label="Close" onclick={close}>{ icon("x", 16) }</button>
                 </div>
-                { content(ctx.props(), open, now, picture) }
+                { content(ctx.props(), open, live_value, picture) }
             </div>
         </>
     };
@@ -33,14 +33,14 @@ pub(crate) fn card(cards: &TermCards, ctx: &Context<TermCards>) -> Html {
 }
 
 /// Renders the card's content. Screen readers announce it unless it was opened by hovering.
-fn content(props: &Props, open: &OpenCard, now: Option<String>, picture: Option<Figure>) -> Html {
-    let asked = (open.by == OpenedBy::Press).then_some("polite");
+fn content(props: &Props, open: &OpenCard, live_value: Option<String>, picture: Option<Figure>) -> Html {
+    let aria_live = (open.opened_by == OpenedBy::Press).then_some("polite");
     html! {
         <>
-            <p class="what" aria-live={asked}>{ open.term.text }</p>
-            { for picture.and_then(|picture| props.with(|player| figure(&picture, &player.scene().keys))) }
+            <p class="what" aria-live={aria_live}>{ open.term.text }</p>
+            { for picture.and_then(|picture| props.with_player(|player| figure(&picture, &player.scene().keys))) }
             if is_live(props) && !open.term.now.is_empty() {
-                <p class="now"><b>{ "Now" }</b>{ now.unwrap_or_else(|| "This cluster doesn’t have one.".into()) }</p>
+                <p class="now"><b>{ "Now" }</b>{ live_value.unwrap_or_else(|| "This cluster doesn’t have one.".into()) }</p>
             }
             { setting(props, open) }
         </>
@@ -54,8 +54,8 @@ fn setting(props: &Props, open: &OpenCard) -> Html {
     if !is_live(props) {
         return html! { <div class="setting"><code translate="no">{ name }</code></div> };
     }
-    let known = open.owner.as_ref().and_then(|owner| props.subject.as_ref()?.session.setting(owner, name));
-    let (value, effect) = match &known {
+    let current = open.owner.as_ref().and_then(|owner| props.subject.as_ref()?.session.setting(owner, name));
+    let (value, effect) = match &current {
         None => ("…".to_owned(), open.term.effect(None)),
         Some(None) => ("not set".to_owned(), open.term.effect(None)),
         Some(Some(value)) => (value.to_string(), open.term.effect(Some(value))),

@@ -10,26 +10,26 @@ use yew::prelude::*;
 const WIDTH: f64 = 316.0;
 
 /// The height of a log, and the distance from one log to the next.
-const HIGH: f64 = 20.0;
+const LOG_HEIGHT: f64 = 20.0;
 
-const STEP: f64 = 25.0;
+const LOG_SPACING: f64 = 25.0;
 
 /// The height of a log that's shown alone.
-const ALONE: f64 = 38.0;
+const SINGLE_LOG_HEIGHT: f64 = 38.0;
 
 pub(super) fn figure(figure: &Figure, keys: &[Arc<str>]) -> Html {
     let (height, drawn) = match figure {
-        Figure::Tapes(all) => tapes(all, keys),
-        Figure::InSync(all) => (50.0, all.iter().enumerate().map(replica).collect()),
-        Figure::Group(all) => (all.len() as f64 * 28.0 + 2.0, all.iter().enumerate().map(share).collect()),
-        Figure::Heartbeats(all) => (62.0, all.iter().enumerate().map(beat).collect()),
+        Figure::Tapes(figure_logs) => logs(figure_logs, keys),
+        Figure::InSync(replicas) => (50.0, replicas.iter().enumerate().map(replica).collect()),
+        Figure::Group(members) => (members.len() as f64 * 28.0 + 2.0, members.iter().enumerate().map(member_row).collect()),
+        Figure::Heartbeats(heartbeats) => (62.0, heartbeats.iter().enumerate().map(heartbeat).collect()),
     };
     html! { <svg class="picture" viewBox={format!("0 0 {WIDTH} {height}")} aria-hidden="true">{ drawn }</svg> }
 }
 
 /// Renders an SVG label.
-pub(crate) fn text(x: f64, y: f64, class: &'static str, said: impl ToString) -> Html {
-    html! { <text x={px(x)} y={px(y)} {class}>{ said.to_string() }</text> }
+pub(crate) fn text(x: f64, y: f64, class: &'static str, label: impl ToString) -> Html {
+    html! { <text x={px(x)} y={px(y)} {class}>{ label.to_string() }</text> }
 }
 
 /// Formats an SVG length or coordinate.
@@ -41,67 +41,67 @@ fn line(class: &'static str, path: String) -> Html {
     html! { <path {class} d={path} /> }
 }
 
-fn tapes(all: &Tapes, keys: &[Arc<str>]) -> (f64, Html) {
-    let alone = all.tapes.len() == 1;
-    let left = if alone { 4.0 } else { 30.0 };
-    let cell = ((WIDTH - left - 8.0) / all.room as f64).min(40.0);
-    let high = if alone { ALONE } else { HIGH };
-    let x = |tape: &Tape, offset: i64| left + (offset - tape.first).clamp(0, all.room) as f64 * cell;
+fn logs(figure: &Tapes, keys: &[Arc<str>]) -> (f64, Html) {
+    let is_single = figure.tapes.len() == 1;
+    let left = if is_single { 4.0 } else { 30.0 };
+    let cell_width = ((WIDTH - left - 8.0) / figure.room as f64).min(40.0);
+    let log_height = if is_single { SINGLE_LOG_HEIGHT } else { LOG_HEIGHT };
+    let x = |log: &Tape, offset: i64| left + (offset - log.first).clamp(0, figure.room) as f64 * cell_width;
     let mut out = Vec::new();
-    for (n, tape) in all.tapes.iter().enumerate() {
-        let y = 6.0 + n as f64 * STEP;
-        out.push(text(0.0, y + 14.5, "label", &tape.label));
+    for (n, log) in figure.tapes.iter().enumerate() {
+        let y = 6.0 + n as f64 * LOG_SPACING;
+        out.push(text(0.0, y + 14.5, "label", &log.label));
         out.extend(
-            tape.cells.iter().map(|record| self::cell(tape, record, keys, (x(tape, record.offset), y, cell, high))),
+            log.cells.iter().map(|record| self::cell(log, record, keys, (x(log, record.offset), y, cell_width, log_height))),
         );
-        let (from, to) = (x(tape, tape.first), x(tape, tape.end));
-        let class = if tape.leads { "edge leads" } else { "edge" };
-        out.push(line(class, format!("M{from:.1} {y}H{to:.1}V{:.1}H{from:.1}", y + high)));
-        for pair in tape.cells.windows(2).filter(|pair| pair[0].epoch != pair[1].epoch) {
-            let at = x(tape, pair[1].offset);
-            out.push(line("epoch", format!("M{at:.1} {:.1}V{:.1}", y - 4.0, y + high + 4.0)));
+        let (from, to) = (x(log, log.first), x(log, log.end));
+        let class = if log.leads { "edge leads" } else { "edge" };
+        out.push(line(class, format!("M{from:.1} {y}H{to:.1}V{:.1}H{from:.1}", y + log_height)));
+        for pair in log.cells.windows(2).filter(|pair| pair[0].epoch != pair[1].epoch) {
+            let at = x(log, pair[1].offset);
+            out.push(line("epoch", format!("M{at:.1} {:.1}V{:.1}", y - 4.0, y + log_height + 4.0)));
         }
     }
-    let mut height = 12.0 + (all.tapes.len() as f64 - 1.0) * STEP + high;
-    if let (true, Some(leader)) = (all.water, all.tapes.first()) {
+    let mut height = 12.0 + (figure.tapes.len() as f64 - 1.0) * LOG_SPACING + log_height;
+    if let (true, Some(leader)) = (figure.water, figure.tapes.first()) {
         let at = x(leader, leader.water);
         out.push(line("water", format!("M{at:.1} 1V{:.1}", height - 1.0)));
     }
-    if let (Some(flag), Some(tape)) = (&all.flag, all.tapes.first()) {
-        out.push(reads(flag, (x(tape, flag.at), x(tape, tape.water)), height));
+    if let (Some(flag), Some(log)) = (&figure.flag, figure.tapes.first()) {
+        out.push(consumer_position(flag, (x(log, flag.at), x(log, log.water)), height));
         height += 20.0;
     }
     (height, out.into_iter().collect())
 }
 
 /// Draws a consumer's position, and how many records it has left to read.
-fn reads(flag: &Flag, (at, end): (f64, f64), y: f64) -> Html {
-    let left = format!("{} reads {} from {}: {} left", flag.name, flag.tp, flag.at, flag.left);
-    let x = at.min(WIDTH - left.len() as f64 * 6.4).max(0.0);
+fn consumer_position(flag: &Flag, (at, end): (f64, f64), y: f64) -> Html {
+    let label = format!("{} reads {} from {}: {} left", flag.name, flag.tp, flag.at, flag.left);
+    let x = at.min(WIDTH - label.len() as f64 * 6.4).max(0.0);
     html! {
         <>
             { line("reads", format!("M{at:.1} {:.1}V{:.1}M{at:.1} {:.1}H{end:.1}", y - 6.0, y + 3.0, y)) }
-            { text(x, y + 15.0, "reader", left) }
+            { text(x, y + 15.0, "reader", label) }
         </>
     }
 }
 
 fn cell(
-    tape: &Tape,
+    log: &Tape,
     record: &terrarium_model::scene::Cell,
     keys: &[Arc<str>],
     (x, y, w, h): (f64, f64, f64, f64),
 ) -> Html {
-    let committed = record.offset < tape.water;
+    let is_committed = record.offset < log.water;
     let token = Token::among(record.key.as_deref(), keys);
-    let numbered = h > HIGH;
-    let middle = if numbered { y + 13.0 } else { y + h / 2.0 };
-    let class = classes!("token", format!("k{}", token.0), (!committed).then_some("open"));
+    let is_numbered = h > LOG_HEIGHT;
+    let middle = if is_numbered { y + 13.0 } else { y + h / 2.0 };
+    let class = classes!("token", format!("k{}", token.0), (!is_committed).then_some("open"));
     html! {
         <>
-            <rect class={if committed { "cell" } else { "cell open" }} x={px(x)} y={px(y)} width={px(w)} height={px(h)} />
-            <path {class} d={shape(token.shape(), x + w / 2.0, middle, if numbered { 5.5 } else { 4.6 })} />
-            if numbered { { text(x + w / 2.0, y + h - 6.0, "offset", record.offset) } }
+            <rect class={if is_committed { "cell" } else { "cell open" }} x={px(x)} y={px(y)} width={px(w)} height={px(h)} />
+            <path {class} d={shape(token.shape(), x + w / 2.0, middle, if is_numbered { 5.5 } else { 4.6 })} />
+            if is_numbered { { text(x + w / 2.0, y + h - 6.0, "offset", record.offset) } }
         </>
     }
 }
@@ -138,9 +138,9 @@ pub(crate) fn shape(shape: Shape, x: f64, y: f64, r: f64) -> String {
     }
 }
 
-fn replica((n, it): (usize, &ReplicaMark)) -> Html {
+fn replica((n, view): (usize, &ReplicaMark)) -> Html {
     let x = 2.0 + n as f64 * 52.0;
-    let (class, word) = match (it.is_up, it.in_sync) {
+    let (class, label) = match (view.is_up, view.in_sync) {
         (_, true) => ("pip in", "in sync"),
         (true, false) => ("pip out", "behind"),
         (false, false) => ("pip gone", "down"),
@@ -148,14 +148,14 @@ fn replica((n, it): (usize, &ReplicaMark)) -> Html {
     html! {
         <>
             <rect {class} x={px(x + 9.0)} y="3" width="26" height="24" rx="4.5" />
-            { text(x + 22.0, 19.5, if it.in_sync { "number on" } else { "number" }, it.broker) }
-            if it.leads { { line("edge leads", format!("M{:.1} 31H{:.1}", x + 9.0, x + 35.0)) } }
-            { text(x + 22.0, 45.0, "word", if it.leads { "leader" } else { word }) }
+            { text(x + 22.0, 19.5, if view.in_sync { "number on" } else { "number" }, view.broker) }
+            if view.leads { { line("edge leads", format!("M{:.1} 31H{:.1}", x + 9.0, x + 35.0)) } }
+            { text(x + 22.0, 45.0, "word", if view.leads { "leader" } else { label }) }
         </>
     }
 }
 
-fn share((n, member): (usize, &MemberFigure)) -> Html {
+fn member_row((n, member): (usize, &MemberFigure)) -> Html {
     let y = 3.0 + n as f64 * 28.0;
     let chip = |(n, partition): (usize, &i32)| {
         let x = 150.0 + n as f64 * 27.0;
@@ -176,26 +176,26 @@ fn share((n, member): (usize, &MemberFigure)) -> Html {
     }
 }
 
-fn beat((n, it): (usize, &HeartbeatFigure)) -> Html {
+fn heartbeat((n, view): (usize, &HeartbeatFigure)) -> Html {
     let (x, y, r) = (38.0 + n as f64 * 78.0, 22.0, 16.0);
-    let ring = it.silent.map(|part| {
-        let angle = part.clamp(0.02, 0.98) * TAU;
+    let ring = view.silent.map(|fraction| {
+        let angle = fraction.clamp(0.02, 0.98) * TAU;
         let (to_x, to_y) = (x + r * libm::sin(angle), y - r * libm::cos(angle));
-        let large = u8::from(part > 0.5);
+        let large = u8::from(fraction > 0.5);
         line("late", format!("M{x:.1} {:.1}A{r} {r} 0 {large} 1 {to_x:.1} {to_y:.1}", y - r))
     });
-    let (class, word) = match (it.out, it.silent) {
-        (Some(word), _) => ("pulse gone", word),
+    let (class, label) = match (view.out, view.silent) {
+        (Some(label), _) => ("pulse gone", label),
         (_, Some(_)) => ("pulse late", "late"),
         _ => ("pulse", "alive"),
     };
-    let path = if it.out.is_some() { "h5m4 0h5m4 0h4" } else { "h5l3-7 5 13 3-6h6" };
+    let path = if view.out.is_some() { "h5m4 0h5m4 0h4" } else { "h5l3-7 5 13 3-6h6" };
     html! {
         <>
             <circle class="ring" cx={px(x)} cy={px(y)} r={px(r)} />
             { for ring }
             { line(class, format!("M{:.1} {:.1}{path}", x - 11.0, y + 0.5)) }
-            { text(x, 56.0, "word", format!("{} {word}", it.broker)) }
+            { text(x, 56.0, "word", format!("{} {label}", view.broker)) }
         </>
     }
 }

@@ -13,26 +13,26 @@ pub(crate) struct Props {
 
 #[function_component(List)]
 fn terms_list(props: &Props) -> Html {
-    let wanted = use_state(String::new);
+    let query = use_state(String::new);
     let search = {
-        let wanted = wanted.clone();
+        let query = query.clone();
         Callback::from(move |event: InputEvent| {
             let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
-            wanted.set(input.map(|input| input.value().to_lowercase()).unwrap_or_default());
+            query.set(input.map(|input| input.value().to_lowercase()).unwrap_or_default());
         })
     };
-    let holds = |term: &&Term| {
+    let matches_query = |term: &&Term| {
         let text = term.text.to_lowercase();
-        term.names().any(|name| name.to_lowercase().contains(wanted.trim())) || text.contains(wanted.trim())
+        term.names().any(|name| name.to_lowercase().contains(query.trim())) || text.contains(query.trim())
     };
     let row = |term: &'static Term<'static>| {
         html! {
-            <div key={term.name}><dt>{ super::mark(term, term.name) }{ for term.short.map(|short| html! { <small>{ short }</small> }) }</dt>
+            <div key={term.name}><dt>{ super::term_span(term, term.name) }{ for term.short.map(|short| html! { <small>{ short }</small> }) }</dt>
                 <dd>{ term.text }</dd></div>
         }
     };
-    let section = |title: &'static str, laws: bool| {
-        let rows: Vec<Html> = terms().iter().filter(|term| term.law.is_some() == laws).filter(holds).map(row).collect();
+    let section = |title: &'static str, is_guarantee: bool| {
+        let rows: Vec<Html> = terms().iter().filter(|term| term.law.is_some() == is_guarantee).filter(matches_query).map(row).collect();
         html! { if !rows.is_empty() { <h3>{ title }</h3><dl>{ rows }</dl> } }
     };
     let body = html! {
@@ -42,8 +42,8 @@ fn terms_list(props: &Props) -> Html {
             { section("Guarantees", true) }
         </div>
     };
-    let shut = props.close.reform(|_: MouseEvent| ());
-    let buttons = html! { <button class="btn line" onclick={shut}>{ "Close" }</button> };
+    let close = props.close.reform(|_: MouseEvent| ());
+    let buttons = html! { <button class="btn line" onclick={close}>{ "Close" }</button> };
     dialog::frame("Kafka glossary", props.close.clone(), body, buttons)
 }
 

@@ -1,6 +1,6 @@
 //! ACL operations: `describeAcls`, `createAcls`, and `deleteAcls`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check, thrown};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for};
 use crate::wire::acl::{Acl, AclFilter, AclOperation, AclPermission, AclResource, PatternType};
 use crate::wire::messages::create_acls_request::AclCreation;
 use crate::wire::messages::delete_acls_request::DeleteAclsFilter;
@@ -19,7 +19,7 @@ impl Admin<'_, '_> {
             .with_permission_type(filter.permission as i8);
         let response = self.call(Call::new("describeAcls", Route::LeastLoaded, request))?;
         let response = body!(DescribeAcls, &response.body);
-        check(response.error_code, response.error_message.as_ref())?;
+        check_error(response.error_code, response.error_message.as_ref())?;
         let mut acls = Vec::new();
         for resource in &response.resources {
             acls.extend(resource.acls.iter().map(|acl| Acl {
@@ -50,7 +50,7 @@ impl Admin<'_, '_> {
         let request = CreateAclsRequest::default().with_creations(acls.iter().map(creation).collect());
         let response = self.call(Call::new("createAcls", Route::LeastLoaded, request))?;
         let mut results = body!(CreateAcls, &response.body).results.iter();
-        first(results.find_map(|result| thrown(result.error_code, result.error_message.as_ref())))
+        fail_on_error(results.find_map(|result| exception_for(result.error_code, result.error_message.as_ref())))
     }
 
     /// Deletes the ACLs that match `filters` (`deleteAcls(…).all()`). Fails with the error of the first filter that
@@ -69,10 +69,10 @@ impl Admin<'_, '_> {
         let request = DeleteAclsRequest::default().with_filters(filters.iter().map(filter).collect());
         let response = self.call(Call::new("deleteAcls", Route::LeastLoaded, request))?;
         let mut results = body!(DeleteAcls, &response.body).filter_results.iter();
-        first(results.find_map(|result| thrown(result.error_code, result.error_message.as_ref())))
+        fail_on_error(results.find_map(|result| exception_for(result.error_code, result.error_message.as_ref())))
     }
 }
 
-fn first(thrown: Option<Throwable>) -> Step<()> {
-    thrown.map_or(Ok(()), |why| Err(why.into()))
+fn fail_on_error(exception: Option<Throwable>) -> Step<()> {
+    exception.map_or(Ok(()), |exception| Err(exception.into()))
 }

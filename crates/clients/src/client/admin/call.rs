@@ -26,20 +26,20 @@ pub struct Call {
     pub(super) route: Route,
     pub(super) api: ApiKey,
     pub(super) request: RequestKind,
-    pub(super) timed: Option<fn(RequestKind, i32) -> RequestKind>,
+    pub(super) set_request_timeout: Option<fn(RequestKind, i32) -> RequestKind>,
     pub(super) check: fn(&ResponseKind) -> Result<(), Throwable>,
     pub(super) min_version: i16,
     pub(super) timeout: Option<SimDuration>,
     pub(super) deadline: Option<SimTime>,
-    pub(super) patience: Option<SimDuration>,
+    pub(super) future_timeout: Option<SimDuration>,
     pub(super) tries: u32,
-    pub(super) pause: Pause,
+    pub(super) delay: StartDelay,
     pub(super) returns_disconnects: bool,
 }
 
 /// The delay before a call's first attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Pause {
+pub(super) enum StartDelay {
     None,
     /// One millisecond, the resolution of Kafka's clock. Used for lookups that Kafka repeats without a backoff.
     Tick,
@@ -53,31 +53,31 @@ impl Call {
     /// Creates a call that accepts any response. `name` appears in error messages, for example `listTopics`.
     pub fn new<R: Request + Into<RequestKind>>(name: impl Into<String>, route: Route, request: R) -> Self {
         let api = ApiKey::try_from(R::KEY).expect("every request type has an API key");
-        Self::of_api(name.into(), route, api, request.into())
+        Self::with_api(name.into(), route, api, request.into())
     }
 
     /// Like [`Call::new`], for a request whose type doesn't determine its API.
-    pub(super) fn of_api(name: String, route: Route, api: ApiKey, request: RequestKind) -> Self {
+    pub(super) fn with_api(name: String, route: Route, api: ApiKey, request: RequestKind) -> Self {
         Self {
             name,
             route,
             api,
             request,
-            timed: None,
+            set_request_timeout: None,
             check: |_| Ok(()),
             min_version: 0,
             timeout: None,
             deadline: None,
-            patience: None,
+            future_timeout: None,
             tries: 0,
-            pause: Pause::None,
+            delay: StartDelay::None,
             returns_disconnects: false,
         }
     }
 
     /// Sets the function that writes the timeout, in milliseconds, into a request that has a timeout field.
-    pub fn timed(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self {
-        Self { timed: Some(timed), ..self }
+    pub fn set_request_timeout(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self {
+        Self { set_request_timeout: Some(timed), ..self }
     }
 
     /// Sets a check on the response. If it returns a retriable error, the call is retried. Any other error fails the
@@ -97,25 +97,28 @@ impl Call {
     }
 
     /// Sets an absolute deadline.
-    pub(super) fn until(self, deadline: SimTime) -> Self {
+    pub(super) fn with_deadline(self, deadline: SimTime) -> Self {
         Self { deadline: Some(deadline), ..self }
     }
 
     /// Delays the call, as if the caller had slept first.
-    pub fn after(self, pause: SimDuration) -> Self {
-        Self { pause: Pause::For(pause), ..self }
+    pub fn after(self, delay: SimDuration) -> Self {
+        Self { delay: StartDelay::For(delay), ..self }
     }
 
     /// Limits how long the caller waits for the result, like `future.get(30, SECONDS)`.
-    pub fn awaited(self, patience: SimDuration) -> Self {
-        Self { patience: Some(patience), ..self }
+    pub fn awaited(self, future_timeout: SimDuration) -> Self {
+        Self { future_timeout: Some(future_timeout), ..self }
     }
 
     /// Makes this call part of an `AdminApiDriver` operation. All of the operation's calls share one deadline, and a
     /// disconnect is reported instead of retried, so that the driver can look up the node again.
-    pub(super) fn driven(self, deadline: SimTime, tries: u32, pause: Pause) -> Self {
-        Self { deadline: Some(deadline), tries, pause, returns_disconnects: true, ..self }
+    pub(super) fn for_driver(self, deadline: SimTime, tries: u32, delay: StartDelay) -> Self {
+        Self { deadline: Some(deadline), tries, delay, returns_disconnects: true, ..self }
     }
+
+    #[deprecated(note = "renamed to `set_request_timeout`")]
+    pub fn timed(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self { self.set_request_timeout(timed) }
 }
 
 #[derive(Clone, Debug)]
@@ -125,7 +128,7 @@ pub(super) struct CallState {
     pub(super) deadline: SimTime,
     pub(super) tries: u32,
     pub(super) not_before: SimTime,
-    pub(super) place: CallPhase,
+    pub(super) phase: CallPhase,
 }
 
 /// The stage that a call has reached.
@@ -144,21 +147,21 @@ impl CallState {
     pub(super) fn new(call: Call, now: SimTime, default_timeout: SimDuration, not_before: SimTime) -> Self {
         let deadline = call.deadline.unwrap_or(now + call.timeout.unwrap_or(default_timeout));
         let tries = call.tries;
-        Self { call, started_at: now, deadline, tries, not_before, place: CallPhase::Pending }
+        Self { call, started_at: now, deadline, tries, not_before, phase: CallPhase::Pending }
     }
 
     /// Completes the call. If the caller's `future.get` has already timed out, the result is Java's `TimeoutException`,
     /// whatever the response was. Closing the client waits for in-flight calls, so a tool reports that timeout only
     /// when the call completes.
-    pub(super) fn end(&mut self, result: Result<Arc<Response>, Throwable>, now: SimTime) {
-        let lost = self.call.patience.is_some_and(|patience| self.started_at + patience < now);
-        self.place = match lost {
+    pub(super) fn complete(&mut self, result: Result<Arc<Response>, Throwable>, now: SimTime) {
+        let has_future_timed_out = self.call.future_timeout.is_some_and(|timeout| self.started_at + timeout < now);
+        self.phase = match has_future_timed_out {
             true => CallPhase::Done(Err(Throwable::bare("java.util.concurrent.TimeoutException"))),
             false => CallPhase::Done(result),
         };
     }
 
     pub(super) fn is_done(&self) -> bool {
-        matches!(self.place, CallPhase::Done(_))
+        matches!(self.phase, CallPhase::Done(_))
     }
 }

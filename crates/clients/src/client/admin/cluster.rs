@@ -1,6 +1,6 @@
 //! Cluster-level operations: `describeCluster`, `unregisterBroker`, and querying each broker's API versions.
 
-use super::{Admin, Call, Route, Step, Throwable, body, caught, check};
+use super::{Admin, Call, Route, Step, Throwable, body, caught, check_error};
 use crate::wire::messages::{
     ApiVersionsRequest, ApiVersionsResponse, DescribeClusterRequest, MetadataRequest, UnregisterBrokerRequest,
 };
@@ -44,44 +44,44 @@ impl Admin<'_, '_> {
         let request = DescribeClusterRequest::default()
             .with_endpoint_type(BROKER_ENDPOINTS)
             .with_include_fenced_brokers(with_fenced);
-        let since = if with_fenced { 2 } else { 0 };
-        let response = match caught(self.call(Call::new("listNodes", Route::LeastLoaded, request).since(since)))? {
+        let min_version = if with_fenced { 2 } else { 0 };
+        let response = match caught(self.call(Call::new("listNodes", Route::LeastLoaded, request).since(min_version)))? {
             Ok(response) => response,
-            Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) && !with_fenced => return self.nodes_by_metadata(),
-            Err(why) => return Err(why.into()),
+            Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) && !with_fenced => return self.describe_cluster_by_metadata(),
+            Err(exception) => return Err(exception.into()),
         };
         let response = body!(DescribeCluster, &response.body);
-        check(response.error_code, response.error_message.as_ref())?;
-        let node = |b: &crate::wire::messages::describe_cluster_response::DescribeClusterBroker| ClusterNode {
-            id: b.broker_id.0,
-            host: b.host.to_string(),
-            port: b.port,
-            rack: b.rack.as_ref().map(|rack| rack.to_string()),
-            is_fenced: b.is_fenced,
+        check_error(response.error_code, response.error_message.as_ref())?;
+        let node = |broker: &crate::wire::messages::describe_cluster_response::DescribeClusterBroker| ClusterNode {
+            id: broker.broker_id.0,
+            host: broker.host.to_string(),
+            port: broker.port,
+            rack: broker.rack.as_ref().map(|rack| rack.to_string()),
+            is_fenced: broker.is_fenced,
         };
         let nodes = response.brokers.iter().map(node).collect();
         Ok(ClusterDescription { cluster_id: Some(response.cluster_id.to_string()), nodes })
     }
 
-    fn nodes_by_metadata(&mut self) -> Step<ClusterDescription> {
-        self.nodes_of("listNodes", Some(Vec::new()))
+    fn describe_cluster_by_metadata(&mut self) -> Step<ClusterDescription> {
+        self.fetch_nodes("listNodes", Some(Vec::new()))
     }
 
-    /// Returns the brokers from a Metadata request for `topics` (`None` means all topics). `call` is the name used in
+    /// Returns the brokers from a Metadata request for `topics` (`None` means all topics). `call_name` is the name used in
     /// errors.
-    pub(super) fn nodes_of(
+    pub(super) fn fetch_nodes(
         &mut self,
-        call: &str,
+        call_name: &str,
         topics: Option<Vec<crate::wire::messages::metadata_request::MetadataRequestTopic>>,
     ) -> Step<ClusterDescription> {
         let request = MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(true);
-        let response = self.call(Call::new(call, Route::LeastLoaded, request))?;
+        let response = self.call(Call::new(call_name, Route::LeastLoaded, request))?;
         let response = body!(Metadata, &response.body);
-        let node = |b: &crate::wire::messages::metadata_response::MetadataResponseBroker| ClusterNode {
-            id: b.node_id.0,
-            host: b.host.to_string(),
-            port: b.port,
-            rack: b.rack.as_ref().map(|rack| rack.to_string()),
+        let node = |broker: &crate::wire::messages::metadata_response::MetadataResponseBroker| ClusterNode {
+            id: broker.node_id.0,
+            host: broker.host.to_string(),
+            port: broker.port,
+            rack: broker.rack.as_ref().map(|rack| rack.to_string()),
             is_fenced: false,
         };
         let cluster_id = response.cluster_id.as_ref().map(|id| id.to_string());
@@ -90,7 +90,7 @@ impl Admin<'_, '_> {
 
     /// Finds all brokers with a Metadata request for all topics, as `kafka-broker-api-versions.sh` does.
     pub fn find_all_brokers(&mut self) -> Step<Vec<ClusterNode>> {
-        Ok(self.nodes_of("findAllBrokers", None)?.nodes)
+        Ok(self.fetch_nodes("findAllBrokers", None)?.nodes)
     }
 
     /// Sends ApiVersions to each broker and returns a separate result for each.
@@ -100,7 +100,7 @@ impl Admin<'_, '_> {
         let versions = responses.into_iter().map(|response| {
             let response = response?;
             let versions = body!(ApiVersions, &response.body);
-            check(versions.error_code, None).map(|()| versions.clone())
+            check_error(versions.error_code, None).map(|()| versions.clone())
         });
         Ok(versions.collect())
     }
@@ -111,13 +111,13 @@ impl Admin<'_, '_> {
         let call = Call::new("unregisterBroker", Route::LeastLoaded, request).checked(|response| {
             let response = body!(UnregisterBroker, response);
             match ErrorCode(response.error_code) {
-                ErrorCode::REQUEST_TIMED_OUT => check(response.error_code, response.error_message.as_ref()),
+                ErrorCode::REQUEST_TIMED_OUT => check_error(response.error_code, response.error_message.as_ref()),
                 _ => Ok(()),
             }
         });
         let response = self.call(call)?;
         let response = body!(UnregisterBroker, &response.body);
-        Ok(check(response.error_code, response.error_message.as_ref())?)
+        Ok(check_error(response.error_code, response.error_message.as_ref())?)
     }
 }
 

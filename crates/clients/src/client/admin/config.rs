@@ -2,7 +2,7 @@
 
 use super::Throwable;
 use crate::base::{Endpoint, SimDuration};
-use crate::client::config::{CommonClientConfigs, ConfigError, int_millis};
+use crate::client::config::{CommonClientConfigs, ConfigError, parse_int_millis};
 
 #[derive(Clone, Debug)]
 pub struct AdminConfig {
@@ -27,9 +27,9 @@ impl AdminConfig {
         let value = value.trim();
         match name {
             "bootstrap.servers" => {}
-            "default.api.timeout.ms" => self.given_default_api_timeout = Some(int_millis(name, value)?),
+            "default.api.timeout.ms" => self.given_default_api_timeout = Some(parse_int_millis(name, value)?),
             _ => {
-                self.common.set_own(name, value)?;
+                self.common.set_common(name, value)?;
             }
         }
         Ok(())
@@ -44,19 +44,19 @@ impl AdminConfig {
     /// Checks that the configs are consistent, and returns the exception that Kafka's admin client would throw on
     /// creation.
     pub fn validate(&self) -> Result<(), Throwable> {
-        let failed = |what: &str, cause| {
-            Throwable::new(Throwable::KAFKA, format!("Failed to create new {what}")).caused_by(cause)
+        let creation_failure = |class_name: &str, cause| {
+            Throwable::new(Throwable::KAFKA, format!("Failed to create new {class_name}")).caused_by(cause)
         };
-        if let Err(ConfigError(why)) = self.common.login() {
-            let cause = failed("NetworkClient", Throwable::new(Throwable::ILLEGAL_ARGUMENT, why));
-            return Err(failed("KafkaAdminClient", cause));
+        if let Err(ConfigError(message)) = self.common.login() {
+            let cause = creation_failure("NetworkClient", Throwable::new(Throwable::ILLEGAL_ARGUMENT, message));
+            return Err(creation_failure("KafkaAdminClient", cause));
         }
         if self.default_api_timeout() >= self.common.request_timeout {
             return Ok(());
         }
         let text =
             "The specified value of default.api.timeout.ms must be no smaller than the value of request.timeout.ms.";
-        Err(failed("KafkaAdminClient", Throwable::new(Throwable::CONFIG, text)))
+        Err(creation_failure("KafkaAdminClient", Throwable::new(Throwable::CONFIG, text)))
     }
 }
 
@@ -67,7 +67,7 @@ mod tests {
     fn set(pairs: &[(&str, &str)]) -> Result<AdminConfig, String> {
         let mut config = AdminConfig::new("a", Vec::new());
         pairs.iter().try_for_each(|(name, value)| config.set(name, value)).map_err(|error| error.to_string())?;
-        config.validate().map(|()| config).map_err(|thrown| thrown.stack_trace())
+        config.validate().map(|()| config).map_err(|exception| exception.stack_trace())
     }
 
     /// The expected messages come from `AdminClient.create` in kafka-clients 4.1.1.

@@ -1,6 +1,6 @@
 //! Config operations: `describeConfigs`, `incrementalAlterConfigs`, and `listConfigResources`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check, text, thrown};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes, exception_for};
 use crate::base::SimDuration;
 use crate::wire::ErrorCode;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -33,8 +33,8 @@ impl ConfigResource {
 
     /// Returns the broker that must handle this resource, or `None` if any broker can (`nodeFor`).
     fn node(&self) -> Option<i32> {
-        let one = self.kind == Self::BROKER_LOGGER || (self.kind == Self::BROKER && !self.name.is_empty());
-        if one { self.name.parse().ok() } else { None }
+        let is_single_broker = self.kind == Self::BROKER_LOGGER || (self.kind == Self::BROKER && !self.name.is_empty());
+        if is_single_broker { self.name.parse().ok() } else { None }
     }
 
     fn route(&self) -> Route {
@@ -105,12 +105,12 @@ pub enum ConfigChange {
 
 impl Admin<'_, '_> {
     /// Describes configs and returns a result per resource (`describeConfigs`). Broker resources go to that broker, and
-    /// all others share one request. `patience` is how long the caller waits for the future.
+    /// all others share one request. `future_timeout` is how long the caller waits for the future.
     pub fn describe_configs(
         &mut self,
         resources: &[ConfigResource],
         with_synonyms: bool,
-        patience: Option<SimDuration>,
+        future_timeout: Option<SimDuration>,
     ) -> Step<Vec<Result<Vec<ConfigEntry>, Throwable>>> {
         let mut routes: Vec<Route> = Vec::new();
         for route in resources.iter().map(ConfigResource::route) {
@@ -119,20 +119,20 @@ impl Admin<'_, '_> {
             }
         }
         let call = |route: &Route| {
-            let theirs = resources.iter().filter(|resource| resource.route() == *route);
-            let call = Call::new("describeConfigs", *route, describe_request(theirs, with_synonyms));
-            match patience {
-                Some(patience) => call.awaited(patience),
+            let routed = resources.iter().filter(|resource| resource.route() == *route);
+            let call = Call::new("describeConfigs", *route, describe_request(routed, with_synonyms));
+            match future_timeout {
+                Some(timeout) => call.awaited(timeout),
                 None => call,
             }
         };
         let responses = self.call_all(routes.iter().map(call).collect())?;
         let entries = |resource: &ConfigResource| {
-            let at = routes.iter().position(|route| *route == resource.route()).expect("every resource has a call");
-            let response = responses[at].clone()?;
+            let index = routes.iter().position(|route| *route == resource.route()).expect("every resource has a call");
+            let response = responses[index].clone()?;
             let mut results = body!(DescribeConfigs, &response.body).results.iter();
             let found = results.find(|r| r.resource_type == resource.kind && *r.resource_name == *resource.name);
-            found.map_or_else(|| Err(unanswered(resource)), described)
+            found.map_or_else(|| Err(missing_result_error(resource)), to_config_entries)
         };
         Ok(resources.iter().map(entries).collect())
     }
@@ -161,21 +161,21 @@ impl Admin<'_, '_> {
             }
         }
         let call = |route: &Route| {
-            let theirs = resources.iter().filter(|(resource, _)| resource.route() == *route);
-            let request = IncrementalAlterConfigsRequest::default().with_resources(theirs.map(altered).collect());
+            let routed = resources.iter().filter(|(resource, _)| resource.route() == *route);
+            let request = IncrementalAlterConfigsRequest::default().with_resources(routed.map(to_alter_configs_resource).collect());
             Call::new("incrementalAlterConfigs", *route, request).within(timeout).checked(|response| {
                 let mut codes = body!(IncrementalAlterConfigs, response).responses.iter().map(|r| r.error_code);
-                codes.find(|code| *code == ErrorCode::NOT_CONTROLLER.0).map_or(Ok(()), |code| check(code, None))
+                codes.find(|code| *code == ErrorCode::NOT_CONTROLLER.0).map_or(Ok(()), |code| check_error(code, None))
             })
         };
         let responses = self.call_all(routes.iter().map(call).collect())?;
         for (resource, _) in resources {
-            let at = routes.iter().position(|route| *route == resource.route()).expect("every resource has a call");
-            let response = responses[at].clone()?;
+            let index = routes.iter().position(|route| *route == resource.route()).expect("every resource has a call");
+            let response = responses[index].clone()?;
             let mut results = body!(IncrementalAlterConfigs, &response.body).responses.iter();
             let found = results.find(|r| r.resource_type == resource.kind && *r.resource_name == *resource.name);
-            let result = found.ok_or_else(|| unanswered(resource))?;
-            check(result.error_code, result.error_message.as_ref())?;
+            let result = found.ok_or_else(|| missing_result_error(resource))?;
+            check_error(result.error_code, result.error_message.as_ref())?;
         }
         Ok(())
     }
@@ -183,27 +183,27 @@ impl Admin<'_, '_> {
     /// Lists the names of the config resources of one type (`listConfigResources`, KIP-1142).
     pub fn list_config_resources(&mut self, kind: i8) -> Step<Vec<String>> {
         let request = ListConfigResourcesRequest::default().with_resource_types(vec![kind]);
-        let since = if kind == ConfigResource::CLIENT_METRICS { 0 } else { 1 };
-        let call = Call::new("listConfigResources", Route::LeastLoaded, request).since(since);
+        let min_version = if kind == ConfigResource::CLIENT_METRICS { 0 } else { 1 };
+        let call = Call::new("listConfigResources", Route::LeastLoaded, request).since(min_version);
         let response = self.call(call)?;
         let response = body!(ListConfigResources, &response.body);
-        check(response.error_code, None)?;
-        let ours = response.config_resources.iter().filter(|resource| resource.resource_type == kind);
-        Ok(ours.map(|resource| resource.resource_name.to_string()).collect())
+        check_error(response.error_code, None)?;
+        let matching = response.config_resources.iter().filter(|resource| resource.resource_type == kind);
+        Ok(matching.map(|resource| resource.resource_name.to_string()).collect())
     }
 }
 
-fn altered((resource, changes): &(ConfigResource, Vec<ConfigChange>)) -> AlterConfigsResource {
+fn to_alter_configs_resource((resource, changes): &(ConfigResource, Vec<ConfigChange>)) -> AlterConfigsResource {
     let change = |change: &ConfigChange| {
         let (name, operation, value) = match change {
             ConfigChange::Set(name, value) => (name, 0, value.as_str()),
             ConfigChange::Delete(name) => (name, 1, ""),
         };
-        AlterableConfig::default().with_name(text(name)).with_config_operation(operation).with_value(Some(text(value)))
+        AlterableConfig::default().with_name(str_bytes(name)).with_config_operation(operation).with_value(Some(str_bytes(value)))
     };
     AlterConfigsResource::default()
         .with_resource_type(resource.kind)
-        .with_resource_name(text(&resource.name))
+        .with_resource_name(str_bytes(&resource.name))
         .with_configs(changes.iter().map(change).collect())
 }
 
@@ -214,7 +214,7 @@ fn describe_request<'a>(
     let resource = |resource: &ConfigResource| {
         DescribeConfigsResource::default()
             .with_resource_type(resource.kind)
-            .with_resource_name(text(&resource.name))
+            .with_resource_name(str_bytes(&resource.name))
             .with_configuration_keys(None)
     };
     DescribeConfigsRequest::default()
@@ -222,28 +222,28 @@ fn describe_request<'a>(
         .with_include_synonyms(with_synonyms)
 }
 
-fn described(result: &DescribeConfigsResult) -> Result<Vec<ConfigEntry>, Throwable> {
-    if let Some(why) = thrown(result.error_code, result.error_message.as_ref()) {
-        return Err(why);
+fn to_config_entries(result: &DescribeConfigsResult) -> Result<Vec<ConfigEntry>, Throwable> {
+    if let Some(exception) = exception_for(result.error_code, result.error_message.as_ref()) {
+        return Err(exception);
     }
-    let entry = |c: &crate::wire::messages::describe_configs_response::DescribeConfigsResourceResult| {
-        let synonym = |s: &crate::wire::messages::describe_configs_response::DescribeConfigsSynonym| ConfigSynonym {
-            name: s.name.to_string(),
-            value: s.value.as_ref().map(|value| value.to_string()),
-            source: s.source,
+    let entry = |config: &crate::wire::messages::describe_configs_response::DescribeConfigsResourceResult| {
+        let synonym = |synonym: &crate::wire::messages::describe_configs_response::DescribeConfigsSynonym| ConfigSynonym {
+            name: synonym.name.to_string(),
+            value: synonym.value.as_ref().map(|value| value.to_string()),
+            source: synonym.source,
         };
         ConfigEntry {
-            name: c.name.to_string(),
-            value: c.value.as_ref().map(|value| value.to_string()),
-            source: c.config_source,
-            is_sensitive: c.is_sensitive,
-            synonyms: c.synonyms.iter().map(synonym).collect(),
+            name: config.name.to_string(),
+            value: config.value.as_ref().map(|value| value.to_string()),
+            source: config.config_source,
+            is_sensitive: config.is_sensitive,
+            synonyms: config.synonyms.iter().map(synonym).collect(),
         }
     };
     Ok(result.configs.iter().map(entry).collect())
 }
 
-fn unanswered(resource: &ConfigResource) -> Throwable {
+fn missing_result_error(resource: &ConfigResource) -> Throwable {
     let kind = match resource.kind {
         ConfigResource::TOPIC => "TOPIC",
         ConfigResource::BROKER => "BROKER",

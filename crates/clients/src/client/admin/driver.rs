@@ -5,8 +5,8 @@
 //! broker, it's looked up again. If its broker isn't ready, the request is retried after a backoff. Kafka lets each
 //! broker's keys progress independently, but here a round ends only when all of its requests have completed.
 
-use super::call::Pause;
-use super::engine::java_name;
+use super::call::StartDelay;
+use super::engine::java_api_name;
 use super::{Admin, Call, Route, Step, Stop, Throwable, caught};
 use crate::base::{SortedMap, SortedSet};
 use crate::network::NodeId;
@@ -28,15 +28,15 @@ pub(super) trait Handler {
     const NAME: &'static str;
 
     /// Builds the call that finds the brokers for `keys`.
-    fn lookup(&self, keys: &SortedSet<Self::Key>) -> Call;
+    fn build_lookup_call(&self, keys: &SortedSet<Self::Key>) -> Call;
     /// Extracts each key's broker or error from a lookup response. A key with neither is looked up again.
-    fn looked_up(&mut self, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> KeyLookupResult<Self::Key>;
+    fn handle_lookup_response(&mut self, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> KeyLookupResult<Self::Key>;
     /// Builds the call for one broker, and returns it with the subset of `keys` that it covers.
-    fn request(&self, broker: NodeId, keys: &SortedSet<Self::Key>) -> (Call, SortedSet<Self::Key>);
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<Self::Key>) -> (Call, SortedSet<Self::Key>);
     /// Handles a broker's response. A key that is neither done nor unmapped is retried.
-    fn answered(&mut self, broker: NodeId, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> BrokerResult<Self>;
+    fn handle_response(&mut self, broker: NodeId, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> BrokerResult<Self>;
     /// Handles an unsupported request version. Returns the keys that fail permanently.
-    fn unsupported(&mut self, keys: &SortedSet<Self::Key>) -> SortedSet<Self::Key> {
+    fn handle_unsupported_version(&mut self, keys: &SortedSet<Self::Key>) -> SortedSet<Self::Key> {
         keys.clone()
     }
 }
@@ -67,9 +67,9 @@ struct Progress<H: Handler> {
 }
 
 /// Creates a call with a Kafka-style name, such as `listOffsets(api=METADATA)`.
-pub(super) fn named<R: Request + Into<RequestKind>>(operation: &str, route: Route, request: R) -> Call {
+pub(super) fn named_call<R: Request + Into<RequestKind>>(operation: &str, route: Route, request: R) -> Call {
     let api = ApiKey::try_from(R::KEY).expect("every request type has an API key");
-    Call::new(format!("{operation}(api={})", java_name(api)), route, request)
+    Call::new(format!("{operation}(api={})", java_api_name(api)), route, request)
 }
 
 impl Admin<'_, '_> {
@@ -98,7 +98,7 @@ impl Admin<'_, '_> {
             if !progress.unmapped.is_empty() {
                 self.look_up(handler, &mut progress, deadline)?;
             }
-            self.ask_brokers(handler, &mut progress, deadline)?;
+            self.send_to_brokers(handler, &mut progress, deadline)?;
         }
         Ok(progress.done)
     }
@@ -109,32 +109,32 @@ impl Admin<'_, '_> {
         progress: &mut Progress<H>,
         deadline: crate::base::SimTime,
     ) -> Step<()> {
-        let tries = progress.lookups + self.repeated();
-        let pause = if tries == 0 { Pause::None } else { Pause::Tick };
-        let call = handler.lookup(&progress.unmapped).driven(deadline, tries, pause);
-        let found = match caught(self.call(call))? {
-            Ok(response) => handler.looked_up(&progress.unmapped, &response.body),
-            Err(why) if is_disconnect(&why) => {
+        let tries = progress.lookups + self.repeat_count();
+        let delay = if tries == 0 { StartDelay::None } else { StartDelay::Tick };
+        let call = handler.build_lookup_call(&progress.unmapped).for_driver(deadline, tries, delay);
+        let lookup = match caught(self.call(call))? {
+            Ok(response) => handler.handle_lookup_response(&progress.unmapped, &response.body),
+            Err(exception) if is_disconnect(&exception) => {
                 progress.lookups = tries + 1;
                 return Ok(());
             }
-            Err(why) => {
-                let failed = progress.unmapped.iter().map(|key| (key.clone(), why.clone())).collect();
+            Err(exception) => {
+                let failed = progress.unmapped.iter().map(|key| (key.clone(), exception.clone())).collect();
                 KeyLookupResult { brokers: SortedMap::new(), failed }
             }
         };
         // Only the last step can be discarded. While brokers still have requests, those calls come between two lookups.
-        if found.failed.is_empty() && found.brokers.is_empty() && progress.mapped.is_empty() {
+        if lookup.failed.is_empty() && lookup.brokers.is_empty() && progress.mapped.is_empty() {
             // Kafka's client keeps retrying, thousands of times if necessary.
-            self.repeat();
+            self.repeat_last_step();
             return Ok(());
         }
         progress.lookups = tries + 1;
-        for (key, why) in found.failed {
+        for (key, exception) in lookup.failed {
             progress.unmapped.remove(&key);
-            progress.done.insert(key, Err(why));
+            progress.done.insert(key, Err(exception));
         }
-        for (key, broker) in found.brokers {
+        for (key, broker) in lookup.brokers {
             if progress.unmapped.remove(&key) {
                 progress.mapped.entry(broker).or_default().insert(key);
             }
@@ -142,41 +142,41 @@ impl Admin<'_, '_> {
         Ok(())
     }
 
-    fn ask_brokers<H: Handler>(
+    fn send_to_brokers<H: Handler>(
         &mut self,
         handler: &mut H,
         progress: &mut Progress<H>,
         deadline: crate::base::SimTime,
     ) -> Step<()> {
-        let mut asked = Vec::new();
+        let mut requested = Vec::new();
         let mut calls = Vec::new();
         for (broker, keys) in &progress.mapped {
-            let (call, keys) = handler.request(*broker, keys);
+            let (call, keys) = handler.build_call(*broker, keys);
             let tries = progress.tries.entry(*broker).or_default();
-            let pause = if *tries == 0 { Pause::None } else { Pause::Backoff };
-            calls.push(call.driven(deadline, *tries, pause));
+            let delay = if *tries == 0 { StartDelay::None } else { StartDelay::Backoff };
+            calls.push(call.for_driver(deadline, *tries, delay));
             *tries += 1;
-            asked.push((*broker, keys));
+            requested.push((*broker, keys));
         }
-        for ((broker, keys), result) in asked.into_iter().zip(self.call_all(calls)?) {
-            let answered = match result {
-                Ok(response) => handler.answered(broker, &keys, &response.body),
-                Err(why) => failed(handler, &keys, &why),
+        for ((broker, keys), result) in requested.into_iter().zip(self.call_all(calls)?) {
+            let broker_result = match result {
+                Ok(response) => handler.handle_response(broker, &keys, &response.body),
+                Err(exception) => handle_failure(handler, &keys, &exception),
             };
-            progress.take(broker, answered);
+            progress.apply_result(broker, broker_result);
         }
         Ok(())
     }
 }
 
 impl<H: Handler> Progress<H> {
-    fn take(&mut self, broker: NodeId, answered: BrokerResult<H>) {
+    fn apply_result(&mut self, broker: NodeId, broker_result: BrokerResult<H>) {
         let Some(keys) = self.mapped.get_mut(&broker) else { return };
-        for (key, result) in answered.done {
+        for (key, result) in broker_result.done {
             keys.remove(&key);
             self.done.insert(key, result);
         }
-        for key in answered.unmapped {
+        for key in broker_result.unmapped {
             keys.remove(&key);
             self.unmapped.insert(key);
         }
@@ -187,24 +187,24 @@ impl<H: Handler> Progress<H> {
 }
 
 /// Decides what happens to a broker's keys after the request to it failed.
-fn failed<H: Handler>(handler: &mut H, keys: &SortedSet<H::Key>, why: &Throwable) -> BrokerResult<H> {
-    if is_disconnect(why) {
+fn handle_failure<H: Handler>(handler: &mut H, keys: &SortedSet<H::Key>, exception: &Throwable) -> BrokerResult<H> {
+    if is_disconnect(exception) {
         return BrokerResult { done: SortedMap::new(), unmapped: keys.clone() };
     }
-    let ended = match why.is(ErrorCode::UNSUPPORTED_VERSION) {
-        true => handler.unsupported(keys),
+    let failed_keys = match exception.is(ErrorCode::UNSUPPORTED_VERSION) {
+        true => handler.handle_unsupported_version(keys),
         false => keys.clone(),
     };
-    let done = ended.into_iter().map(|key| (key, Err(why.clone()))).collect();
+    let done = failed_keys.into_iter().map(|key| (key, Err(exception.clone()))).collect();
     BrokerResult { done, unmapped: SortedSet::new() }
 }
 
-fn is_disconnect(why: &Throwable) -> bool {
-    why.class() == super::throwable::DISCONNECT
+fn is_disconnect(exception: &Throwable) -> bool {
+    exception.class() == super::throwable::DISCONNECT
 }
 
 /// Unwraps the result of a single-key operation.
-pub(super) fn only<K: Ord, V>(results: SortedMap<K, Result<V, Throwable>>) -> Step<V> {
+pub(super) fn single_result<K: Ord, V>(results: SortedMap<K, Result<V, Throwable>>) -> Step<V> {
     let (_, result) = results.into_iter().next().expect("one key has one result");
     result.map_err(Stop::from)
 }

@@ -1,6 +1,6 @@
 //! Partition leader elections (`electLeaders`).
 
-use super::{Admin, Call, Route, Step, Throwable, body, check, thrown, topic_name};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, topic_name};
 use crate::base::TopicPartition;
 use crate::wire::RequestKind;
 use crate::wire::messages::ElectLeadersRequest;
@@ -46,13 +46,13 @@ impl Admin<'_, '_> {
             }
             topics
         });
-        let (election, since) = match kind {
+        let (election_type, min_version) = match kind {
             ElectionType::Preferred => (0, 0),
             ElectionType::Unclean => (1, 1),
         };
-        let request = ElectLeadersRequest::default().with_election_type(election).with_topic_partitions(topics);
+        let request = ElectLeadersRequest::default().with_election_type(election_type).with_topic_partitions(topics);
         let call =
-            Call::new("electLeaders", Route::Controller, request).since(since).timed(
+            Call::new("electLeaders", Route::Controller, request).since(min_version).set_request_timeout(
                 |request, timeout_ms| match request {
                     RequestKind::ElectLeaders(request) => request.with_timeout_ms(timeout_ms).into(),
                     other => other,
@@ -60,14 +60,14 @@ impl Admin<'_, '_> {
             );
         let response = self.call(call)?;
         let response = body!(ElectLeaders, &response.body);
-        check(response.error_code, None)?;
-        let mut elected = Vec::new();
+        check_error(response.error_code, None)?;
+        let mut results = Vec::new();
         for topic in &response.replica_election_results {
-            for p in &topic.partition_result {
-                let tp = TopicPartition::new(&**topic.topic, p.partition_id);
-                elected.push((tp, thrown(p.error_code, p.error_message.as_ref())));
+            for result in &topic.partition_result {
+                let tp = TopicPartition::new(&**topic.topic, result.partition_id);
+                results.push((tp, exception_for(result.error_code, result.error_message.as_ref())));
             }
         }
-        Ok(elected)
+        Ok(results)
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! Each call that a program makes is a numbered step. The client's own metadata calls run in between and aren't steps.
 
-use super::call::{Call, CallPhase, CallState, Pause, Route};
+use super::call::{Call, CallPhase, CallState, StartDelay, Route};
 use super::nodes::Nodes;
 use super::throwable::{DISCONNECT, Throwable};
 use super::{Admin, AdminConfig};
@@ -18,7 +18,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct AdminClient {
     pub(super) config: AdminConfig,
-    net: NetworkClient<Id>,
+    net: NetworkClient<CallId>,
     nodes: Nodes,
     metadata_call: Option<CallState>,
     pub(super) steps: Vec<Step>,
@@ -27,9 +27,9 @@ pub struct AdminClient {
     /// For each node with waiting calls, the time by which it must be ready.
     ready_deadlines: SortedMap<NodeId, SimTime>,
     /// Whether a step has completed since the program last ran.
-    has_news: bool,
+    has_completed_step: bool,
     /// When `pump` last ran.
-    pumped_at: SimTime,
+    last_poll_at: SimTime,
 }
 
 /// A recorded step of a program.
@@ -37,12 +37,11 @@ pub struct AdminClient {
 pub(super) enum Step {
     Call(Box<CallState>),
     /// A clock reading: the simulated time, and milliseconds since the Unix epoch.
-    Moment(SimTime, i64),
+    ClockReading(SimTime, i64),
 }
 
-/// Identifies the call that a request belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Id {
+enum CallId {
     Metadata,
     Step(usize),
 }
@@ -68,28 +67,28 @@ impl AdminClient {
             steps: Vec::new(),
             repeats: SortedMap::new(),
             ready_deadlines: SortedMap::new(),
-            has_news: true,
-            pumped_at: SimTime::ZERO,
+            has_completed_step: true,
+            last_poll_at: SimTime::ZERO,
         }
     }
 
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         for event in self.net.handle(input, ctx) {
             match event {
-                NetEvent::Response(_, id, response) => self.answered(id, response, ctx),
-                NetEvent::Failed(node, id, _) => self.cancelled(id, node, ctx),
+                NetEvent::Response(_, id, response) => self.handle_response(id, response, ctx),
+                NetEvent::Failed(node, id, _) => self.handle_cancellation(id, node, ctx),
                 NetEvent::Disconnected(node) => {
                     self.nodes.request_update();
-                    self.unassign(node);
+                    self.unassign_calls(node);
                 }
             }
         }
         if let Some(failure) = self.net.take_login_failure() {
-            for id in self.ids(|state| matches!(state.place, CallPhase::Pending)) {
-                self.done(id, Err(Throwable::of(failure.error, Some(&failure.message))), ctx);
+            for id in self.call_ids_where(|state| matches!(state.phase, CallPhase::Pending)) {
+                self.complete_call(id, Err(Throwable::of(failure.error, Some(&failure.message))), ctx);
             }
         }
-        self.pump(ctx);
+        self.poll(ctx);
     }
 
     pub(super) fn endpoint(&self, node: NodeId) -> Option<crate::base::Endpoint> {
@@ -97,15 +96,15 @@ impl AdminClient {
     }
 
     /// Returns whether the program should run again because a step has completed.
-    pub fn has_news(&self) -> bool {
-        self.has_news
+    pub fn has_completed_step(&self) -> bool {
+        self.has_completed_step
     }
 
     /// Runs a program from the start. `run` makes its calls through the `Admin` handle.
-    pub fn pass<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T {
-        self.has_news = false;
-        let result = run(&mut Admin { client: self, ctx, next: 0, leaders: SortedMap::new() });
-        self.pump(ctx);
+    pub fn run_program<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T {
+        self.has_completed_step = false;
+        let result = run(&mut Admin { client: self, ctx, next_step: 0, leaders: SortedMap::new() });
+        self.poll(ctx);
         result
     }
 
@@ -114,7 +113,7 @@ impl AdminClient {
         self.steps.clear();
         self.repeats.clear();
         self.ready_deadlines.clear();
-        self.has_news = true;
+        self.has_completed_step = true;
     }
 
     /// Returns whether `conn` belongs to this client.
@@ -134,49 +133,48 @@ impl AdminClient {
     pub fn next_deadline(&self) -> Option<SimTime> {
         let mut deadline = self.net.next_deadline();
         // Anything that was already due at the last `pump` is waiting for an event, not a timer.
-        let mut at = |moment: SimTime| {
-            if moment > self.pumped_at {
-                deadline = earlier(deadline, Some(moment));
+        let mut wake_at = |time: SimTime| {
+            if time > self.last_poll_at {
+                deadline = earlier(deadline, Some(time));
             }
         };
-        self.calls().for_each(|(_, state)| self.call_wakes(state, &mut at));
-        self.ready_deadlines.values().for_each(|moment| at(*moment));
-        if self.metadata_call.is_none() && (self.calls().next().is_some()) {
-            self.nodes.due_at().into_iter().for_each(at);
+        self.unfinished_calls().for_each(|(_, state)| self.visit_wakeup_times(state, &mut wake_at));
+        self.ready_deadlines.values().for_each(|time| wake_at(*time));
+        if self.metadata_call.is_none() && (self.unfinished_calls().next().is_some()) {
+            self.nodes.next_refresh_at().into_iter().for_each(wake_at);
         }
         deadline
     }
 
     /// Reports each time at which a call might be able to make progress.
-    fn call_wakes(&self, state: &CallState, at: &mut impl FnMut(SimTime)) {
-        at(expires_at(state));
-        match state.place {
+    fn visit_wakeup_times(&self, state: &CallState, wake_at: &mut impl FnMut(SimTime)) {
+        wake_at(expires_at(state));
+        match state.phase {
             CallPhase::Pending => {
-                at(state.not_before);
-                self.nodes.ids().filter_map(|node| self.net.retry_at(node)).for_each(at);
+                wake_at(state.not_before);
+                self.nodes.ids().filter_map(|node| self.net.retry_at(node)).for_each(wake_at);
             }
-            CallPhase::ToSend(node) => self.net.retry_at(node).into_iter().for_each(at),
+            CallPhase::ToSend(node) => self.net.retry_at(node).into_iter().for_each(wake_at),
             CallPhase::InFlight(..) | CallPhase::Done(_) => {}
         }
     }
 
-    /// Returns the unfinished calls.
-    fn calls(&self) -> impl Iterator<Item = (Id, &CallState)> {
+    fn unfinished_calls(&self) -> impl Iterator<Item = (CallId, &CallState)> {
         let steps = self.steps.iter().enumerate().filter_map(|(number, step)| match step {
-            Step::Call(state) if !state.is_done() => Some((Id::Step(number), &**state)),
+            Step::Call(state) if !state.is_done() => Some((CallId::Step(number), &**state)),
             _ => None,
         });
-        self.metadata_call.iter().map(|state| (Id::Metadata, state)).chain(steps)
+        self.metadata_call.iter().map(|state| (CallId::Metadata, state)).chain(steps)
     }
 
-    fn ids(&self, wanted: impl Fn(&CallState) -> bool) -> Vec<Id> {
-        self.calls().filter(|(_, state)| wanted(state)).map(|(id, _)| id).collect()
+    fn call_ids_where(&self, predicate: impl Fn(&CallState) -> bool) -> Vec<CallId> {
+        self.unfinished_calls().filter(|(_, state)| predicate(state)).map(|(id, _)| id).collect()
     }
 
-    fn state(&mut self, id: Id) -> &mut CallState {
+    fn call_state_mut(&mut self, id: CallId) -> &mut CallState {
         match id {
-            Id::Metadata => self.metadata_call.as_mut().expect("a metadata call is in progress"),
-            Id::Step(number) => match &mut self.steps[number] {
+            CallId::Metadata => self.metadata_call.as_mut().expect("a metadata call is in progress"),
+            CallId::Step(number) => match &mut self.steps[number] {
                 Step::Call(state) => state,
                 step => panic!("expected a call, found {step:?}"),
             },
@@ -185,11 +183,11 @@ impl AdminClient {
 
     /// Records a new call as the program's next step.
     pub(super) fn start(&mut self, call: Call, ctx: &mut Ctx<'_>) {
-        let not_before = match call.pause {
-            Pause::None => SimTime::ZERO,
-            Pause::For(pause) => ctx.after(pause),
-            Pause::Tick => ctx.after(SimDuration::from_millis(1)),
-            Pause::Backoff => ctx.now() + self.backoff(call.tries, ctx),
+        let not_before = match call.delay {
+            StartDelay::None => SimTime::ZERO,
+            StartDelay::For(delay) => ctx.after(delay),
+            StartDelay::Tick => ctx.after(SimDuration::from_millis(1)),
+            StartDelay::Backoff => ctx.now() + self.backoff(call.tries, ctx),
         };
         let state = CallState::new(call, ctx.now(), self.config.default_api_timeout(), not_before);
         self.steps.push(Step::Call(Box::new(state)));
@@ -201,45 +199,45 @@ impl AdminClient {
     }
 
     /// Advances every call as far as possible.
-    fn pump(&mut self, ctx: &mut Ctx<'_>) {
-        self.expire(ctx);
-        self.assign(ctx);
+    fn poll(&mut self, ctx: &mut Ctx<'_>) {
+        self.expire_calls(ctx);
+        self.assign_nodes(ctx);
         self.fetch_metadata(ctx);
         self.send_ready(ctx);
-        self.pumped_at = ctx.now();
+        self.last_poll_at = ctx.now();
     }
 
     /// Fails calls that weren't sent before their deadline.
-    fn expire(&mut self, ctx: &mut Ctx<'_>) {
+    fn expire_calls(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        for id in self.ids(|state| expires_at(state) <= now && !matches!(state.place, CallPhase::InFlight(..))) {
-            let state = self.state(id);
-            let waits_for = match state.place {
+        for id in self.call_ids_where(|state| expires_at(state) <= now && !matches!(state.phase, CallPhase::InFlight(..))) {
+            let state = self.call_state_mut(id);
+            let reason = match state.phase {
                 CallPhase::ToSend(_) => "Timed out waiting to send the call.",
                 _ => "Timed out waiting for a node assignment.",
             };
-            let message = format!("{waits_for} Call: {}", state.call.name);
+            let message = format!("{reason} Call: {}", state.call.name);
             self.fail(id, Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message)), ctx);
         }
     }
 
     /// Assigns nodes to pending calls.
-    fn assign(&mut self, ctx: &mut Ctx<'_>) {
+    fn assign_nodes(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        for id in self.ids(|state| matches!(state.place, CallPhase::Pending) && state.not_before <= now) {
-            let route = self.state(id).call.route;
+        for id in self.call_ids_where(|state| matches!(state.phase, CallPhase::Pending) && state.not_before <= now) {
+            let route = self.call_state_mut(id).call.route;
             if let Some(node) = self.node_for(id, route, ctx) {
-                self.state(id).place = CallPhase::ToSend(node);
+                self.call_state_mut(id).phase = CallPhase::ToSend(node);
             }
         }
     }
 
-    fn node_for(&mut self, id: Id, route: Route, ctx: &mut Ctx<'_>) -> Option<NodeId> {
-        if id == Id::Metadata {
+    fn node_for(&mut self, id: CallId, route: Route, ctx: &mut Ctx<'_>) -> Option<NodeId> {
+        if id == CallId::Metadata {
             return self.least_loaded(ctx).or_else(|| self.rebootstrap(ctx));
         }
         let node = match route {
-            _ if !self.nodes.are_known() => None,
+            _ if !self.nodes.has_discovered_brokers() => None,
             Route::LeastLoaded => return self.least_loaded(ctx),
             Route::Controller => self.nodes.controller(),
             Route::Broker(node) => Some(node).filter(|node| self.nodes.endpoint(*node).is_some()),
@@ -268,32 +266,32 @@ impl AdminClient {
         nodes.rotate_left(start);
         let idle = nodes.iter().find(|node| self.net.in_flight(**node) == Some(0));
         let connecting = || nodes.iter().find(|node| self.net.is_waiting(**node) && !self.net.is_full(**node));
-        let down = || {
-            let since = |node: &&NodeId| self.net.retry_at(**node).unwrap_or(SimTime::ZERO);
-            let may = nodes.iter().filter(|node| since(node) <= ctx.now() && self.net.in_flight(**node).is_none());
-            may.min_by_key(since)
+        let disconnected = || {
+            let retry_at = |node: &&NodeId| self.net.retry_at(**node).unwrap_or(SimTime::ZERO);
+            let candidates = nodes.iter().filter(|node| retry_at(node) <= ctx.now() && self.net.in_flight(**node).is_none());
+            candidates.min_by_key(retry_at)
         };
-        idle.or_else(connecting).or_else(down).copied()
+        idle.or_else(connecting).or_else(disconnected).copied()
     }
 
     fn fetch_metadata(&mut self, ctx: &mut Ctx<'_>) {
-        let is_due = self.nodes.due_at().is_some_and(|at| at <= ctx.now());
-        if self.metadata_call.is_some() || !is_due || self.calls().next().is_none() {
+        let is_due = self.nodes.next_refresh_at().is_some_and(|at| at <= ctx.now());
+        if self.metadata_call.is_some() || !is_due || self.unfinished_calls().next().is_none() {
             return;
         }
-        self.nodes.update_pending(ctx.now());
+        self.nodes.mark_update_pending(ctx.now());
         let request = MetadataRequest::default().with_topics(Some(Vec::new())).with_allow_auto_topic_creation(true);
         let call =
             Call::new("fetchMetadata", Route::LeastLoaded, request).within(Some(self.config.common.request_timeout));
         self.metadata_call = Some(CallState::new(call, ctx.now(), SimDuration::ZERO, SimTime::ZERO));
-        self.assign(ctx);
+        self.assign_nodes(ctx);
     }
 
     /// Sends the first waiting call to each node that is ready and idle.
     fn send_ready(&mut self, ctx: &mut Ctx<'_>) {
-        let waiting: Vec<(NodeId, Id)> = self
-            .calls()
-            .filter_map(|(id, state)| match state.place {
+        let waiting: Vec<(NodeId, CallId)> = self
+            .unfinished_calls()
+            .filter_map(|(id, state)| match state.phase {
                 CallPhase::ToSend(node) => Some((node, id)),
                 _ => None,
             })
@@ -304,47 +302,47 @@ impl AdminClient {
                 continue;
             }
             let Some(endpoint) = self.nodes.endpoint(node).cloned() else {
-                self.state(id).place = CallPhase::Pending;
+                self.call_state_mut(id).phase = CallPhase::Pending;
                 continue;
             };
             if self.net.ready(node, &endpoint, ctx) {
                 self.send(id, node, ctx);
             } else {
-                self.wait_for(node, ctx);
+                self.wait_for_node(node, ctx);
             }
         }
     }
 
     /// Waits for a node to become ready. After `request.timeout.ms`, its calls are reassigned.
-    fn wait_for(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
+    fn wait_for_node(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
         let deadline = *self.ready_deadlines.entry(node).or_insert(ctx.after(self.config.common.request_timeout));
         if deadline <= ctx.now() {
             self.net.disconnect(node, ctx);
-            self.unassign(node);
+            self.unassign_calls(node);
         }
     }
 
     /// Returns the calls waiting for a disconnected node to the pending state, so they can go elsewhere.
-    fn unassign(&mut self, node: NodeId) {
+    fn unassign_calls(&mut self, node: NodeId) {
         self.ready_deadlines.remove(&node);
-        for id in self.ids(|state| matches!(state.place, CallPhase::ToSend(to) if to == node)) {
-            self.state(id).place = CallPhase::Pending;
+        for id in self.call_ids_where(|state| matches!(state.phase, CallPhase::ToSend(to) if to == node)) {
+            self.call_state_mut(id).phase = CallPhase::Pending;
         }
     }
 
-    fn send(&mut self, id: Id, node: NodeId, ctx: &mut Ctx<'_>) {
+    fn send(&mut self, id: CallId, node: NodeId, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         // The time spent waiting for the node counts toward the request timeout.
         let ready_by = self.ready_deadlines.remove(&node).unwrap_or(now + self.config.common.request_timeout);
-        let state = self.state(id);
+        let state = self.call_state_mut(id);
         let (api, min_version) = (state.call.api, state.call.min_version);
         let timeout = ready_by.min(state.deadline).since(now);
-        if let Err(unsupported) = usable(self.net.advertised(node, api), api, min_version) {
+        if let Err(unsupported) = check_usable_version(self.net.advertised(node, api), api, min_version) {
             return self.fail(id, unsupported, ctx);
         }
-        let call = &self.state(id).call;
-        let request = match call.timed {
-            Some(timed) => timed(call.request.clone(), timeout.as_millis() as i32),
+        let call = &self.call_state_mut(id).call;
+        let request = match call.set_request_timeout {
+            Some(set_timeout) => set_timeout(call.request.clone(), timeout.as_millis() as i32),
             None => call.request.clone(),
         };
         let correlation_id = self.net.send_with(
@@ -355,66 +353,72 @@ impl AdminClient {
             ctx,
             |_| request,
         );
-        self.state(id).place = CallPhase::InFlight(correlation_id);
+        self.call_state_mut(id).phase = CallPhase::InFlight(correlation_id);
     }
 
-    fn answered(&mut self, id: Id, response: Arc<Response>, ctx: &mut Ctx<'_>) {
-        if id == Id::Metadata {
+    fn handle_response(&mut self, id: CallId, response: Arc<Response>, ctx: &mut Ctx<'_>) {
+        if id == CallId::Metadata {
             let ResponseKind::Metadata(body) = &response.body else {
                 panic!("expected a Metadata response, found {response:?}")
             };
             self.metadata_call = None;
             return self.nodes.update(body, ctx.now());
         }
-        match (self.state(id).call.check)(&response.body) {
-            Ok(()) => self.done(id, Ok(response), ctx),
-            Err(thrown) => {
-                if thrown.is(ErrorCode::NOT_CONTROLLER) {
+        match (self.call_state_mut(id).call.check)(&response.body) {
+            Ok(()) => self.complete_call(id, Ok(response), ctx),
+            Err(exception) => {
+                if exception.is(ErrorCode::NOT_CONTROLLER) {
                     self.nodes.clear_controller();
                     self.nodes.request_update();
                 }
-                self.fail(id, thrown, ctx);
+                self.fail(id, exception, ctx);
             }
         }
     }
 
     /// Fails an attempt whose connection closed or whose request timed out.
-    fn cancelled(&mut self, id: Id, node: NodeId, ctx: &mut Ctx<'_>) {
-        let state = self.state(id);
-        let CallPhase::InFlight(correlation_id) = state.place else {
+    fn handle_cancellation(&mut self, id: CallId, node: NodeId, ctx: &mut Ctx<'_>) {
+        let state = self.call_state_mut(id);
+        let CallPhase::InFlight(correlation_id) = state.phase else {
             panic!("expected an in-flight call, found {state:?}")
         };
-        let what = format!("Cancelled {} request with correlation id {correlation_id}", state.call.name);
-        let message = format!("{what} due to node {node} being disconnected");
+        let prefix = format!("Cancelled {} request with correlation id {correlation_id}", state.call.name);
+        let message = format!("{prefix} due to node {node} being disconnected");
         self.fail(id, Throwable::new(DISCONNECT, message), ctx);
     }
 
     /// Handles a failed attempt (`Call.fail`) by scheduling a retry or failing the call.
-    fn fail(&mut self, id: Id, thrown: Throwable, ctx: &mut Ctx<'_>) {
+    fn fail(&mut self, id: CallId, exception: Throwable, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        let tries = self.state(id).tries + 1;
+        let tries = self.call_state_mut(id).tries + 1;
         let not_before = now + self.backoff(tries, ctx);
-        let state = self.state(id);
+        let state = self.call_state_mut(id);
         (state.tries, state.not_before) = (tries, not_before);
         if state.deadline <= now {
-            let timed_out = timed_out(state, thrown, ctx);
-            return self.done(id, Err(timed_out), ctx);
+            let timeout = timeout_exception(state, exception, ctx);
+            return self.complete_call(id, Err(timeout), ctx);
         }
-        let returned = state.call.returns_disconnects && thrown.class() == DISCONNECT;
-        if !thrown.is_retriable() || returned {
-            return self.done(id, Err(thrown), ctx);
+        let returns_disconnect = state.call.returns_disconnects && exception.class() == DISCONNECT;
+        if !exception.is_retriable() || returns_disconnect {
+            return self.complete_call(id, Err(exception), ctx);
         }
-        state.place = CallPhase::Pending;
+        state.phase = CallPhase::Pending;
     }
 
-    fn done(&mut self, id: Id, result: Result<Arc<Response>, Throwable>, ctx: &mut Ctx<'_>) {
-        if id == Id::Metadata {
+    fn complete_call(&mut self, id: CallId, result: Result<Arc<Response>, Throwable>, ctx: &mut Ctx<'_>) {
+        if id == CallId::Metadata {
             self.metadata_call = None;
             return self.nodes.update_failed();
         }
-        self.state(id).end(result, ctx.now());
-        self.has_news = true;
+        self.call_state_mut(id).complete(result, ctx.now());
+        self.has_completed_step = true;
     }
+
+    #[deprecated(note = "renamed to `has_completed_step`")]
+    pub fn has_news(&self) -> bool { self.has_completed_step() }
+
+    #[deprecated(note = "renamed to `run_program`")]
+    pub fn pass<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T { self.run_program(ctx, run) }
 }
 
 /// Returns when a call expires. Kafka counts whole milliseconds, and the deadline's millisecond is still in time.
@@ -423,38 +427,38 @@ fn expires_at(state: &CallState) -> SimTime {
 }
 
 /// Builds the exception for a call that ran out of time (`handleTimeoutFailure`).
-fn timed_out(state: &CallState, thrown: Throwable, ctx: &Ctx<'_>) -> Throwable {
-    if thrown.is(ErrorCode::REQUEST_TIMED_OUT) {
-        return thrown;
+fn timeout_exception(state: &CallState, cause: Throwable, ctx: &Ctx<'_>) -> Throwable {
+    if cause.is(ErrorCode::REQUEST_TIMED_OUT) {
+        return cause;
     }
     let (now, now_ms) = (ctx.now(), ctx.wall_clock_ms());
-    let ms = |moment: SimTime| now_ms + (moment.0 as i64 - now.0 as i64) / 1_000;
-    let (name, deadline, tries, next) = (&state.call.name, ms(state.deadline), state.tries, ms(state.not_before));
+    let to_epoch_ms = |time: SimTime| now_ms + (time.0 as i64 - now.0 as i64) / 1_000;
+    let (name, deadline, tries, next) = (&state.call.name, to_epoch_ms(state.deadline), state.tries, to_epoch_ms(state.not_before));
     let call = format!("Call(callName={name}, deadlineMs={deadline}, tries={tries}, nextAllowedTryMs={next})");
     let message = format!("{call} timed out at {now_ms} after {tries} attempt(s)");
-    Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message)).caused_by(thrown)
+    Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message)).caused_by(cause)
 }
 
-/// Checks that the client and a node advertising `theirs` share a version of `api`
+/// Checks that the client and a node advertising `node_range` share a version of `api`
 /// (`NodeApiVersions.latestUsableVersion`).
-fn usable(theirs: Option<ApiRange>, api: ApiKey, min_version: i16) -> Result<(), Throwable> {
+fn check_usable_version(node_range: Option<ApiRange>, api: ApiKey, min_version: i16) -> Result<(), Throwable> {
     let unsupported = |message: String| Err(Throwable::of(ErrorCode::UNSUPPORTED_VERSION, Some(&message)));
-    let name = java_name(api);
-    let Some(theirs) = theirs else { return unsupported(format!("The node does not support {name}")) };
-    let ours = api.valid_versions();
-    let ours = ApiRange { api, min: ours.min.max(min_version), max: ours.max };
-    if negotiate(ours, theirs).is_some() {
+    let name = java_api_name(api);
+    let Some(node_range) = node_range else { return unsupported(format!("The node does not support {name}")) };
+    let client_range = api.valid_versions();
+    let client_range = ApiRange { api, min: client_range.min.max(min_version), max: client_range.max };
+    if negotiate(client_range, node_range).is_some() {
         return Ok(());
     }
-    let range = format!("[{},{}]", ours.min, ours.max);
-    let supported = format!("[{},{}]", theirs.min, theirs.max);
+    let range = format!("[{},{}]", client_range.min, client_range.max);
+    let supported = format!("[{},{}]", node_range.min, node_range.max);
     unsupported(format!(
         "The node does not support {name} with version in range {range}. The supported range is {supported}."
     ))
 }
 
 /// Returns an API's name in Java's `ApiKeys`, such as `DESCRIBE_TOPIC_PARTITIONS`.
-pub(super) fn java_name(api: ApiKey) -> String {
+pub(super) fn java_api_name(api: ApiKey) -> String {
     let mut name = String::new();
     for c in crate::wire::api_name(api).chars() {
         if c.is_ascii_uppercase() && !name.is_empty() {

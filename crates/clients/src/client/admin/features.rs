@@ -1,7 +1,7 @@
 //! Feature level operations (KIP-584): `describeFeatures` and `updateFeatures`.
 
 use super::cluster::api_versions_request;
-use super::{Admin, Call, Route, Step, Throwable, body, check, text, thrown};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes, exception_for};
 use crate::base::SortedMap;
 use crate::wire::messages::UpdateFeaturesRequest;
 use crate::wire::messages::update_features_request::FeatureUpdateKey;
@@ -40,7 +40,7 @@ impl Admin<'_, '_> {
     pub fn describe_features(&mut self) -> Step<FeatureMetadata> {
         let response = self.call(Call::new("describeFeatures", Route::LeastLoaded, api_versions_request()))?;
         let response = body!(ApiVersions, &response.body);
-        check(response.error_code, None)?;
+        check_error(response.error_code, None)?;
         let supported = response.supported_features.iter();
         let finalized = response.finalized_features.iter();
         Ok(FeatureMetadata {
@@ -59,7 +59,7 @@ impl Admin<'_, '_> {
                 UpgradeType::UnsafeDowngrade => 3,
             };
             FeatureUpdateKey::default()
-                .with_feature(text(&update.feature))
+                .with_feature(str_bytes(&update.feature))
                 .with_max_version_level(update.level)
                 .with_upgrade_type(kind)
         };
@@ -68,24 +68,24 @@ impl Admin<'_, '_> {
             .with_validate_only(validate_only);
         let call = Call::new("updateFeatures", Route::Controller, request)
             .since(1)
-            .timed(|request, timeout_ms| match request {
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::UpdateFeatures(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
             .checked(|response| match body!(UpdateFeatures, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check(code, None),
+                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
                 _ => Ok(()),
             });
         let response = self.call(call)?;
         let response = body!(UpdateFeatures, &response.body);
-        if let Some(why) = thrown(response.error_code, response.error_message.as_ref()) {
-            return Ok(vec![Some(why); updates.len()]);
+        if let Some(exception) = exception_for(response.error_code, response.error_message.as_ref()) {
+            return Ok(vec![Some(exception); updates.len()]);
         }
         let result = |update: &FeatureUpdate| match &response.results[..] {
             // Version 2 and later have only a top-level error code.
             [] => None,
             results => match results.iter().find(|result| *result.feature == *update.feature) {
-                Some(result) => thrown(result.error_code, result.error_message.as_ref()),
+                Some(result) => exception_for(result.error_code, result.error_message.as_ref()),
                 None => {
                     let message =
                         format!("The controller response did not contain a result for feature {}", update.feature);

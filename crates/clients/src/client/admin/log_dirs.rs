@@ -1,6 +1,6 @@
 //! Log directory operations: `describeLogDirs`, `describeReplicaLogDirs`, and `alterReplicaLogDirs`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, text, thrown, topic_name};
+use super::{Admin, Call, Route, Step, Throwable, body, str_bytes, exception_for, topic_name};
 use crate::base::{SimDuration, SortedMap, TopicPartition, by_topic};
 use crate::wire::ErrorCode;
 use crate::wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
@@ -63,9 +63,9 @@ impl Admin<'_, '_> {
             if response.results.is_empty() {
                 // Before version 3, there was no error code, and an empty result meant that the client wasn't
                 // authorized.
-                let why = thrown(response.error_code, None);
+                let exception = exception_for(response.error_code, None);
                 let unauthorized = || Throwable::of(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, None);
-                return Err(why.unwrap_or_else(unauthorized).into());
+                return Err(exception.unwrap_or_else(unauthorized).into());
             }
             described.push((*broker, response.results.iter().map(log_dir).collect()));
         }
@@ -77,7 +77,7 @@ impl Admin<'_, '_> {
         &mut self,
         replicas: &[PartitionReplica],
     ) -> Step<SortedMap<PartitionReplica, ReplicaLogDir>> {
-        let mut found: SortedMap<PartitionReplica, ReplicaLogDir> =
+        let mut replica_dirs: SortedMap<PartitionReplica, ReplicaLogDir> =
             replicas.iter().map(|replica| (replica.clone(), ReplicaLogDir::default())).collect();
         let brokers = by_broker(replicas.iter());
         let call = |(broker, partitions): (&i32, &Vec<TopicPartition>)| {
@@ -95,20 +95,20 @@ impl Admin<'_, '_> {
             for dir in body!(DescribeLogDirs, &response.body).results.iter().map(log_dir) {
                 for replica in dir.replicas {
                     let key = PartitionReplica { broker: *broker, partition: replica.partition };
-                    let Some(known) = found.get_mut(&key) else { continue };
-                    *(if replica.is_future { &mut known.future } else { &mut known.current }) = Some(dir.path.clone());
+                    let Some(dirs) = replica_dirs.get_mut(&key) else { continue };
+                    *(if replica.is_future { &mut dirs.future } else { &mut dirs.current }) = Some(dir.path.clone());
                 }
             }
         }
-        Ok(found)
+        Ok(replica_dirs)
     }
 
-    /// Waits for `pause`, then moves replicas to other log directories on the same broker (`alterReplicaLogDirs`).
+    /// Waits for `delay`, then moves replicas to other log directories on the same broker (`alterReplicaLogDirs`).
     /// Returns a result per replica.
     pub fn alter_replica_log_dirs(
         &mut self,
         moves: &SortedMap<PartitionReplica, String>,
-        pause: SimDuration,
+        delay: SimDuration,
     ) -> Step<SortedMap<PartitionReplica, Result<(), Throwable>>> {
         let brokers = by_broker(moves.keys());
         let call = |(broker, partitions): (&i32, &Vec<TopicPartition>)| {
@@ -122,13 +122,13 @@ impl Admin<'_, '_> {
             };
             let dir = |(path, partitions): (&str, Vec<TopicPartition>)| {
                 let topics = by_topic(&partitions).into_iter().map(topic).collect();
-                AlterReplicaLogDir::default().with_path(text(path)).with_topics(topics)
+                AlterReplicaLogDir::default().with_path(str_bytes(path)).with_topics(topics)
             };
             let request = AlterReplicaLogDirsRequest::default().with_dirs(dirs.into_iter().map(dir).collect());
-            Call::new("alterReplicaLogDirs", Route::Broker(*broker), request).after(pause)
+            Call::new("alterReplicaLogDirs", Route::Broker(*broker), request).after(delay)
         };
         let responses = self.call_all(brokers.iter().map(call).collect())?;
-        let mut done = SortedMap::new();
+        let mut results = SortedMap::new();
         for ((broker, partitions), response) in brokers.into_iter().zip(responses) {
             for partition in partitions {
                 let replica = PartitionReplica { broker, partition };
@@ -137,13 +137,13 @@ impl Admin<'_, '_> {
                     let topic = topics.iter().find(|topic| **topic.topic_name == *replica.partition.topic);
                     let mut partitions = topic.into_iter().flat_map(|topic| topic.partitions.iter());
                     let found = partitions.find(|p| p.partition_index == replica.partition.partition);
-                    let missing = || unanswered(&replica);
-                    found.ok_or_else(missing).and_then(|p| thrown(p.error_code, None).map_or(Ok(()), Err))
+                    let missing = || missing_result_error(&replica);
+                    found.ok_or_else(missing).and_then(|p| exception_for(p.error_code, None).map_or(Ok(()), Err))
                 });
-                done.insert(replica, result);
+                results.insert(replica, result);
             }
         }
-        Ok(done)
+        Ok(results)
     }
 }
 
@@ -153,20 +153,20 @@ fn by_broker<'a>(replicas: impl Iterator<Item = &'a PartitionReplica>) -> Sorted
     brokers
 }
 
-fn unanswered(replica: &PartitionReplica) -> Throwable {
-    let what = format!("The response from broker {} did not contain a result", replica.broker);
-    Throwable::new("org.apache.kafka.common.errors.ApiException", format!("{what} for replica {replica}"))
+fn missing_result_error(replica: &PartitionReplica) -> Throwable {
+    let prefix = format!("The response from broker {} did not contain a result", replica.broker);
+    Throwable::new("org.apache.kafka.common.errors.ApiException", format!("{prefix} for replica {replica}"))
 }
 
 fn log_dir(result: &crate::wire::messages::describe_log_dirs_response::DescribeLogDirsResult) -> LogDir {
     let mut replicas = Vec::new();
     for topic in &result.topics {
-        replicas.extend(topic.partitions.iter().map(|p| LogDirReplica {
-            partition: TopicPartition::new(&**topic.name, p.partition_index),
-            size: p.partition_size,
-            offset_lag: p.offset_lag,
-            is_future: p.is_future_key,
+        replicas.extend(topic.partitions.iter().map(|partition| LogDirReplica {
+            partition: TopicPartition::new(&**topic.name, partition.partition_index),
+            size: partition.partition_size,
+            offset_lag: partition.offset_lag,
+            is_future: partition.is_future_key,
         }));
     }
-    LogDir { path: result.log_dir.to_string(), error: thrown(result.error_code, None), replicas }
+    LogDir { path: result.log_dir.to_string(), error: exception_for(result.error_code, None), replicas }
 }

@@ -84,8 +84,8 @@ pub enum Stop {
 pub type Step<T> = Result<T, Stop>;
 
 impl From<Throwable> for Stop {
-    fn from(thrown: Throwable) -> Self {
-        Self::Failed(thrown)
+    fn from(exception: Throwable) -> Self {
+        Self::Failed(exception)
     }
 }
 
@@ -93,7 +93,7 @@ impl From<Throwable> for Stop {
 pub fn caught<T>(step: Step<T>) -> Step<Result<T, Throwable>> {
     match step {
         Ok(value) => Ok(Ok(value)),
-        Err(Stop::Failed(thrown)) => Ok(Err(thrown)),
+        Err(Stop::Failed(exception)) => Ok(Err(exception)),
         Err(stop) => Err(stop),
     }
 }
@@ -106,8 +106,7 @@ pub fn caught<T>(step: Step<T>) -> Step<Result<T, Throwable>> {
 pub struct Admin<'a, 'w> {
     client: &'a mut AdminClient,
     ctx: &'a mut Ctx<'w>,
-    /// The index of the program's next step.
-    next: usize,
+    next_step: usize,
     /// Partition leaders cached by this program's earlier operations.
     leaders: SortedMap<TopicPartition, NodeId>,
 }
@@ -124,39 +123,39 @@ impl Admin<'_, '_> {
         let mut results = Vec::with_capacity(calls.len());
         let count = calls.len();
         for call in calls {
-            if self.next == self.client.steps.len() {
+            if self.next_step == self.client.steps.len() {
                 self.client.start(call, self.ctx);
             }
-            if let EngineStep::Call(state) = &self.client.steps[self.next]
-                && let CallPhase::Done(result) = &state.place
+            if let EngineStep::Call(state) = &self.client.steps[self.next_step]
+                && let CallPhase::Done(result) = &state.phase
             {
                 results.push(result.clone());
             }
-            self.next += 1;
+            self.next_step += 1;
         }
         if results.len() < count { Err(Stop::Pending) } else { Ok(results) }
     }
 
     /// Returns how many times the next step has already been tried without progress.
-    fn repeated(&self) -> u32 {
-        self.client.repeats.get(&self.next).copied().unwrap_or(0)
+    fn repeat_count(&self) -> u32 {
+        self.client.repeats.get(&self.next_step).copied().unwrap_or(0)
     }
 
     /// Discards the last step, which made no progress, so that it runs again.
-    fn repeat(&mut self) {
-        self.next -= 1;
-        self.client.steps.truncate(self.next);
-        *self.client.repeats.entry(self.next).or_default() += 1;
+    fn repeat_last_step(&mut self) {
+        self.next_step -= 1;
+        self.client.steps.truncate(self.next_step);
+        *self.client.repeats.entry(self.next_step).or_default() += 1;
     }
 
     /// Returns the simulated time and the milliseconds since the Unix epoch when the program first reached this step.
     pub fn clock(&mut self) -> (SimTime, i64) {
-        if self.next == self.client.steps.len() {
-            self.client.steps.push(EngineStep::Moment(self.ctx.now(), self.ctx.wall_clock_ms()));
+        if self.next_step == self.client.steps.len() {
+            self.client.steps.push(EngineStep::ClockReading(self.ctx.now(), self.ctx.wall_clock_ms()));
         }
-        self.next += 1;
-        match &self.client.steps[self.next - 1] {
-            EngineStep::Moment(moment, wall_clock_ms) => (*moment, *wall_clock_ms),
+        self.next_step += 1;
+        match &self.client.steps[self.next_step - 1] {
+            EngineStep::ClockReading(time, wall_clock_ms) => (*time, *wall_clock_ms),
             EngineStep::Call(state) => panic!("the program took a different path when it was rerun: {state:?}"),
         }
     }
@@ -190,27 +189,27 @@ macro_rules! body {
 }
 use body;
 
-fn text(value: &str) -> StrBytes {
+fn str_bytes(value: &str) -> StrBytes {
     StrBytes::from_string(value.to_owned())
 }
 
 fn topic_name(name: &str) -> TopicName {
-    TopicName(text(name))
+    TopicName(str_bytes(name))
 }
 
 /// Converts an error code and message to an exception, or `None` for success.
-fn thrown(code: i16, message: Option<&StrBytes>) -> Option<Throwable> {
+fn exception_for(code: i16, message: Option<&StrBytes>) -> Option<Throwable> {
     let error = crate::wire::ErrorCode(code);
     (!error.is_ok()).then(|| Throwable::of(error, message.map(|message| &**message)))
 }
 
 /// Like `thrown`, but returns a `Result` for use in a call's check.
-fn check(code: i16, message: Option<&StrBytes>) -> Result<(), Throwable> {
-    thrown(code, message).map_or(Ok(()), Err)
+fn check_error(code: i16, message: Option<&StrBytes>) -> Result<(), Throwable> {
+    exception_for(code, message).map_or(Ok(()), Err)
 }
 
 /// Builds the error for a topic name that can't be sent in a request (`topicNameIsUnrepresentable`).
-fn unrepresentable(topic: &str) -> Throwable {
+fn unrepresentable_topic_error(topic: &str) -> Throwable {
     let message = format!("The given topic name '{topic}' cannot be represented in a request.");
     Throwable::of(crate::wire::ErrorCode::INVALID_TOPIC_EXCEPTION, Some(&message))
 }

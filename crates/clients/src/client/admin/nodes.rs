@@ -10,17 +10,17 @@ use crate::wire::messages::MetadataResponse;
 /// and so on.
 #[derive(Clone, Debug)]
 pub(super) struct Nodes {
-    known: SortedMap<NodeId, Endpoint>,
+    endpoints: SortedMap<NodeId, Endpoint>,
     controller: Option<NodeId>,
     is_bootstrap: bool,
     state: State,
     updated_at: SimTime,
-    asked_at: Option<SimTime>,
+    last_requested_at: Option<SimTime>,
     refresh_backoff: SimDuration,
     max_age: SimDuration,
 }
 
-fn numbered(bootstrap: &[Endpoint]) -> SortedMap<NodeId, Endpoint> {
+fn bootstrap_nodes(bootstrap: &[Endpoint]) -> SortedMap<NodeId, Endpoint> {
     (1..).zip(bootstrap).map(|(number, endpoint)| (-number, endpoint.clone())).collect()
 }
 
@@ -36,12 +36,12 @@ impl Nodes {
     /// most `max_age` (`metadata.max.age.ms`) apart.
     pub(super) fn new(bootstrap: &[Endpoint], refresh_backoff: SimDuration, max_age: SimDuration) -> Self {
         Self {
-            known: numbered(bootstrap),
+            endpoints: bootstrap_nodes(bootstrap),
             controller: None,
             is_bootstrap: true,
             state: State::UpdateRequested,
             updated_at: SimTime::ZERO,
-            asked_at: None,
+            last_requested_at: None,
             refresh_backoff,
             max_age,
         }
@@ -49,21 +49,21 @@ impl Nodes {
 
     /// Replaces the known brokers with the bootstrap servers.
     pub(super) fn rebootstrap(&mut self, bootstrap: &[Endpoint]) {
-        (self.known, self.controller, self.is_bootstrap) = (numbered(bootstrap), None, true);
+        (self.endpoints, self.controller, self.is_bootstrap) = (bootstrap_nodes(bootstrap), None, true);
     }
 
     /// Returns whether any brokers have been discovered since bootstrapping.
-    pub(super) fn are_known(&self) -> bool {
+    pub(super) fn has_discovered_brokers(&self) -> bool {
         !self.is_bootstrap
     }
 
     /// Returns all node IDs in ascending order.
     pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> {
-        self.known.keys().copied()
+        self.endpoints.keys().copied()
     }
 
     pub(super) fn endpoint(&self, node: NodeId) -> Option<&Endpoint> {
-        self.known.get(&node)
+        self.endpoints.get(&node)
     }
 
     pub(super) fn controller(&self) -> Option<NodeId> {
@@ -82,19 +82,19 @@ impl Nodes {
     }
 
     /// Returns when the next refresh is due, or `None` while one is in flight.
-    pub(super) fn due_at(&self) -> Option<SimTime> {
-        let backed_off = self.asked_at.map_or(SimTime::ZERO, |at| at + self.refresh_backoff);
+    pub(super) fn next_refresh_at(&self) -> Option<SimTime> {
+        let backoff_ends_at = self.last_requested_at.map_or(SimTime::ZERO, |at| at + self.refresh_backoff);
         match self.state {
-            State::Quiescent => Some(backed_off.max(self.updated_at + self.max_age)),
-            State::UpdateRequested => Some(backed_off),
+            State::Quiescent => Some(backoff_ends_at.max(self.updated_at + self.max_age)),
+            State::UpdateRequested => Some(backoff_ends_at),
             State::UpdatePending => None,
         }
     }
 
     /// Records that a refresh has started.
-    pub(super) fn update_pending(&mut self, now: SimTime) {
+    pub(super) fn mark_update_pending(&mut self, now: SimTime) {
         self.state = State::UpdatePending;
-        self.asked_at = Some(now);
+        self.last_requested_at = Some(now);
     }
 
     /// Records a failed refresh. The next call that needs metadata requests another one.
@@ -108,12 +108,12 @@ impl Nodes {
         if response.brokers.is_empty() {
             return;
         }
-        let node = |b: &crate::wire::messages::metadata_response::MetadataResponseBroker| {
-            (b.node_id.0, Endpoint { host: (*b.host).into(), port: b.port as u16 })
+        let node = |broker: &crate::wire::messages::metadata_response::MetadataResponseBroker| {
+            (broker.node_id.0, Endpoint { host: (*broker.host).into(), port: broker.port as u16 })
         };
-        self.known = response.brokers.iter().map(node).collect();
+        self.endpoints = response.brokers.iter().map(node).collect();
         self.is_bootstrap = false;
         let controller = response.controller_id.0;
-        self.controller = self.known.contains_key(&controller).then_some(controller);
+        self.controller = self.endpoints.contains_key(&controller).then_some(controller);
     }
 }

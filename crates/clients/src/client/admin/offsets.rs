@@ -1,6 +1,6 @@
 //! The `listOffsets` operation, which is sent to partition leaders.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
@@ -67,21 +67,21 @@ impl Handler for ListOffsets<'_> {
 
     const NAME: &'static str = "listOffsets";
 
-    fn lookup(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        leader_lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
+        build_leader_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(
+    fn handle_lookup_response(
         &mut self,
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> KeyLookupResult<TopicPartition> {
-        let found = leaders(keys, response);
-        self.leaders.extend(found.brokers.iter().map(|(tp, leader)| (tp.clone(), *leader)));
-        found
+        let lookup = handle_leader_lookup_response(keys, response);
+        self.leaders.extend(lookup.brokers.iter().map(|(tp, leader)| (tp.clone(), *leader)));
+        lookup
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let mut topics: Vec<ListOffsetsTopic> = Vec::new();
         for tp in keys {
             let partition = ListOffsetsPartition::default()
@@ -100,37 +100,37 @@ impl Handler for ListOffsets<'_> {
             .with_topics(topics)
             .with_timeout_ms(self.timeout_ms);
         // Special timestamps need newer versions (`ListOffsetsRequest.Builder.forConsumer`).
-        let since = |timestamp: i64| match timestamp {
+        let min_version_for = |timestamp: i64| match timestamp {
             LATEST_TIERED_TIMESTAMP => 9,
             EARLIEST_LOCAL_TIMESTAMP => 8,
             MAX_TIMESTAMP => 7,
             _ => 1,
         };
-        let since = keys.iter().map(|tp| since(self.timestamps[tp])).max().unwrap_or(1);
-        (named(Self::NAME, Route::Broker(broker), request).since(since), keys.clone())
+        let min_version = keys.iter().map(|tp| min_version_for(self.timestamps[tp])).max().unwrap_or(1);
+        (named_call(Self::NAME, Route::Broker(broker), request).since(min_version), keys.clone())
     }
 
-    fn answered(
+    fn handle_response(
         &mut self,
         broker: NodeId,
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
         let mut done: Results<Self> = SortedMap::new();
-        let (mut unmapped, mut again) = (SortedSet::new(), SortedSet::new());
+        let (mut unmapped, mut retriable) = (SortedSet::new(), SortedSet::new());
         for topic in &body!(ListOffsets, response).topics {
-            for p in &topic.partitions {
-                let tp = TopicPartition::new(&**topic.name, p.partition_index);
-                match ErrorCode(p.error_code) {
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(&**topic.name, partition.partition_index);
+                match ErrorCode(partition.error_code) {
                     ErrorCode::NONE => {
-                        let leader_epoch = Some(p.leader_epoch).filter(|epoch| *epoch >= 0);
-                        done.insert(tp, Ok(ListedOffset { offset: p.offset, timestamp: p.timestamp, leader_epoch }));
+                        let leader_epoch = Some(partition.leader_epoch).filter(|epoch| *epoch >= 0);
+                        done.insert(tp, Ok(ListedOffset { offset: partition.offset, timestamp: partition.timestamp, leader_epoch }));
                     }
                     ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE => {
                         unmapped.insert(tp);
                     }
                     error if error.treatment() != ErrorHandling::Fatal => {
-                        again.insert(tp);
+                        retriable.insert(tp);
                     }
                     error => {
                         done.insert(tp, Err(Throwable::of(error, None)));
@@ -139,64 +139,64 @@ impl Handler for ListOffsets<'_> {
             }
         }
         for tp in keys {
-            if unmapped.is_empty() && !done.contains_key(tp) && !again.contains(tp) {
-                let what =
+            if unmapped.is_empty() && !done.contains_key(tp) && !retriable.contains(tp) {
+                let message =
                     format!("The response from broker {broker} did not contain a result for topic partition {tp}");
-                done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", what)));
+                done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
             }
         }
         BrokerResult { done, unmapped }
     }
 
-    fn unsupported(&mut self, keys: &SortedSet<TopicPartition>) -> SortedSet<TopicPartition> {
+    fn handle_unsupported_version(&mut self, keys: &SortedSet<TopicPartition>) -> SortedSet<TopicPartition> {
         // If any partitions use `MAX_TIMESTAMP`, fail only those and retry the rest.
-        let newer = |tp: &&TopicPartition| self.timestamps[*tp] == MAX_TIMESTAMP;
-        let max: SortedSet<TopicPartition> = keys.iter().filter(newer).cloned().collect();
-        if max.is_empty() { keys.clone() } else { max }
+        let uses_max_timestamp = |tp: &&TopicPartition| self.timestamps[*tp] == MAX_TIMESTAMP;
+        let max_timestamp_keys: SortedSet<TopicPartition> = keys.iter().filter(uses_max_timestamp).cloned().collect();
+        if max_timestamp_keys.is_empty() { keys.clone() } else { max_timestamp_keys }
     }
 }
 
 /// Builds the call that finds partition leaders (`PartitionLeaderStrategy`).
-pub(super) fn leader_lookup(operation: &str, keys: &SortedSet<TopicPartition>) -> Call {
+pub(super) fn build_leader_lookup_call(operation: &str, keys: &SortedSet<TopicPartition>) -> Call {
     let topics: SortedSet<&str> = keys.iter().map(|tp| &*tp.topic).collect();
     let topic = |name: &str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
     let request = MetadataRequest::default()
         .with_topics(Some(topics.into_iter().map(topic).collect()))
         .with_allow_auto_topic_creation(false);
-    named(operation, Route::LeastLoaded, request)
+    named_call(operation, Route::LeastLoaded, request)
 }
 
-/// Extracts the leaders from the response to `leader_lookup`.
-pub(super) fn leaders(keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> KeyLookupResult<TopicPartition> {
-    let mut found = KeyLookupResult { brokers: SortedMap::new(), failed: SortedMap::new() };
+/// Extracts the leaders from the response to `build_leader_lookup_call`.
+pub(super) fn handle_leader_lookup_response(keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> KeyLookupResult<TopicPartition> {
+    let mut lookup = KeyLookupResult { brokers: SortedMap::new(), failed: SortedMap::new() };
     for topic in &body!(Metadata, response).topics {
         let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-        let theirs = keys.iter().filter(|tp| *tp.topic == *name);
+        let topic_partitions = keys.iter().filter(|tp| *tp.topic == *name);
         let error = ErrorCode(topic.error_code);
         if !error.is_ok() {
-            let failed = theirs.filter_map(|tp| Some((tp.clone(), topic_failure(error, tp)?)));
-            found.failed.extend(failed);
+            let failed = topic_partitions.filter_map(|tp| Some((tp.clone(), topic_failure(error, tp)?)));
+            lookup.failed.extend(failed);
             continue;
         }
-        for tp in theirs {
-            let Some(p) = topic.partitions.iter().find(|p| p.partition_index == tp.partition) else { continue };
-            match (ErrorCode(p.error_code), p.leader_id.0) {
+        for tp in topic_partitions {
+            let Some(partition) = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition) else { continue };
+            match (ErrorCode(partition.error_code), partition.leader_id.0) {
                 (ErrorCode::NONE, leader @ 0..) => {
-                    found.brokers.insert(tp.clone(), leader);
+                    lookup.brokers.insert(tp.clone(), leader);
                 }
-                (error, _) if is_passing(error) => {}
+                (error, _) if is_transient(error) => {}
                 (error, _) => {
                     let message = format!("Unexpected error during metadata lookup for {tp}");
-                    found.failed.insert(tp.clone(), Throwable::of(error, Some(&message)));
+                    lookup.failed.insert(tp.clone(), Throwable::of(error, Some(&message)));
                 }
             }
         }
     }
-    found
+    lookup
 }
 
 /// Returns whether a partition error is transient, so the lookup should be retried.
-fn is_passing(error: ErrorCode) -> bool {
+fn is_transient(error: ErrorCode) -> bool {
     matches!(
         error,
         ErrorCode::NONE
@@ -211,15 +211,15 @@ fn is_passing(error: ErrorCode) -> bool {
 
 /// Converts a topic error to an exception for one of its partitions, or `None` if the error is transient.
 fn topic_failure(error: ErrorCode, tp: &TopicPartition) -> Option<Throwable> {
-    let (what, topic) = (format!("Failed to fetch metadata for partition {tp}"), &tp.topic);
+    let (prefix, topic) = (format!("Failed to fetch metadata for partition {tp}"), &tp.topic);
     let message = match error {
         ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::BROKER_NOT_AVAILABLE => return None,
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
-            format!("{what} because metadata for topic `{topic}` could not be found")
+            format!("{prefix} because metadata for topic `{topic}` could not be found")
         }
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED => format!("{what} due to topic authorization failure"),
-        ErrorCode::INVALID_TOPIC_EXCEPTION => format!("{what} due to invalid topic `{topic}`"),
-        _ => format!("{what} due to unexpected error for topic `{topic}`"),
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED => format!("{prefix} due to topic authorization failure"),
+        ErrorCode::INVALID_TOPIC_EXCEPTION => format!("{prefix} due to invalid topic `{topic}`"),
+        _ => format!("{prefix} due to unexpected error for topic `{topic}`"),
     };
     Some(Throwable::of(error, Some(&message)))
 }

@@ -1,7 +1,7 @@
 //! Producer state operations: `describeProducers` and `abortTransaction`.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named, only};
-use super::offsets::{leader_lookup, leaders};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call, single_result};
+use super::offsets::{build_leader_lookup_call, handle_leader_lookup_response};
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
@@ -49,9 +49,9 @@ impl Admin<'_, '_> {
     }
 
     /// Tells a partition leader to abort a producer's transaction, bypassing the coordinator (`abortTransaction`).
-    pub fn abort_transaction(&mut self, aborted: &AbortedProducer) -> Step<()> {
-        let keys = SortedSet::from([aborted.partition.clone()]);
-        only(self.drive(&mut AbortTransaction(aborted), keys, &SortedMap::new(), None)?)
+    pub fn abort_transaction(&mut self, spec: &AbortedProducer) -> Step<()> {
+        let keys = SortedSet::from([spec.partition.clone()]);
+        single_result(self.drive(&mut AbortTransaction(spec), keys, &SortedMap::new(), None)?)
     }
 }
 
@@ -65,19 +65,19 @@ impl Handler for DescribeProducers {
 
     const NAME: &'static str = "describeProducers";
 
-    fn lookup(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        leader_lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
+        build_leader_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(
+    fn handle_lookup_response(
         &mut self,
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> KeyLookupResult<TopicPartition> {
-        leaders(keys, response)
+        handle_leader_lookup_response(keys, response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let mut topics: Vec<TopicRequest> = Vec::new();
         for tp in keys {
             match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
@@ -88,44 +88,44 @@ impl Handler for DescribeProducers {
             }
         }
         let request = DescribeProducersRequest::default().with_topics(topics);
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, _: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+    fn handle_response(&mut self, _: NodeId, _: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         for topic in &body!(DescribeProducers, response).topics {
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(&**topic.name, partition.partition_index);
                 match ErrorCode(partition.error_code) {
                     ErrorCode::NONE => {
                         let producers = partition.active_producers.iter().map(active_producer).collect();
-                        answered.done.insert(tp, Ok(producers));
+                        broker_result.done.insert(tp, Ok(producers));
                     }
                     ErrorCode::NOT_LEADER_OR_FOLLOWER if self.broker.is_none() => {
-                        answered.unmapped.insert(tp);
+                        broker_result.unmapped.insert(tp);
                     }
                     // The driver retries this partition.
                     ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
                     error => {
-                        let why = self.failure(error, &tp, partition);
-                        answered.done.insert(tp, Err(why));
+                        let exception = self.failure(error, &tp, partition);
+                        broker_result.done.insert(tp, Err(exception));
                     }
                 }
             }
         }
-        answered
+        broker_result
     }
 }
 
 impl DescribeProducers {
-    fn failure(&self, error: ErrorCode, tp: &TopicPartition, answer: &PartitionResponse) -> Throwable {
+    fn failure(&self, error: ErrorCode, tp: &TopicPartition, response: &PartitionResponse) -> Throwable {
         let message = match (error, self.broker) {
             (ErrorCode::NOT_LEADER_OR_FOLLOWER, Some(broker)) => {
                 format!("Failed to describe active producers for partition {tp} on brokerId {broker}")
             }
             (ErrorCode::INVALID_TOPIC_EXCEPTION, _) => {
-                let why = answer.error_message.as_deref().unwrap_or(error.message());
-                format!("Failed to fetch metadata for partition {tp} due to invalid topic error: {why}")
+                let reason = response.error_message.as_deref().unwrap_or(error.message());
+                format!("Failed to fetch metadata for partition {tp} due to invalid topic error: {reason}")
             }
             _ => format!("Failed to describe active producers for partition {tp} due to unexpected error"),
         };
@@ -152,19 +152,19 @@ impl Handler for AbortTransaction<'_> {
 
     const NAME: &'static str = "abortTransaction";
 
-    fn lookup(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        leader_lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
+        build_leader_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(
+    fn handle_lookup_response(
         &mut self,
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> KeyLookupResult<TopicPartition> {
-        leaders(keys, response)
+        handle_leader_lookup_response(keys, response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let AbortedProducer { partition, producer_id, epoch, coordinator_epoch } = self.0;
         let topic = WritableTxnMarkerTopic::default()
             .with_name(topic_name(&partition.topic))
@@ -176,13 +176,13 @@ impl Handler for AbortTransaction<'_> {
             .with_transaction_result(false)
             .with_topics(vec![topic]);
         let request = WriteTxnMarkersRequest::default().with_markers(vec![marker]);
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(&mut self, _: NodeId, keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
         let markers = body!(WriteTxnMarkers, response).markers.iter();
         let mut partitions = markers.flat_map(|marker| &marker.topics).flat_map(|topic| &topic.partitions);
-        let error = partitions.next().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |answer| ErrorCode(answer.error_code));
+        let error = partitions.next().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |partition| ErrorCode(partition.error_code));
         let result = match error {
             ErrorCode::NONE => Ok(()),
             ErrorCode::NOT_LEADER_OR_FOLLOWER
@@ -201,14 +201,14 @@ impl Handler for AbortTransaction<'_> {
 impl AbortTransaction<'_> {
     fn failure(&self, error: ErrorCode) -> Throwable {
         let epoch = self.0.coordinator_epoch;
-        let why = match error {
+        let reason = match error {
             ErrorCode::INVALID_PRODUCER_EPOCH => "due an invalid producer epoch".to_owned(),
             ErrorCode::TRANSACTION_COORDINATOR_FENCED => {
                 format!("since the provided coordinator epoch {epoch} has been fenced by the active coordinator")
             }
             error => format!("due to unexpected error: {}", error.message()),
         };
-        Throwable::of(error, Some(&format!("WriteTxnMarkers request with {} failed {why}", self.0)))
+        Throwable::of(error, Some(&format!("WriteTxnMarkers request with {} failed {reason}", self.0)))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Metadata quorum operations: `describeMetadataQuorum`, `addRaftVoter`, and `removeRaftVoter`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check, text, topic_name};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes, topic_name};
 use crate::wire::messages::add_raft_voter_request::Listener;
 use crate::wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use crate::wire::messages::describe_quorum_response::ReplicaState;
@@ -36,22 +36,22 @@ pub struct QuorumReplica {
     pub last_caught_up_ms: Option<i64>,
 }
 
-const TOPIC: &str = "__cluster_metadata";
+const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Admin<'_, '_> {
     /// Describes the metadata quorum (`describeMetadataQuorum`).
     pub fn describe_metadata_quorum(&mut self) -> Step<QuorumInfo> {
         let topic = TopicData::default()
-            .with_topic_name(topic_name(TOPIC))
+            .with_topic_name(topic_name(METADATA_TOPIC))
             .with_partitions(vec![PartitionData::default().with_partition_index(0)]);
         let request = DescribeQuorumRequest::default().with_topics(vec![topic]);
-        let call = Call::new("describeMetadataQuorum", Route::LeastLoaded, request).checked(answers);
+        let call = Call::new("describeMetadataQuorum", Route::LeastLoaded, request).checked(check_describe_quorum_response);
         let response = self.call(call)?;
         let response = body!(DescribeQuorum, &response.body);
         let partition = &response.topics[0].partitions[0];
-        let listener = |l: &crate::wire::messages::describe_quorum_response::Listener| {
-            let host = if l.host.contains(':') { format!("[{}]", &*l.host) } else { l.host.to_string() };
-            format!("{}://{host}:{}", &*l.name, l.port)
+        let listener = |listener: &crate::wire::messages::describe_quorum_response::Listener| {
+            let host = if listener.host.contains(':') { format!("[{}]", &*listener.host) } else { listener.host.to_string() };
+            format!("{}://{host}:{}", &*listener.name, listener.port)
         };
         let nodes = response.nodes.iter();
         Ok(QuorumInfo {
@@ -78,8 +78,8 @@ impl Admin<'_, '_> {
     pub fn add_raft_voter(&mut self, id: i32, directory: Uuid, endpoints: &[VoterEndpoint]) -> Step<()> {
         let listener = |endpoint: &VoterEndpoint| {
             Listener::default()
-                .with_name(text(&endpoint.listener))
-                .with_host(text(&endpoint.host))
+                .with_name(str_bytes(&endpoint.listener))
+                .with_host(str_bytes(&endpoint.host))
                 .with_port(endpoint.port)
         };
         let request = AddRaftVoterRequest::default()
@@ -87,13 +87,13 @@ impl Admin<'_, '_> {
             .with_voter_id(id)
             .with_voter_directory_id(directory)
             .with_listeners(endpoints.iter().map(listener).collect());
-        let call = Call::new("addRaftVoter", Route::LeastLoaded, request).timed(|request, timeout_ms| match request {
+        let call = Call::new("addRaftVoter", Route::LeastLoaded, request).set_request_timeout(|request, timeout_ms| match request {
             RequestKind::AddRaftVoter(request) => request.with_timeout_ms(timeout_ms).into(),
             other => other,
         });
         let response = self.call(call)?;
         let response = body!(AddRaftVoter, &response.body);
-        Ok(check(response.error_code, response.error_message.as_ref())?)
+        Ok(check_error(response.error_code, response.error_message.as_ref())?)
     }
 
     /// Demotes a voter to an observer (`removeRaftVoter`).
@@ -104,38 +104,38 @@ impl Admin<'_, '_> {
             .with_voter_directory_id(directory);
         let response = self.call(Call::new("removeRaftVoter", Route::LeastLoaded, request))?;
         let response = body!(RemoveRaftVoter, &response.body);
-        Ok(check(response.error_code, response.error_message.as_ref())?)
+        Ok(check_error(response.error_code, response.error_message.as_ref())?)
     }
 }
 
 /// Checks that a response describes the metadata partition. A retriable error causes a retry.
-fn answers(response: &ResponseKind) -> Result<(), Throwable> {
+fn check_describe_quorum_response(response: &ResponseKind) -> Result<(), Throwable> {
     let response = body!(DescribeQuorum, response);
-    check(response.error_code, response.error_message.as_ref())?;
-    let unknown = |message: String| Err(Throwable::of(ErrorCode::UNKNOWN_SERVER_ERROR, Some(&message)));
+    check_error(response.error_code, response.error_message.as_ref())?;
+    let unknown_error = |message: String| Err(Throwable::of(ErrorCode::UNKNOWN_SERVER_ERROR, Some(&message)));
     let [topic] = &response.topics[..] else {
         let count = response.topics.len();
-        return unknown(format!("DescribeMetadataQuorum received {count} topics when 1 was expected"));
+        return unknown_error(format!("DescribeMetadataQuorum received {count} topics when 1 was expected"));
     };
     let name = &**topic.topic_name;
-    if name != TOPIC {
-        return unknown(format!("DescribeMetadataQuorum received a topic with name {name} when {TOPIC} was expected"));
+    if name != METADATA_TOPIC {
+        return unknown_error(format!("DescribeMetadataQuorum received a topic with name {name} when {METADATA_TOPIC} was expected"));
     }
     let [partition] = &topic.partitions[..] else {
         let count = topic.partitions.len();
-        let what = format!("DescribeMetadataQuorum received a topic {name} with {count} partitions");
-        return unknown(format!("{what} when 1 was expected"));
+        let prefix = format!("DescribeMetadataQuorum received a topic {name} with {count} partitions");
+        return unknown_error(format!("{prefix} when 1 was expected"));
     };
-    check(partition.error_code, partition.error_message.as_ref())
+    check_error(partition.error_code, partition.error_message.as_ref())
 }
 
 fn replica(state: &ReplicaState) -> QuorumReplica {
-    let known = |timestamp: i64| Some(timestamp).filter(|timestamp| *timestamp != -1);
+    let optional_timestamp = |timestamp: i64| Some(timestamp).filter(|timestamp| *timestamp != -1);
     QuorumReplica {
         id: state.replica_id.0,
         directory_id: state.replica_directory_id,
         log_end_offset: state.log_end_offset,
-        last_fetch_ms: known(state.last_fetch_timestamp),
-        last_caught_up_ms: known(state.last_caught_up_timestamp),
+        last_fetch_ms: optional_timestamp(state.last_fetch_timestamp),
+        last_caught_up_ms: optional_timestamp(state.last_caught_up_timestamp),
     }
 }

@@ -1,6 +1,6 @@
 //! Partition reassignment operations (KIP-455): `alterPartitionReassignments` and `listPartitionReassignments`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check, thrown, topic_name, unrepresentable};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, topic_name, unrepresentable_topic_error};
 use crate::base::{SortedMap, TopicPartition, by_topic};
 use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use crate::wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
@@ -36,27 +36,27 @@ impl Admin<'_, '_> {
         });
         let request = ListPartitionReassignmentsRequest::default().with_topics(topics);
         let call = Call::new("listPartitionReassignments", Route::Controller, request)
-            .timed(|request, timeout_ms| match request {
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::ListPartitionReassignments(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
             .checked(|response| match body!(ListPartitionReassignments, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check(code, None),
+                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
                 _ => Ok(()),
             });
         let response = self.call(call)?;
         let response = body!(ListPartitionReassignments, &response.body);
-        check(response.error_code, response.error_message.as_ref())?;
-        let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<i32>>();
+        check_error(response.error_code, response.error_message.as_ref())?;
+        let to_node_ids = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<i32>>();
         let mut ongoing = SortedMap::new();
         for topic in &response.topics {
-            for p in &topic.partitions {
+            for partition in &topic.partitions {
                 let reassignment = Reassignment {
-                    replicas: numbers(&p.replicas),
-                    adding: numbers(&p.adding_replicas),
-                    removing: numbers(&p.removing_replicas),
+                    replicas: to_node_ids(&partition.replicas),
+                    adding: to_node_ids(&partition.adding_replicas),
+                    removing: to_node_ids(&partition.removing_replicas),
                 };
-                ongoing.insert(TopicPartition::new(&**topic.name, p.partition_index), reassignment);
+                ongoing.insert(TopicPartition::new(&**topic.name, partition.partition_index), reassignment);
             }
         }
         Ok(ongoing)
@@ -67,13 +67,13 @@ impl Admin<'_, '_> {
     pub fn alter_partition_reassignments(
         &mut self,
         reassignments: &NewReassignments,
-        may_change_factor: bool,
+        allow_replication_factor_change: bool,
     ) -> Step<SortedMap<TopicPartition, Throwable>> {
         let mut failed: SortedMap<TopicPartition, Throwable> = SortedMap::new();
         let mut topics: Vec<ReassignableTopic> = Vec::new();
         for (tp, replicas) in reassignments {
-            if let Some(why) = unaskable(tp) {
-                failed.insert(tp.clone(), why);
+            if let Some(exception) = invalid_partition_error(tp) {
+                failed.insert(tp.clone(), exception);
                 continue;
             }
             let ids = replicas.as_ref().map(|replicas| replicas.iter().copied().map(BrokerId).collect());
@@ -89,43 +89,43 @@ impl Admin<'_, '_> {
             return Ok(failed);
         }
         let request = AlterPartitionReassignmentsRequest::default()
-            .with_allow_replication_factor_change(may_change_factor)
+            .with_allow_replication_factor_change(allow_replication_factor_change)
             .with_topics(topics);
         let call = Call::new("alterPartitionReassignments", Route::Controller, request)
-            .since(if may_change_factor { 0 } else { 1 })
-            .timed(|request, timeout_ms| match request {
+            .since(if allow_replication_factor_change { 0 } else { 1 })
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::AlterPartitionReassignments(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
             .checked(|response| match body!(AlterPartitionReassignments, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check(code, None),
+                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
                 _ => Ok(()),
             });
         match super::caught(self.call(call))? {
-            Ok(response) => failed.extend(refused(body!(AlterPartitionReassignments, &response.body))),
-            Err(why) => {
-                let asked = reassignments.keys().filter(|tp| unaskable(tp).is_none());
-                failed.extend(asked.map(|tp| (tp.clone(), why.clone())));
+            Ok(response) => failed.extend(partition_errors(body!(AlterPartitionReassignments, &response.body))),
+            Err(exception) => {
+                let requested = reassignments.keys().filter(|tp| invalid_partition_error(tp).is_none());
+                failed.extend(requested.map(|tp| (tp.clone(), exception.clone())));
             }
         }
         Ok(failed)
     }
 }
 
-fn unaskable(tp: &TopicPartition) -> Option<Throwable> {
+fn invalid_partition_error(tp: &TopicPartition) -> Option<Throwable> {
     if tp.topic.is_empty() {
-        return Some(unrepresentable(&tp.topic));
+        return Some(unrepresentable_topic_error(&tp.topic));
     }
     let message = format!("The given partition index {} is not valid.", tp.partition);
     (tp.partition < 0).then(|| Throwable::of(ErrorCode::INVALID_TOPIC_EXCEPTION, Some(&message)))
 }
 
-fn refused(response: &AlterPartitionReassignmentsResponse) -> Vec<(TopicPartition, Throwable)> {
-    let of_all = thrown(response.error_code, response.error_message.as_ref());
+fn partition_errors(response: &AlterPartitionReassignmentsResponse) -> Vec<(TopicPartition, Throwable)> {
+    let top_level_error = exception_for(response.error_code, response.error_message.as_ref());
     let partitions = response.responses.iter().flat_map(|topic| topic.partitions.iter().map(move |p| (&topic.name, p)));
-    let refusal = partitions.filter_map(|(topic, p)| {
-        let why = of_all.clone().or_else(|| thrown(p.error_code, p.error_message.as_ref()))?;
-        Some((TopicPartition::new(&***topic, p.partition_index), why))
+    let errors = partitions.filter_map(|(topic, partition)| {
+        let exception = top_level_error.clone().or_else(|| exception_for(partition.error_code, partition.error_message.as_ref()))?;
+        Some((TopicPartition::new(&***topic, partition.partition_index), exception))
     });
-    refusal.collect()
+    errors.collect()
 }

@@ -19,10 +19,10 @@ pub struct Throwable {
 }
 
 /// The package of the exceptions that error codes map to.
-const ERRORS: &str = "org.apache.kafka.common.errors";
+const ERRORS_PACKAGE: &str = "org.apache.kafka.common.errors";
 
 /// Error codes whose exception class can't be derived from the code's name.
-const IRREGULAR: [(ErrorCode, &str); 28] = [
+const IRREGULAR_CLASS_NAMES: [(ErrorCode, &str); 28] = [
     (ErrorCode::UNKNOWN_SERVER_ERROR, "UnknownServerException"),
     (ErrorCode::CORRUPT_MESSAGE, "CorruptRecordException"),
     (ErrorCode::REQUEST_TIMED_OUT, "TimeoutException"),
@@ -153,12 +153,12 @@ fn class_of(error: ErrorCode) -> String {
     if error == ErrorCode::INVALID_RECORD {
         return "org.apache.kafka.common.InvalidRecordException".into();
     }
-    if let Some((_, name)) = IRREGULAR.iter().find(|(irregular, _)| *irregular == error) {
-        return format!("{ERRORS}.{name}");
+    if let Some((_, name)) = IRREGULAR_CLASS_NAMES.iter().find(|(irregular, _)| *irregular == error) {
+        return format!("{ERRORS_PACKAGE}.{name}");
     }
     let capitalized = |word: &str| format!("{}{}", &word[..1], word[1..].to_ascii_lowercase());
     let name: String = error.name().split('_').map(capitalized).collect();
-    format!("{ERRORS}.{name}Exception")
+    format!("{ERRORS_PACKAGE}.{name}Exception")
 }
 
 impl ToValue for Throwable {
@@ -173,26 +173,26 @@ mod tests {
 
     #[test]
     fn maps_error_codes_to_exception_classes() {
-        let of = |error| Throwable::of(error, None);
+        let exception = |error| Throwable::of(error, None);
         for (error, class) in [
             (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "UnknownTopicOrPartitionException"),
             (ErrorCode::TOPIC_ALREADY_EXISTS, "TopicExistsException"),
             (ErrorCode::ELECTION_NOT_NEEDED, "ElectionNotNeededException"),
             (ErrorCode(32_000), "UnknownServerException"),
         ] {
-            assert_eq!(of(error).class(), format!("org.apache.kafka.common.errors.{class}"));
+            assert_eq!(exception(error).class(), format!("org.apache.kafka.common.errors.{class}"));
         }
-        assert!(of(ErrorCode::NOT_CONTROLLER).is_retriable() && !of(ErrorCode::INVALID_CONFIG).is_retriable());
+        assert!(exception(ErrorCode::NOT_CONTROLLER).is_retriable() && !exception(ErrorCode::INVALID_CONFIG).is_retriable());
     }
 
     #[test]
     fn stack_trace_includes_every_cause() {
         let timed_out = Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some("too late"));
-        let around = Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, timed_out));
+        let wrapped = Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, timed_out));
         let class = "org.apache.kafka.common.errors.TimeoutException: too late";
         let execution = format!("java.util.concurrent.ExecutionException: {class}");
         let expected = format!("java.lang.RuntimeException: {execution}\nCaused by: {execution}\nCaused by: {class}\n");
-        assert_eq!(around.stack_trace(), expected);
+        assert_eq!(wrapped.stack_trace(), expected);
         assert_eq!(Throwable::bare("java.util.concurrent.TimeoutException").message(), "null");
     }
 }

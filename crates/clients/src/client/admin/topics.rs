@@ -1,6 +1,6 @@
 //! Topic operations: `listTopics`, `describeTopics`, `createTopics`, `createPartitions`, and `deleteTopics`.
 
-use super::{Admin, Call, Route, Step, Stop, Throwable, body, caught, check, thrown, topic_name, unrepresentable};
+use super::{Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, exception_for, topic_name, unrepresentable_topic_error};
 use crate::base::{Sort, SortedSet};
 use crate::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
@@ -87,15 +87,15 @@ impl Admin<'_, '_> {
         topics: &SortedSet<String>,
         partition_limit: i32,
     ) -> Step<Vec<(String, Result<TopicDescription, Throwable>)>> {
-        let (known, unnamed): (Vec<&String>, Vec<&String>) = topics.iter().partition(|topic| !topic.is_empty());
+        let (named, unnamed): (Vec<&String>, Vec<&String>) = topics.iter().partition(|topic| !topic.is_empty());
         let mut described: Vec<(String, Result<TopicDescription, Throwable>)> =
-            unnamed.into_iter().map(|topic| (topic.clone(), Err(unrepresentable(topic)))).collect();
-        if known.is_empty() {
+            unnamed.into_iter().map(|topic| (topic.clone(), Err(unrepresentable_topic_error(topic)))).collect();
+        if named.is_empty() {
             return Ok(described);
         }
-        match caught(self.describe_known_topics(&known, partition_limit))? {
+        match caught(self.describe_named_topics(&named, partition_limit))? {
             Ok(topics) => described.extend(topics),
-            Err(why) => described.extend(known.into_iter().map(|topic| (topic.clone(), Err(why.clone())))),
+            Err(exception) => described.extend(named.into_iter().map(|topic| (topic.clone(), Err(exception.clone())))),
         }
         Ok(described)
     }
@@ -110,26 +110,26 @@ impl Admin<'_, '_> {
         described.into_iter().map(|(_, topic)| topic.map_err(Stop::from)).collect()
     }
 
-    fn describe_known_topics(
+    fn describe_named_topics(
         &mut self,
         topics: &[&String],
         partition_limit: i32,
     ) -> Step<Vec<(String, Result<TopicDescription, Throwable>)>> {
         let nodes: SortedSet<i32> = self.describe_cluster(false)?.nodes.iter().map(|node| node.id).collect();
-        let mut pages =
-            Pages { nodes, waiting: topics.iter().map(|topic| (*topic).clone()).collect(), ..Pages::default() };
-        while !pages.waiting.is_empty() {
-            let call = Call::new("describeTopicPartitions", Route::LeastLoaded, pages.request(partition_limit));
+        let mut pager =
+            DescribeTopicsPager { nodes, remaining: topics.iter().map(|topic| (*topic).clone()).collect(), ..DescribeTopicsPager::default() };
+        while !pager.remaining.is_empty() {
+            let call = Call::new("describeTopicPartitions", Route::LeastLoaded, pager.request(partition_limit));
             match caught(self.call(call))? {
                 Ok(response) => {
                     let response = body!(DescribeTopicPartitions, &response.body);
-                    pages.take(&response.topics, response.next_cursor.as_ref());
+                    pager.add_page(&response.topics, response.next_cursor.as_ref());
                 }
-                Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) => return self.describe_by_metadata(topics),
-                Err(why) => return Err(why.into()),
+                Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) => return self.describe_by_metadata(topics),
+                Err(exception) => return Err(exception.into()),
             }
         }
-        Ok(pages.done)
+        Ok(pager.done)
     }
 
     fn describe_by_metadata(&mut self, topics: &[&String]) -> Step<Vec<(String, Result<TopicDescription, Throwable>)>> {
@@ -169,25 +169,25 @@ impl Admin<'_, '_> {
     /// Creates a topic (`createTopics`).
     pub fn create_topic(&mut self, topic: &NewTopic) -> Step<()> {
         if topic.name.is_empty() {
-            return Err(unrepresentable(&topic.name).into());
+            return Err(unrepresentable_topic_error(&topic.name).into());
         }
-        let request = CreateTopicsRequest::default().with_topics(vec![creatable(topic)]);
+        let request = CreateTopicsRequest::default().with_topics(vec![to_creatable_topic(topic)]);
         let call = Call::new("createTopics", Route::Controller, request)
-            .timed(|request, timeout_ms| match request {
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::CreateTopics(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| not_controller(body!(CreateTopics, response).topics.iter().map(|t| t.error_code)));
+            .checked(|response| check_not_controller_error(body!(CreateTopics, response).topics.iter().map(|t| t.error_code)));
         let response = self.call(call)?;
         let mut results = body!(CreateTopics, &response.body).topics.iter();
-        let result = results.find(|result| **result.name == *topic.name).ok_or_else(|| unanswered(&topic.name))?;
-        Ok(check(result.error_code, result.error_message.as_ref())?)
+        let result = results.find(|result| **result.name == *topic.name).ok_or_else(|| missing_result_error(&topic.name))?;
+        Ok(check_error(result.error_code, result.error_message.as_ref())?)
     }
 
     /// Increases the partition counts of topics (`createPartitions`). Fails with the first topic's error.
     pub fn create_partitions(&mut self, topics: &[NewPartitions]) -> Step<()> {
         let topic = |(name, count, assignments): &NewPartitions| {
-            let assignment = |brokers: &Vec<i32>| CreatePartitionsAssignment::default().with_broker_ids(ids(brokers));
+            let assignment = |brokers: &Vec<i32>| CreatePartitionsAssignment::default().with_broker_ids(to_broker_ids(brokers));
             CreatePartitionsTopic::default()
                 .with_name(topic_name(name))
                 .with_count(*count)
@@ -195,16 +195,16 @@ impl Admin<'_, '_> {
         };
         let request = CreatePartitionsRequest::default().with_topics(topics.iter().map(topic).collect());
         let call = Call::new("createPartitions", Route::Controller, request)
-            .timed(|request, timeout_ms| match request {
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::CreatePartitions(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| not_controller(body!(CreatePartitions, response).results.iter().map(|r| r.error_code)));
+            .checked(|response| check_not_controller_error(body!(CreatePartitions, response).results.iter().map(|r| r.error_code)));
         let response = self.call(call)?;
         let results = &body!(CreatePartitions, &response.body).results;
         for (name, ..) in topics {
-            let result = results.iter().find(|result| **result.name == **name).ok_or_else(|| unanswered(name))?;
-            check(result.error_code, result.error_message.as_ref())?;
+            let result = results.iter().find(|result| **result.name == **name).ok_or_else(|| missing_result_error(name))?;
+            check_error(result.error_code, result.error_message.as_ref())?;
         }
         Ok(())
     }
@@ -217,17 +217,17 @@ impl Admin<'_, '_> {
         let state = |name: &String| DeleteTopicState::default().with_name(Some(topic_name(name)));
         let request = DeleteTopicsRequest::default().with_topics(topics.iter().map(state).collect());
         let call = Call::new("deleteTopics", Route::Controller, request)
-            .timed(|request, timeout_ms| match request {
+            .set_request_timeout(|request, timeout_ms| match request {
                 RequestKind::DeleteTopics(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| not_controller(body!(DeleteTopics, response).responses.iter().map(|r| r.error_code)));
+            .checked(|response| check_not_controller_error(body!(DeleteTopics, response).responses.iter().map(|r| r.error_code)));
         let response = self.call(call)?;
         let results = &body!(DeleteTopics, &response.body).responses;
         for name in topics {
             let found = results.iter().find(|result| result.name.as_ref().is_some_and(|found| ***found == **name));
-            let result = found.ok_or_else(|| unanswered(name))?;
-            check(result.error_code, result.error_message.as_ref())?;
+            let result = found.ok_or_else(|| missing_result_error(name))?;
+            check_error(result.error_code, result.error_message.as_ref())?;
         }
         Ok(())
     }
@@ -235,69 +235,69 @@ impl Admin<'_, '_> {
 
 /// Reassembles paginated DescribeTopicPartitions responses.
 #[derive(Debug, Default)]
-struct Pages {
+struct DescribeTopicsPager {
     /// The cluster's brokers. A leader that isn't one of them is reported as no leader.
     nodes: SortedSet<i32>,
     /// Topics that haven't been fully described yet.
-    waiting: SortedSet<String>,
+    remaining: SortedSet<String>,
     /// The topic that the last page ended in the middle of.
-    begun: Option<TopicDescription>,
+    partial_topic: Option<TopicDescription>,
     done: Vec<(String, Result<TopicDescription, Throwable>)>,
 }
 
-impl Pages {
+impl DescribeTopicsPager {
     fn request(&self, partition_limit: i32) -> DescribeTopicPartitionsRequest {
         let topic = |name: &String| TopicRequest::default().with_name(topic_name(name));
-        let cursor = self.begun.as_ref().map(|topic| {
+        let cursor = self.partial_topic.as_ref().map(|topic| {
             let next = topic.partitions.len() as i32;
             Cursor::default().with_topic_name(topic_name(&topic.name)).with_partition_index(next)
         });
         DescribeTopicPartitionsRequest::default()
-            .with_topics(self.waiting.iter().map(topic).collect())
+            .with_topics(self.remaining.iter().map(topic).collect())
             .with_response_partition_limit(partition_limit)
             .with_cursor(cursor)
     }
 
-    fn take(&mut self, topics: &[DescribeTopicPartitionsResponseTopic], next: Option<&NextCursor>) {
+    fn add_page(&mut self, topics: &[DescribeTopicPartitionsResponseTopic], next: Option<&NextCursor>) {
         let mut next = next.map(|cursor| cursor.topic_name.to_string());
-        let mut broken_off = None;
+        let mut new_partial_topic = None;
         for topic in topics {
             let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-            if let Some(why) = thrown(topic.error_code, None) {
+            if let Some(exception) = exception_for(topic.error_code, None) {
                 next = next.filter(|next| *next != name);
-                self.finish(&name, Err(why));
+                self.finish_topic(&name, Err(exception));
                 continue;
             }
-            let part = self.described(&name, topic);
-            match &mut self.begun {
-                Some(begun) if begun.name == name => begun.partitions.extend(part.partitions),
-                _ if next.as_ref() == Some(&name) => broken_off = Some(part),
-                _ => self.finish(&name, Ok(part)),
+            let description = self.to_description(&name, topic);
+            match &mut self.partial_topic {
+                Some(partial) if partial.name == name => partial.partitions.extend(description.partitions),
+                _ if next.as_ref() == Some(&name) => new_partial_topic = Some(description),
+                _ => self.finish_topic(&name, Ok(description)),
             }
         }
-        if self.begun.as_ref().is_some_and(|begun| next.as_ref() != Some(&begun.name))
-            && let Some(begun) = self.begun.take()
+        if self.partial_topic.as_ref().is_some_and(|partial| next.as_ref() != Some(&partial.name))
+            && let Some(partial) = self.partial_topic.take()
         {
-            self.finish(&begun.name.clone(), Ok(begun));
+            self.finish_topic(&partial.name.clone(), Ok(partial));
         }
-        self.begun = broken_off.or(self.begun.take());
+        self.partial_topic = new_partial_topic.or(self.partial_topic.take());
     }
 
-    fn finish(&mut self, name: &str, described: Result<TopicDescription, Throwable>) {
-        self.waiting.remove(name);
+    fn finish_topic(&mut self, name: &str, described: Result<TopicDescription, Throwable>) {
+        self.remaining.remove(name);
         self.done.push((name.to_owned(), described));
     }
 
-    fn described(&self, name: &str, topic: &DescribeTopicPartitionsResponseTopic) -> TopicDescription {
+    fn to_description(&self, name: &str, topic: &DescribeTopicPartitionsResponseTopic) -> TopicDescription {
         let partition =
-            |p: &crate::wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition| {
+            |partition: &crate::wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition| {
                 TopicPartitionInfo {
-                    partition: p.partition_index,
-                    leader: Some(p.leader_id.0).filter(|leader| self.nodes.contains(leader)),
-                    replicas: numbers(&p.replica_nodes),
-                    isr: numbers(&p.isr_nodes),
-                    elr: p.eligible_leader_replicas.as_deref().map(numbers),
-                    last_known_elr: p.last_known_elr.as_deref().map(numbers),
+                    partition: partition.partition_index,
+                    leader: Some(partition.leader_id.0).filter(|leader| self.nodes.contains(leader)),
+                    replicas: to_node_ids(&partition.replica_nodes),
+                    isr: to_node_ids(&partition.isr_nodes),
+                    elr: partition.eligible_leader_replicas.as_deref().map(to_node_ids),
+                    last_known_elr: partition.last_known_elr.as_deref().map(to_node_ids),
                 }
             };
         TopicDescription {
@@ -310,13 +310,13 @@ impl Pages {
 }
 
 fn from_metadata(response: &MetadataResponse, topic: &MetadataResponseTopic) -> Result<TopicDescription, Throwable> {
-    check(topic.error_code, None)?;
+    check_error(topic.error_code, None)?;
     let is_broker = |id: &i32| response.brokers.iter().any(|broker| broker.node_id.0 == *id);
-    let partition = |p: &crate::wire::messages::metadata_response::MetadataResponsePartition| TopicPartitionInfo {
-        partition: p.partition_index,
-        leader: Some(p.leader_id.0).filter(is_broker),
-        replicas: numbers(&p.replica_nodes),
-        isr: numbers(&p.isr_nodes),
+    let partition = |partition: &crate::wire::messages::metadata_response::MetadataResponsePartition| TopicPartitionInfo {
+        partition: partition.partition_index,
+        leader: Some(partition.leader_id.0).filter(is_broker),
+        replicas: to_node_ids(&partition.replica_nodes),
+        isr: to_node_ids(&partition.isr_nodes),
         elr: None,
         last_known_elr: None,
     };
@@ -326,14 +326,14 @@ fn from_metadata(response: &MetadataResponse, topic: &MetadataResponseTopic) -> 
     Ok(TopicDescription { name, id: topic.topic_id, is_internal: topic.is_internal, partitions })
 }
 
-fn creatable(topic: &NewTopic) -> CreatableTopic {
+fn to_creatable_topic(topic: &NewTopic) -> CreatableTopic {
     let config = |(name, value): &(String, String)| {
         CreatableTopicConfig::default()
             .with_name(StrBytes::from_string(name.clone()))
             .with_value(Some(StrBytes::from_string(value.clone())))
     };
     let assignment = |(partition, brokers): (i32, &Vec<i32>)| {
-        CreatableReplicaAssignment::default().with_partition_index(partition).with_broker_ids(ids(brokers))
+        CreatableReplicaAssignment::default().with_partition_index(partition).with_broker_ids(to_broker_ids(brokers))
     };
     CreatableTopic::default()
         .with_name(topic_name(&topic.name))
@@ -343,23 +343,23 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
         .with_configs(topic.configs.iter().map(config).collect())
 }
 
-fn ids(brokers: &[i32]) -> Vec<BrokerId> {
+fn to_broker_ids(brokers: &[i32]) -> Vec<BrokerId> {
     brokers.iter().map(|broker| BrokerId(*broker)).collect()
 }
 
-fn numbers(brokers: &[BrokerId]) -> Vec<i32> {
+fn to_node_ids(brokers: &[BrokerId]) -> Vec<i32> {
     brokers.iter().map(|broker| broker.0).collect()
 }
 
 /// Returns a retriable error if any result is `NOT_CONTROLLER` (`handleNotControllerError`).
-fn not_controller(codes: impl IntoIterator<Item = i16>) -> Result<(), Throwable> {
+fn check_not_controller_error(codes: impl IntoIterator<Item = i16>) -> Result<(), Throwable> {
     match codes.into_iter().any(|code| code == ErrorCode::NOT_CONTROLLER.0) {
         true => Err(Throwable::of(ErrorCode::NOT_CONTROLLER, None)),
         false => Ok(()),
     }
 }
 
-fn unanswered(topic: &str) -> Throwable {
+fn missing_result_error(topic: &str) -> Throwable {
     let message = format!("The controller response did not contain a result for topic {topic}");
     Throwable::new("org.apache.kafka.common.errors.ApiException", message)
 }

@@ -1,7 +1,7 @@
 //! Transaction coordinator operations: `listTransactions`, `describeTransactions`, and `forceTerminateTransaction`.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, named, only};
-use super::{Admin, Call, Route, Step, Throwable, body, text};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, named_call, single_result};
+use super::{Admin, Call, Route, Step, Throwable, body, str_bytes};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -59,17 +59,17 @@ impl Admin<'_, '_> {
         filter: &TransactionFilter,
     ) -> Step<SortedMap<NodeId, Vec<TransactionListing>>> {
         let deadline = self.deadline(None);
-        let call = named(ListTransactions::NAME, Route::LeastLoaded, all_brokers()).until(deadline);
+        let call = named_call(ListTransactions::NAME, Route::LeastLoaded, all_brokers_request()).with_deadline(deadline);
         let response = self.call(call)?;
         let brokers = body!(Metadata, &response.body).brokers.iter().map(|broker| broker.node_id.0);
         let known: SortedMap<NodeId, NodeId> = brokers.map(|broker| (broker, broker)).collect();
         let keys = known.keys().copied().collect();
         let listed = self.drive(&mut ListTransactions(filter), keys, &known, None)?;
-        let mut all = SortedMap::new();
+        let mut by_broker = SortedMap::new();
         for (broker, listings) in listed {
-            all.insert(broker, listings?);
+            by_broker.insert(broker, listings?);
         }
-        Ok(all)
+        Ok(by_broker)
     }
 
     /// Describes transactions and returns a result per transactional ID (`describeTransactions`).
@@ -83,7 +83,7 @@ impl Admin<'_, '_> {
     /// Aborts a transactional ID's open transaction and fences its producer (`forceTerminateTransaction`).
     pub fn force_terminate_transaction(&mut self, id: &str) -> Step<()> {
         let timeout_ms = self.client.config.common.request_timeout.as_millis() as i32;
-        only(self.drive(
+        single_result(self.drive(
             &mut FenceProducer { timeout_ms },
             SortedSet::from([id.to_owned()]),
             &SortedMap::new(),
@@ -93,11 +93,11 @@ impl Admin<'_, '_> {
 }
 
 /// Builds the request that discovers all brokers (`AllBrokersStrategy`).
-fn all_brokers() -> MetadataRequest {
+fn all_brokers_request() -> MetadataRequest {
     MetadataRequest::default().with_topics(Some(Vec::new())).with_allow_auto_topic_creation(true)
 }
 
-fn state(name: &str) -> &'static str {
+fn parse_state(name: &str) -> &'static str {
     STATES.into_iter().find(|known| *known == name).unwrap_or("Unknown")
 }
 
@@ -109,20 +109,20 @@ impl Handler for ListTransactions<'_> {
 
     const NAME: &'static str = "listTransactions";
 
-    fn lookup(&self, _: &SortedSet<NodeId>) -> Call {
-        named(Self::NAME, Route::LeastLoaded, all_brokers())
+    fn build_lookup_call(&self, _: &SortedSet<NodeId>) -> Call {
+        named_call(Self::NAME, Route::LeastLoaded, all_brokers_request())
     }
 
-    fn looked_up(&mut self, keys: &SortedSet<NodeId>, response: &ResponseKind) -> KeyLookupResult<NodeId> {
+    fn handle_lookup_response(&mut self, keys: &SortedSet<NodeId>, response: &ResponseKind) -> KeyLookupResult<NodeId> {
         let brokers = body!(Metadata, response).brokers.iter().map(|broker| broker.node_id.0);
         let brokers = brokers.filter(|broker| keys.contains(broker)).map(|broker| (broker, broker)).collect();
         KeyLookupResult { brokers, failed: SortedMap::new() }
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<NodeId>) -> (Call, SortedSet<NodeId>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<NodeId>) -> (Call, SortedSet<NodeId>) {
         let TransactionFilter { producer_ids, duration_ms, pattern } = self.0;
-        let pattern = pattern.as_deref().filter(|pattern| !pattern.is_empty()).map(text);
-        let since = match (&pattern, duration_ms) {
+        let pattern = pattern.as_deref().filter(|pattern| !pattern.is_empty()).map(str_bytes);
+        let min_version = match (&pattern, duration_ms) {
             (Some(_), _) => 2,
             (None, Some(_)) => 1,
             (None, None) => 0,
@@ -131,16 +131,16 @@ impl Handler for ListTransactions<'_> {
             .with_producer_id_filters(producer_ids.iter().map(|id| (*id).into()).collect())
             .with_duration_filter(duration_ms.unwrap_or(-1))
             .with_transactional_id_pattern(pattern);
-        (named(Self::NAME, Route::Broker(broker), request).since(since), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request).since(min_version), keys.clone())
     }
 
-    fn answered(&mut self, broker: NodeId, _: &SortedSet<NodeId>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<NodeId>, response: &ResponseKind) -> BrokerResult<Self> {
         let response = body!(ListTransactions, response);
         let result = match ErrorCode(response.error_code) {
             ErrorCode::NONE => {
                 let listing = |listed: &crate::wire::messages::list_transactions_response::TransactionState| {
                     let (id, producer_id) = (listed.transactional_id.to_string(), listed.producer_id.0);
-                    TransactionListing { id, producer_id, state: state(&listed.transaction_state) }
+                    TransactionListing { id, producer_id, state: parse_state(&listed.transaction_state) }
                 };
                 Ok(response.transaction_states.iter().map(listing).collect())
             }
@@ -171,44 +171,44 @@ impl Handler for DescribeTransactions {
 
     const NAME: &'static str = "describeTransactions";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Transaction.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Transaction.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Transaction.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Transaction.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
-        let ids = keys.iter().map(|id| TransactionalId(text(id))).collect();
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+        let ids = keys.iter().map(|id| TransactionalId(str_bytes(id))).collect();
         let request = DescribeTransactionsRequest::default().with_transactional_ids(ids);
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         for described in &body!(DescribeTransactions, response).transaction_states {
             let id = described.transactional_id.to_string();
-            let word = coordinators_word("DescribeTransactions", &id, ErrorCode(described.error_code));
-            word.put_into(&mut answered, id, || description(broker, described));
+            let outcome = classify_coordinator_error("DescribeTransactions", &id, ErrorCode(described.error_code));
+            outcome.record_in(&mut broker_result, id, || description(broker, described));
         }
-        answered
+        broker_result
     }
 }
 
 fn description(coordinator: NodeId, described: &Described) -> TransactionDescription {
-    let of_topic = |topic: &crate::wire::messages::describe_transactions_response::TopicData| {
+    let topic_partitions = |topic: &crate::wire::messages::describe_transactions_response::TopicData| {
         let name = topic.topic.to_string();
         topic.partitions.iter().map(move |index| TopicPartition::new(&*name, *index)).collect::<Vec<_>>()
     };
     TransactionDescription {
         coordinator,
-        state: state(&described.transaction_state),
+        state: parse_state(&described.transaction_state),
         producer_id: described.producer_id.0,
         producer_epoch: described.producer_epoch,
         timeout_ms: described.transaction_timeout_ms,
         start_ms: Some(described.transaction_start_time_ms).filter(|start| *start >= 0),
-        partitions: described.topics.iter().flat_map(of_topic).collect(),
+        partitions: described.topics.iter().flat_map(topic_partitions).collect(),
     }
 }
 
@@ -224,31 +224,31 @@ impl Handler for FenceProducer {
 
     const NAME: &'static str = "fenceProducer";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Transaction.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Transaction.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Transaction.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Transaction.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let id = keys.iter().next().expect("every request has a key");
         let request = InitProducerIdRequest::default()
-            .with_transactional_id(Some(TransactionalId(text(id))))
+            .with_transactional_id(Some(TransactionalId(str_bytes(id))))
             .with_transaction_timeout_ms(self.timeout_ms)
             .with_producer_id((-1).into())
             .with_producer_epoch(-1);
-        (named(Self::NAME, Route::Broker(broker), request), SortedSet::from([id.clone()]))
+        (named_call(Self::NAME, Route::Broker(broker), request), SortedSet::from([id.clone()]))
     }
 
-    fn answered(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+    fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         let error = ErrorCode(body!(InitProducerId, response).error_code);
         for id in keys {
-            coordinators_word("InitProducerId", id, error).put_into(&mut answered, id.clone(), || ());
+            classify_coordinator_error("InitProducerId", id, error).record_in(&mut broker_result, id.clone(), || ());
         }
-        answered
+        broker_result
     }
 }
 
@@ -256,41 +256,41 @@ impl Handler for FenceProducer {
 enum CoordinatorOutcome {
     Done,
     /// The coordinator is loading or is still aborting the open transaction, so retry.
-    Again,
+    Retry,
     /// The broker isn't the coordinator, so look it up again.
-    Elsewhere,
+    FindCoordinator,
     Failed(Throwable),
 }
 
 impl CoordinatorOutcome {
-    fn put_into<H: Handler<Key = String>>(
+    fn record_in<H: Handler<Key = String>>(
         self,
-        answered: &mut BrokerResult<H>,
+        broker_result: &mut BrokerResult<H>,
         id: String,
         value: impl FnOnce() -> H::Value,
     ) {
         match self {
-            Self::Done => drop(answered.done.insert(id, Ok(value()))),
-            Self::Again => {}
-            Self::Elsewhere => drop(answered.unmapped.insert(id)),
-            Self::Failed(why) => drop(answered.done.insert(id, Err(why))),
+            Self::Done => drop(broker_result.done.insert(id, Ok(value()))),
+            Self::Retry => {}
+            Self::FindCoordinator => drop(broker_result.unmapped.insert(id)),
+            Self::Failed(exception) => drop(broker_result.done.insert(id, Err(exception))),
         }
     }
 }
 
-fn coordinators_word(api: &str, id: &str, error: ErrorCode) -> CoordinatorOutcome {
-    let why = match error {
+fn classify_coordinator_error(api: &str, id: &str, error: ErrorCode) -> CoordinatorOutcome {
+    let reason = match error {
         ErrorCode::NONE => return CoordinatorOutcome::Done,
         ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::CONCURRENT_TRANSACTIONS => {
-            return CoordinatorOutcome::Again;
+            return CoordinatorOutcome::Retry;
         }
-        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => return CoordinatorOutcome::Elsewhere,
+        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => return CoordinatorOutcome::FindCoordinator,
         ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
         ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
         _ => "due to unexpected error",
     };
     CoordinatorOutcome::Failed(Throwable::of(
         error,
-        Some(&format!("{api} request for transactionalId `{id}` failed {why}")),
+        Some(&format!("{api} request for transactionalId `{id}` failed {reason}")),
     ))
 }

@@ -24,10 +24,10 @@ pub(super) fn user_data(generation: i32) -> Bytes {
 /// Reads a member's claims. The generation is a subscription field since version 2, and is also in the user data for
 /// older leaders.
 pub(super) fn member_data(subscription: &Subscription) -> MemberData<'_> {
-    let said = || subscription.user_data.clone().map(|mut data| data.try_get_i32().unwrap_or(DEFAULT_GENERATION));
+    let from_user_data = || subscription.user_data.clone().map(|mut data| data.try_get_i32().unwrap_or(DEFAULT_GENERATION));
     MemberData {
         partitions: Cow::Borrowed(&subscription.owned_partitions),
-        generation: subscription.generation_id.or_else(said),
+        generation: subscription.generation_id.or_else(from_user_data),
     }
 }
 
@@ -36,7 +36,7 @@ pub(super) fn assign(layout: &mut Layout<'_>, prefer_racks: bool) -> Result<Vec<
     let members = layout.members;
     let data: Vec<MemberData<'_>> = members.iter().map(|member| member_data(&member.subscription)).collect();
     let mut outcome = abstract_sticky::assign(layout, &data, prefer_racks)?;
-    let transferring = outcome.transferring.take().unwrap_or_else(|| changing_hands(&outcome));
+    let transferring = outcome.transferring.take().unwrap_or_else(|| transferring_ownership(&outcome));
     for (slot, member) in transferring {
         remove_first(&mut outcome.assignment[member], slot);
     }
@@ -45,12 +45,12 @@ pub(super) fn assign(layout: &mut Layout<'_>, prefer_racks: bool) -> Result<Vec<
 
 /// Finds the slots that are assigned to one member but still owned by another. Claims from any generation count,
 /// because the member may still be processing the partition.
-fn changing_hands(outcome: &Outcome) -> Transfers {
+fn transferring_ownership(outcome: &Outcome) -> Transfers {
     let (mut added, mut revoked) = (Transfers::new(), SortedSet::new());
     for (member, (assigned, claimed)) in outcome.assignment.iter().zip(&outcome.claimed).enumerate() {
-        let (has, gets) = (SortedSet::from_iter(claimed), SortedSet::from_iter(assigned));
-        added.extend(gets.difference(&has).map(|slot| (**slot, member)));
-        revoked.extend(has.difference(&gets).map(|slot| **slot));
+        let (owned, target) = (SortedSet::from_iter(claimed), SortedSet::from_iter(assigned));
+        added.extend(target.difference(&owned).map(|slot| (**slot, member)));
+        revoked.extend(owned.difference(&target).map(|slot| **slot));
     }
     added.retain(|slot, _| revoked.contains(slot));
     added

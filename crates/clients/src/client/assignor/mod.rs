@@ -197,7 +197,7 @@ impl Assignor {
             }
             Self::CooperativeSticky => cooperative_sticky::assign(&mut layout, prefer_racks)?,
         };
-        Ok(layout.named(&assignment))
+        Ok(layout.to_topic_partitions(&assignment))
     }
 
     /// Runs [`Assignor::assign`] and encodes the result for the leader's SyncGroup request, in the order of `members`.

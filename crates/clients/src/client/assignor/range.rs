@@ -8,7 +8,7 @@
 //! co-partitioned topics, that requires a replica there in all of the topics. The remaining partitions are assigned in
 //! ranges as usual.
 
-use super::layout::{Layout, minds_racks};
+use super::layout::{Layout, use_rack_aware_assignment};
 use crate::base::{Sort, SortedMap, SortedSet};
 
 /// The progress of one topic's assignment (`TopicAssignmentState`).
@@ -16,33 +16,32 @@ struct TopicState<'a> {
     /// The subscribers, sorted and deduplicated.
     members: Vec<usize>,
     first_slot: usize,
-    /// Whether each partition has been assigned.
-    taken: Vec<bool>,
-    left: usize,
+    is_assigned: Vec<bool>,
+    unassigned_count: usize,
     /// Every partition before this index is taken.
-    front: usize,
-    assigned: SortedMap<usize, usize>,
-    share: usize,
+    first_unassigned: usize,
+    assigned_counts: SortedMap<usize, usize>,
+    partitions_per_member: usize,
     /// How many more members can get an extra partition.
-    extras: usize,
+    remaining_extras: usize,
     /// Each partition's racks. Empty if no subscriber has a rack.
     racks: &'a [Vec<usize>],
-    minds_racks: bool,
+    is_rack_aware: bool,
 }
 
 /// Returns each member's slots.
 pub(super) fn assign(layout: &Layout<'_>, prefer_racks: bool) -> Vec<Vec<usize>> {
-    let members = layout.members_by_topic(&layout.by_identity());
+    let members = layout.members_by_topic(&layout.sorted_members());
     let topics = members.into_iter().enumerate();
     let mut states: Vec<_> =
         topics.map(|(topic, members)| TopicState::new(layout, topic, members, prefer_racks)).collect();
     let mut assignment = vec![Vec::new(); layout.members.len()];
-    let minds_racks = states.iter().any(|state| state.minds_racks);
-    if minds_racks {
+    let is_rack_aware = states.iter().any(|state| state.is_rack_aware);
+    if is_rack_aware {
         match_racks(layout, &mut states, &mut assignment);
     }
     states.iter_mut().for_each(|state| state.assign_ranges(|_, _| true, &mut assignment));
-    if minds_racks {
+    if is_rack_aware {
         // Sorting slots orders them by topic, then partition.
         assignment.iter_mut().for_each(|slots| slots.order());
     }
@@ -52,15 +51,15 @@ pub(super) fn assign(layout: &Layout<'_>, prefer_racks: bool) -> Vec<Vec<usize>>
 /// Makes the rack-local assignments. Topics with the same subscribers and partition count are assigned together.
 fn match_racks(layout: &Layout<'_>, states: &mut [TopicState<'_>], assignment: &mut [Vec<usize>]) {
     let mut groups: SortedMap<(Vec<usize>, usize), Vec<usize>> = SortedMap::new();
-    for (at, state) in states.iter().enumerate() {
-        groups.entry((state.members.clone(), state.racks.len())).or_default().push(at);
+    for (topic, state) in states.iter().enumerate() {
+        groups.entry((state.members.clone(), state.racks.len())).or_default().push(topic);
     }
     for ((members, partitions), group) in groups {
         match group[..] {
-            [one] if states[one].minds_racks => {
-                let racks = states[one].racks;
-                let fits = |member: usize, index: usize| in_rack(layout, member, &racks[index]);
-                states[one].assign_ranges(fits, assignment);
+            [topic] if states[topic].is_rack_aware => {
+                let racks = states[topic].racks;
+                let may_assign = |member: usize, index: usize| in_rack(layout, member, &racks[index]);
+                states[topic].assign_ranges(may_assign, assignment);
             }
             [_] => {}
             _ => match_racks_together(layout, states, &group, members, partitions, assignment),
@@ -78,15 +77,15 @@ fn match_racks_together(
     assignment: &mut [Vec<usize>],
 ) {
     for index in 0..partitions {
-        let fits = |state: &TopicState<'_>, member: usize| {
-            state.may_get(member) > 0 && in_rack(layout, member, &state.racks[index])
+        let may_assign = |state: &TopicState<'_>, member: usize| {
+            state.max_assignable(member) > 0 && in_rack(layout, member, &state.racks[index])
         };
-        let place = members.iter().position(|member| group.iter().all(|at| fits(&states[*at], *member)));
-        let Some(place) = place else { continue };
-        let member = members[place];
-        group.iter().for_each(|at| states[*at].give(member, &[index], assignment));
-        if group.iter().all(|at| states[*at].may_get(member) == 0) {
-            members.remove(place);
+        let position = members.iter().position(|member| group.iter().all(|topic| may_assign(&states[*topic], *member)));
+        let Some(position) = position else { continue };
+        let member = members[position];
+        group.iter().for_each(|topic| states[*topic].assign_partitions(member, &[index], assignment));
+        if group.iter().all(|topic| states[*topic].max_assignable(member) == 0) {
+            members.remove(position);
         }
     }
 }
@@ -104,53 +103,53 @@ impl<'a> TopicState<'a> {
         let consumer_racks: SortedSet<usize> = members.iter().filter_map(|m| layout.member_racks[*m]).collect();
         let racks = if consumer_racks.is_empty() { &[][..] } else { &layout.partition_racks[topic.slots()] };
         Self {
-            first_slot: topic.first,
-            taken: vec![false; topic.count],
-            left: topic.count,
-            front: 0,
-            assigned: SortedMap::new(),
-            share: topic.count / members.len(),
-            extras: topic.count % members.len(),
-            minds_racks: minds_racks(&consumer_racks, racks, prefer_racks),
+            first_slot: topic.first_slot,
+            is_assigned: vec![false; topic.partition_count],
+            unassigned_count: topic.partition_count,
+            first_unassigned: 0,
+            assigned_counts: SortedMap::new(),
+            partitions_per_member: topic.partition_count / members.len(),
+            remaining_extras: topic.partition_count % members.len(),
+            is_rack_aware: use_rack_aware_assignment(&consumer_racks, racks, prefer_racks),
             racks,
             members,
         }
     }
 
     /// Returns how many more partitions a member can get.
-    fn may_get(&self, member: usize) -> usize {
-        let has = self.assigned.get(&member).copied().unwrap_or(0);
-        (self.share + usize::from(self.extras > 0)).saturating_sub(has)
+    fn max_assignable(&self, member: usize) -> usize {
+        let assigned_count = self.assigned_counts.get(&member).copied().unwrap_or(0);
+        (self.partitions_per_member + usize::from(self.remaining_extras > 0)).saturating_sub(assigned_count)
     }
 
-    /// Gives each member in turn as many of the partitions that satisfy `fits` as its share allows.
-    fn assign_ranges(&mut self, fits: impl Fn(usize, usize) -> bool, assignment: &mut [Vec<usize>]) {
-        for place in 0..self.members.len() {
-            if self.left == 0 {
+    /// Gives each member in turn as many of the partitions that satisfy `may_assign` as its share allows.
+    fn assign_ranges(&mut self, may_assign: impl Fn(usize, usize) -> bool, assignment: &mut [Vec<usize>]) {
+        for position in 0..self.members.len() {
+            if self.unassigned_count == 0 {
                 break;
             }
-            let member = self.members[place];
-            let free = (self.front..self.taken.len()).filter(|index| !self.taken[*index] && fits(member, *index));
-            let given: Vec<usize> = free.take(self.may_get(member)).collect();
-            if !given.is_empty() {
-                self.give(member, &given, assignment);
+            let member = self.members[position];
+            let free = (self.first_unassigned..self.is_assigned.len()).filter(|index| !self.is_assigned[*index] && may_assign(member, *index));
+            let indexes: Vec<usize> = free.take(self.max_assignable(member)).collect();
+            if !indexes.is_empty() {
+                self.assign_partitions(member, &indexes, assignment);
             }
         }
     }
 
-    fn give(&mut self, member: usize, indexes: &[usize], assignment: &mut [Vec<usize>]) {
+    fn assign_partitions(&mut self, member: usize, indexes: &[usize], assignment: &mut [Vec<usize>]) {
         for index in indexes {
-            self.taken[*index] = true;
+            self.is_assigned[*index] = true;
             assignment[member].push(self.first_slot + index);
         }
-        self.left -= indexes.len();
-        while self.taken.get(self.front) == Some(&true) {
-            self.front += 1;
+        self.unassigned_count -= indexes.len();
+        while self.is_assigned.get(self.first_unassigned) == Some(&true) {
+            self.first_unassigned += 1;
         }
-        let has = self.assigned.entry(member).or_insert(0);
-        *has += indexes.len();
-        if *has > self.share {
-            self.extras = self.extras.saturating_sub(1);
+        let assigned_count = self.assigned_counts.entry(member).or_insert(0);
+        *assigned_count += indexes.len();
+        if *assigned_count > self.partitions_per_member {
+            self.remaining_extras = self.remaining_extras.saturating_sub(1);
         }
     }
 }

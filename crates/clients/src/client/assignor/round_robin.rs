@@ -7,13 +7,13 @@ use super::layout::Layout;
 
 /// Returns each member's slots.
 pub(super) fn assign(layout: &Layout<'_>) -> Vec<Vec<usize>> {
-    let order = layout.by_identity();
-    let wants = wants(layout);
+    let order = layout.sorted_members();
+    let is_subscribed = subscription_table(layout);
     let mut assignment = vec![Vec::new(); layout.members.len()];
     let mut turns = order.iter().cycle();
-    for (number, topic) in layout.topics.iter().enumerate() {
+    for (topic_index, topic) in layout.topics.iter().enumerate() {
         for slot in topic.slots() {
-            let member = turns.find(|member| wants[layout.list_of(**member)][number]);
+            let member = turns.find(|member| is_subscribed[layout.topic_list_index(**member)][topic_index]);
             assignment[*member.expect("every topic in the layout has a subscriber")].push(slot);
         }
     }
@@ -21,15 +21,15 @@ pub(super) fn assign(layout: &Layout<'_>) -> Vec<Vec<usize>> {
 }
 
 /// Builds a table of which topics each subscription list contains.
-fn wants(layout: &Layout<'_>) -> Vec<Vec<bool>> {
-    let mut wants = Vec::new();
+fn subscription_table(layout: &Layout<'_>) -> Vec<Vec<bool>> {
+    let mut table = Vec::new();
     for member in 0..layout.members.len() {
-        let list = layout.list_of(member);
-        if list == wants.len() {
+        let list = layout.topic_list_index(member);
+        if list == table.len() {
             let mut row = vec![false; layout.topics.len()];
             layout.subscribed(member).iter().for_each(|topic| row[*topic] = true);
-            wants.push(row);
+            table.push(row);
         }
     }
-    wants
+    table
 }

@@ -3,7 +3,7 @@
 //! Kafka's consumer knows nothing about processing. It only sees calls to `poll`. Duplicates and lost records come from
 //! the order in which an application processes, commits, and crashes, so that order is configurable.
 
-use super::hand_off::WorkerThread;
+use super::worker_thread::WorkerThread;
 use super::share::Lock;
 use super::{Consumer, ConsumerConfig, OffsetReset, OnFailure};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
@@ -92,32 +92,31 @@ impl ApplicationConfig {
     /// # Errors
     /// Fails if two settings conflict, or if one requires another that is missing.
     pub(super) fn validate(&self, config: &ConsumerConfig) -> Result<(), ConfigError> {
-        let refuse = |text: &str| Err(ConfigError(text.into()));
+        let reject = |text: &str| Err(ConfigError(text.into()));
         if self.commits != Commits::Never && config.group_id.is_none() {
-            return refuse("missing `--group`: `--commit` needs a group to commit offsets for");
+            return reject("missing `--group`: `--commit` needs a group to commit offsets for");
         }
         if self.commits != Commits::Never && config.enable_auto_commit == Some(true) {
-            return refuse("cannot combine `--commit` with enable.auto.commit=true: choose one way to commit");
+            return reject("cannot combine `--commit` with enable.auto.commit=true: choose one way to commit");
         }
         if self.dies.is_some() && matches!(self.commits, Commits::Never | Commits::Async) {
-            return refuse(
+            return reject(
                 "cannot use `--dies` without a synchronous commit: set `--commit` to `sync`, `each`, or `first`",
             );
         }
         if self.hands_off && (self.by_hand || self.dies.is_some() || self.fail_on.is_some()) {
-            return refuse("cannot combine `--hand-off` with `--manual`, `--dies`, or `--fail-on`");
+            return reject("cannot combine `--hand-off` with `--manual`, `--dies`, or `--fail-on`");
         }
         if self.by_hand && self.assign_cost + self.revoke_cost > SimDuration::ZERO {
-            return refuse("cannot combine `--manual` with `--assign-cost` or `--revoke-cost`");
+            return reject("cannot combine `--manual` with `--assign-cost` or `--revoke-cost`");
         }
         if self.fail_on.is_none() && (self.fail_times.is_some() || self.on_failure != OnFailure::Retry) {
-            return refuse("missing `--fail-on`: `--fail-times` and `--on-failure` need a value to fail on");
+            return reject("missing `--fail-on`: `--fail-times` and `--on-failure` need a value to fail on");
         }
         Ok(())
     }
 
-    /// Picks the processing time for one record.
-    pub(super) fn draw_work(&self, ctx: &mut Ctx<'_>) -> SimDuration {
+    pub(super) fn sample_processing_time(&self, ctx: &mut Ctx<'_>) -> SimDuration {
         match self.work_spread.0 {
             0 => self.work,
             spread => self.work + SimDuration(ctx.rng().below(spread.saturating_add(1))),
@@ -134,7 +133,7 @@ pub(super) struct PolledRecord {
     pub(super) offset: i64,
     pub(super) epoch: i32,
     pub(super) timestamp_ms: i64,
-    pub(super) poison: bool,
+    pub(super) is_poison: bool,
     pub(super) record: Option<Arc<Record>>,
     /// `None` outside a share group.
     pub(super) lock: Option<Lock>,
@@ -142,12 +141,12 @@ pub(super) struct PolledRecord {
 
 impl PolledRecord {
     /// Returns the error message for a failure to process this record.
-    pub(super) fn failure(&self) -> String {
+    pub(super) fn failure_message(&self) -> String {
         format!("the application fails on {} @{}", self.partition, self.offset)
     }
 
     /// Reports the record's end-to-end latency, now that it has been processed.
-    pub(super) fn measure(&self, ctx: &mut Ctx<'_>) {
+    pub(super) fn measure_latency(&self, ctx: &mut Ctx<'_>) {
         let age_ms = ctx.wall_clock_ms().saturating_sub(self.timestamp_ms).max(0);
         ctx.measure(Measurement::Processed(SimDuration::from_millis(age_ms as u64)));
     }
@@ -166,9 +165,9 @@ pub struct ConsumerRecord {
 pub(super) struct RecordCollector {
     records: Vec<ConsumerRecord>,
     /// How many more records it wants before it closes the consumer.
-    left: usize,
+    remaining: usize,
     /// Whether it also takes the rest of the poll that reaches the limit.
-    whole_polls: bool,
+    takes_whole_polls: bool,
 }
 
 /// A command for the application from outside its loop.
@@ -223,90 +222,89 @@ enum Exit {
 /// The state of the application's loop.
 #[derive(Clone, Debug)]
 pub(super) struct Application {
-    doing: ApplicationActivity,
-    in_hand: VecDeque<PolledRecord>,
+    activity: ApplicationActivity,
+    pending_records: VecDeque<PolledRecord>,
     pub(super) worker: WorkerThread,
     /// A poll returned records, and the commit that follows their processing hasn't been made yet.
-    owes_commit: bool,
+    needs_commit: bool,
     calls: VecDeque<Call>,
     /// Set when the application will leave its loop instead of polling again.
     exit: Option<Exit>,
     /// The total numbers of records received and processed.
-    given: u64,
-    worked: u64,
+    received_count: u64,
+    processed_count: u64,
     /// When the rebalance listener returns, or last returned.
     pub(super) listener_until: SimTime,
 }
 
 impl Application {
     pub(super) fn new(config: &ApplicationConfig) -> Self {
-        let doing = if config.by_hand { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
+        let activity = if config.by_hand { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
         Self {
-            doing,
-            in_hand: VecDeque::new(),
+            activity,
+            pending_records: VecDeque::new(),
             worker: WorkerThread::default(),
-            owes_commit: false,
+            needs_commit: false,
             calls: VecDeque::new(),
             exit: None,
-            given: 0,
-            worked: 0,
+            received_count: 0,
+            processed_count: 0,
             listener_until: SimTime::ZERO,
         }
     }
 
     /// Returns whether it's inside `poll`. Outside `poll`, the consumer only sends heartbeats.
     pub(super) fn is_polling(&self) -> bool {
-        matches!(self.doing, ApplicationActivity::Polling(_))
+        matches!(self.activity, ApplicationActivity::Polling(_))
     }
 
     /// Returns whether it polls manually and has nothing to do.
     pub(super) fn is_idle(&self) -> bool {
-        self.doing == ApplicationActivity::Idle && self.calls.is_empty()
+        self.activity == ApplicationActivity::Idle && self.calls.is_empty()
     }
 
     /// Returns the number of polled records that it has yet to process.
     pub(super) fn backlog(&self) -> usize {
-        self.in_hand.len() + self.worker.queue.len()
+        self.pending_records.len() + self.worker.queue.len()
     }
 
     /// Returns those records, starting with the current one.
     pub(super) fn unfinished(&self) -> impl Iterator<Item = &PolledRecord> {
-        self.worker.queue.iter().chain(&self.in_hand)
+        self.worker.queue.iter().chain(&self.pending_records)
     }
 
     /// Puts a record back and sleeps until the next attempt.
     pub(super) fn retry_at(&mut self, record: PolledRecord, until: SimTime) {
-        self.in_hand.push_front(record);
-        self.doing = ApplicationActivity::Working { until, on_record: false };
+        self.pending_records.push_front(record);
+        self.activity = ApplicationActivity::Working { until, on_record: false };
     }
 
     /// Keeps a forwarded record in hand until it's acknowledged.
     pub(super) fn wait_for_forward(&mut self, record: PolledRecord) {
-        self.in_hand.push_front(record);
-        self.doing = ApplicationActivity::Forwarding;
+        self.pending_records.push_front(record);
+        self.activity = ApplicationActivity::Forwarding;
     }
 
     /// Returns whether it has anything to do before its next `poll`.
     fn is_busy(&self) -> bool {
-        matches!(self.doing, ApplicationActivity::Working { .. } | ApplicationActivity::Committing)
-            || !self.in_hand.is_empty()
+        matches!(self.activity, ApplicationActivity::Working { .. } | ApplicationActivity::Committing)
+            || !self.pending_records.is_empty()
     }
 
     /// Drops the unprocessed records and waits for the next command.
     pub(super) fn stop_working(&mut self) {
-        self.in_hand.clear();
-        (self.doing, self.owes_commit) = (ApplicationActivity::Idle, false);
+        self.pending_records.clear();
+        (self.activity, self.needs_commit) = (ApplicationActivity::Idle, false);
     }
 
     /// Returns when it will finish its records if each takes `work`, or `None` if it isn't working.
     pub(super) fn done_at(&self, work: SimDuration) -> Option<SimTime> {
-        let ApplicationActivity::Working { until, on_record } = self.doing else { return None };
-        Some(until + work * (self.in_hand.len() as u64).saturating_sub(u64::from(on_record)))
+        let ApplicationActivity::Working { until, on_record } = self.activity else { return None };
+        Some(until + work * (self.pending_records.len() as u64).saturating_sub(u64::from(on_record)))
     }
 
-    /// Returns the number of records processed.
-    pub(super) fn worked(&self) -> u64 {
-        self.worked
+    pub(super) fn processed_count(&self) -> u64 {
+        self.processed_count
     }
 }
 
@@ -316,9 +314,9 @@ impl Consumer {
     /// # Errors
     /// Fails if the call needs manual polling, a group, or an assigned partition that this consumer doesn't have.
     pub fn call(&mut self, call: Call, ctx: &mut Ctx<'_>) -> Result<(), String> {
-        let by_hand = self.config.application.by_hand;
+        let is_manual = self.config.application.by_hand;
         match &call {
-            Call::Poll(_) if !by_hand => {
+            Call::Poll(_) if !is_manual => {
                 return Err(format!(
                     "cannot poll consumer {}: it polls automatically unless you start it with `--manual`",
                     self.name
@@ -358,19 +356,19 @@ impl Consumer {
     /// An error that arrives in the middle of a batch has to wait for the next `poll`, as it does in Java. Otherwise, the
     /// commit in `close()` would skip the rest of the batch.
     pub(super) fn throw(&mut self, exception: Throwable, ctx: &mut Ctx<'_>) {
-        if !self.application.in_hand.is_empty() && !self.is_closing() {
+        if !self.application.pending_records.is_empty() && !self.is_closing() {
             self.application.exit.get_or_insert(Exit::Exception(exception));
-        } else if !self.failed {
+        } else if !self.has_failed {
             self.report_exception(&exception, ctx);
-            self.failed = true;
-            self.again = true;
+            self.has_failed = true;
+            self.needs_another_round = true;
         }
     }
 
-    /// Makes the application read the contents of its records, and close the consumer after `at_most` of them. With
-    /// `whole_polls`, it also takes the rest of the last poll.
-    pub fn reading(self, at_most: usize, whole_polls: bool) -> Self {
-        Self { taken: Some(RecordCollector { records: Vec::new(), left: at_most, whole_polls }), ..self }
+    /// Makes the application read the contents of its records, and close the consumer after `max_records` of them. With
+    /// `takes_whole_polls`, it also takes the rest of the last poll.
+    pub fn reading(self, max_records: usize, takes_whole_polls: bool) -> Self {
+        Self { collector: Some(RecordCollector { records: Vec::new(), remaining: max_records, takes_whole_polls }), ..self }
     }
 
     /// Makes the application seek in its manually assigned partitions before the first poll.
@@ -387,44 +385,43 @@ impl Consumer {
 
     /// Returns the records read since the last call.
     pub fn take_records(&mut self) -> Vec<ConsumerRecord> {
-        self.taken.as_mut().map(|taken| std::mem::take(&mut taken.records)).unwrap_or_default()
+        self.collector.as_mut().map(|collector| std::mem::take(&mut collector.records)).unwrap_or_default()
     }
 
     /// Acknowledges the records that a share consumer's [`Consumer::take_records`] returned, in order, and then polls
     /// again or closes. Any records beyond `kinds` stay acquired until it closes.
-    pub fn acknowledge_taken(&mut self, kinds: &[AcknowledgeType], closes: bool, ctx: &mut Ctx<'_>) {
-        for (record, kind) in std::mem::take(&mut self.application.in_hand).iter().zip(kinds) {
+    pub fn acknowledge_taken(&mut self, kinds: &[AcknowledgeType], should_close: bool, ctx: &mut Ctx<'_>) {
+        for (record, kind) in std::mem::take(&mut self.application.pending_records).iter().zip(kinds) {
             self.report_processed(record, 1, ctx);
             self.acknowledge(record, *kind);
         }
-        self.go_on(ctx);
-        if closes {
-            self.begin_closing(ctx);
+        self.advance_application(ctx);
+        if should_close {
+            self.start_closing(ctx);
         }
         self.drive(ctx);
     }
 
     /// Returns whether the application is waiting for a commit.
-    pub fn commits(&self) -> bool {
-        self.application.doing == ApplicationActivity::Committing
+    pub fn is_committing(&self) -> bool {
+        self.application.activity == ApplicationActivity::Committing
     }
 
-    /// Returns whether the application has reached its record limit.
-    fn has_enough(&self) -> bool {
-        self.taken.as_ref().is_some_and(|taken| taken.left == 0)
+    fn has_reached_record_limit(&self) -> bool {
+        self.collector.as_ref().is_some_and(|collector| collector.remaining == 0)
     }
 
     /// Keeps records up to the application's limit, and rewinds the position so that the rest count as unread.
-    fn read(&mut self, records: &mut Vec<PolledRecord>) {
-        let Some(taken) = &mut self.taken else { return };
-        let count = if taken.whole_polls { records.len() } else { taken.left.min(records.len()) };
+    fn collect_up_to_limit(&mut self, records: &mut Vec<PolledRecord>) {
+        let Some(collector) = &mut self.collector else { return };
+        let count = if collector.takes_whole_polls { records.len() } else { collector.remaining.min(records.len()) };
         let rest = records.split_off(count);
-        taken.left = taken.left.saturating_sub(count);
-        let read = |in_hand: &PolledRecord| {
-            let (partition, offset) = (in_hand.partition.clone(), in_hand.offset);
-            Some(ConsumerRecord { partition, offset, record: in_hand.record.clone()? })
+        collector.remaining = collector.remaining.saturating_sub(count);
+        let to_consumer_record = |polled: &PolledRecord| {
+            let (partition, offset) = (polled.partition.clone(), polled.offset);
+            Some(ConsumerRecord { partition, offset, record: polled.record.clone()? })
         };
-        taken.records.extend(records.iter().filter_map(read));
+        collector.records.extend(records.iter().filter_map(to_consumer_record));
         self.delivered -= rest.len() as u64;
         for unread in rest.iter().rev().filter(|it| it.lock.is_none()) {
             let position =
@@ -434,11 +431,11 @@ impl Consumer {
     }
 
     /// Blocks the application in its rebalance listener. Heartbeats continue, but it can't rejoin or process records.
-    pub(super) fn call_listener(&mut self, span: SimDuration, ctx: &Ctx<'_>) {
-        if span > SimDuration::ZERO {
-            let until = self.application.listener_until.max(ctx.now()) + span;
+    pub(super) fn call_listener(&mut self, duration: SimDuration, ctx: &Ctx<'_>) {
+        if duration > SimDuration::ZERO {
+            let until = self.application.listener_until.max(ctx.now()) + duration;
             if self.application.is_polling() || self.is_in_listener(ctx) {
-                self.application.doing = ApplicationActivity::Working { until, on_record: false };
+                self.application.activity = ApplicationActivity::Working { until, on_record: false };
             }
             self.application.listener_until = until;
         }
@@ -454,37 +451,37 @@ impl Consumer {
     }
 
     /// Runs the application until it has to wait. Returns whether it's inside `poll` at that point.
-    pub(super) fn work(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    pub(super) fn run_application(&mut self, ctx: &mut Ctx<'_>) -> bool {
         self.run_worker(ctx);
         while !self.is_closing() {
-            if matches!(self.application.doing, ApplicationActivity::Polling(_) | ApplicationActivity::Idle)
-                && self.commit_finished(ctx)
+            if matches!(self.application.activity, ApplicationActivity::Polling(_) | ApplicationActivity::Idle)
+                && self.commit_finished_offsets(ctx)
             {
                 continue;
             }
-            match self.application.doing {
+            match self.application.activity {
                 // Stop polling and let the worker thread finish.
                 ApplicationActivity::Polling(_) | ApplicationActivity::Idle
                     if self.application.exit.is_some() && self.application.worker.is_busy() =>
                 {
-                    self.application.doing = ApplicationActivity::Idle;
+                    self.application.activity = ApplicationActivity::Idle;
                     return false;
                 }
                 ApplicationActivity::Polling(_) | ApplicationActivity::Idle if self.application.exit.is_some() => {
                     self.leave_loop(ctx)
                 }
-                ApplicationActivity::Polling(_) if self.has_enough() => {
-                    self.begin_closing(ctx);
-                    self.again = true;
+                ApplicationActivity::Polling(_) if self.has_reached_record_limit() => {
+                    self.start_closing(ctx);
+                    self.needs_another_round = true;
                 }
                 ApplicationActivity::Polling(until) => {
                     if let Some(call) = self.application.calls.pop_front() {
-                        self.make(call, ctx);
+                        self.execute_call(call, ctx);
                         continue;
                     }
                     if until.is_some_and(|until| until <= ctx.now()) {
-                        let is_blocked = self.waits_for_coordinator();
-                        self.application.doing = ApplicationActivity::Idle;
+                        let is_blocked = self.is_waiting_for_coordinator();
+                        self.application.activity = ApplicationActivity::Idle;
                         // A blocked poll still checks for records once before it returns.
                         if is_blocked {
                             self.poll_for_fetches(ctx);
@@ -503,23 +500,23 @@ impl Consumer {
                         return false;
                     }
                     if on_record {
-                        self.record_done(ctx);
+                        self.finish_record(ctx);
                     } else {
-                        self.go_on(ctx);
+                        self.advance_application(ctx);
                     }
                 }
-                // `commit_returned` resumes the loop.
+                // `on_commit_sync_returned` resumes the loop.
                 ApplicationActivity::Committing => return false,
                 ApplicationActivity::Forwarding => {
                     if !self.is_forwarded(ctx) {
                         return false;
                     }
-                    let record = self.application.in_hand.pop_front().expect("the forwarded record is in hand");
+                    let record = self.application.pending_records.pop_front().expect("the forwarded record is in hand");
                     self.acknowledge(&record, AcknowledgeType::Accept);
-                    self.move_past(record, ctx);
+                    self.continue_after_record(record, ctx);
                 }
                 ApplicationActivity::Idle => match self.application.calls.pop_front() {
-                    Some(call) => self.make(call, ctx),
+                    Some(call) => self.execute_call(call, ctx),
                     None => return false,
                 },
             }
@@ -530,50 +527,50 @@ impl Consumer {
     /// Finishes any remaining work and calls, then closes the consumer.
     fn leave_loop(&mut self, ctx: &mut Ctx<'_>) {
         if self.application.is_busy() || !self.application.calls.is_empty() {
-            return self.go_on(ctx);
+            return self.advance_application(ctx);
         }
         match self.application.exit.take() {
             Some(Exit::Exception(exception)) => self.throw(exception, ctx),
-            _ => self.begin_closing(ctx),
+            _ => self.start_closing(ctx),
         }
-        self.again = true;
+        self.needs_another_round = true;
     }
 
     /// Takes the next step in the application's loop.
-    fn go_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn advance_application(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(call) = self.application.calls.pop_front() {
-            return self.make(call, ctx);
+            return self.execute_call(call, ctx);
         }
-        if let Some(record) = self.application.in_hand.pop_front_if(|next| self.failures.diverts(next)) {
-            self.again = true;
+        if let Some(record) = self.application.pending_records.pop_front_if(|next| self.failures.is_diverted(next)) {
+            self.needs_another_round = true;
             return self.forward(record, ctx);
         }
-        if !self.application.in_hand.is_empty() {
-            let until = ctx.now() + self.config.application.draw_work(ctx);
-            self.application.doing = ApplicationActivity::Working { until, on_record: true };
+        if !self.application.pending_records.is_empty() {
+            let until = ctx.now() + self.config.application.sample_processing_time(ctx);
+            self.application.activity = ApplicationActivity::Working { until, on_record: true };
             return;
         }
-        if std::mem::take(&mut self.application.owes_commit) {
+        if std::mem::take(&mut self.application.needs_commit) {
             match self.config.application.commits {
                 Commits::Sync => return self.commit_and_wait(self.positions_to_commit(), ctx),
                 Commits::Async => self.commit_async(self.positions_to_commit(), ctx),
                 Commits::Never | Commits::Each | Commits::First => {}
             }
         }
-        let by_hand = self.config.application.by_hand;
-        self.application.doing = if by_hand { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
+        let is_manual = self.config.application.by_hand;
+        self.application.activity = if is_manual { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
     }
 
-    fn make(&mut self, call: Call, ctx: &mut Ctx<'_>) {
+    fn execute_call(&mut self, call: Call, ctx: &mut Ctx<'_>) {
         match call {
-            Call::Poll(span) => {
-                self.application.doing = ApplicationActivity::Polling(Some(ctx.now() + span));
+            Call::Poll(timeout) => {
+                self.application.activity = ApplicationActivity::Polling(Some(ctx.now() + timeout));
                 return;
             }
             Call::Commit { is_async: false } => return self.commit_and_wait(self.positions_to_commit(), ctx),
             Call::Commit { is_async: true } => self.commit_async(self.positions_to_commit(), ctx),
-            Call::Busy(span) => {
-                self.application.doing = ApplicationActivity::Working { until: ctx.now() + span, on_record: false };
+            Call::Busy(duration) => {
+                self.application.activity = ApplicationActivity::Working { until: ctx.now() + duration, on_record: false };
                 return;
             }
             Call::Seek(tp, to) => self.seek(&tp, to, ctx),
@@ -582,36 +579,36 @@ impl Consumer {
             Call::Unsubscribe => self.unsubscribe(ctx),
         }
         if !self.application.is_polling() {
-            self.go_on(ctx);
+            self.advance_application(ctx);
         }
     }
 
     /// Hands the records from a poll to the application.
-    pub(super) fn hand_over(&mut self, mut records: Vec<PolledRecord>, ctx: &mut Ctx<'_>) {
-        self.read(&mut records);
-        self.sequence.take(&records);
-        self.application.given += records.len() as u64;
+    pub(super) fn deliver_records(&mut self, mut records: Vec<PolledRecord>, ctx: &mut Ctx<'_>) {
+        self.collect_up_to_limit(&mut records);
+        self.sequence.append(&records);
+        self.application.received_count += records.len() as u64;
         match self.config.application.hands_off {
             true => self.application.worker.queue.extend(records),
-            false => self.application.in_hand.extend(records),
+            false => self.application.pending_records.extend(records),
         }
-        self.application.owes_commit = true;
+        self.application.needs_commit = true;
         match self.config.application.commits {
-            _ if self.is_share() && self.taken.is_some() => self.application.doing = ApplicationActivity::Committing,
+            _ if self.is_share() && self.collector.is_some() => self.application.activity = ApplicationActivity::Committing,
             Commits::First => self.commit_and_wait(self.positions_to_commit(), ctx),
-            _ => self.go_on(ctx),
+            _ => self.advance_application(ctx),
         }
     }
 
     /// Finishes processing the first record in hand. If processing takes no time, also finishes the consecutive records
     /// of the same partition.
-    fn record_done(&mut self, ctx: &mut Ctx<'_>) {
-        let Some(record) = self.application.in_hand.pop_front() else { return self.go_on(ctx) };
-        if record.poison {
-            return self.die(record.failure(), ctx);
+    fn finish_record(&mut self, ctx: &mut Ctx<'_>) {
+        let Some(record) = self.application.pending_records.pop_front() else { return self.advance_application(ctx) };
+        if record.is_poison {
+            return self.crash(record.failure_message(), ctx);
         }
         if self.fails_on(&record) {
-            return self.catch(record, ctx);
+            return self.handle_processing_failure(record, ctx);
         }
         self.acknowledge(&record, AcknowledgeType::Accept);
         let (mut records, mut last_offset) = (1, record.offset);
@@ -621,23 +618,23 @@ impl Consumer {
             && config.fail_on.is_none()
         {
             let is_next = |next: &PolledRecord, after: i64| {
-                let place = (&next.partition, next.topic_id, next.offset);
-                place == (&record.partition, record.topic_id, after + 1) && !next.poison
+                let position = (&next.partition, next.topic_id, next.offset);
+                position == (&record.partition, record.topic_id, after + 1) && !next.is_poison
             };
-            while let Some(next) = self.application.in_hand.pop_front_if(|next| is_next(next, last_offset)) {
-                next.measure(ctx);
+            while let Some(next) = self.application.pending_records.pop_front_if(|next| is_next(next, last_offset)) {
+                next.measure_latency(ctx);
                 self.acknowledge(&next, AcknowledgeType::Accept);
                 (records, last_offset) = (records + 1, last_offset + 1);
             }
         }
         self.report_processed(&record, records, ctx);
-        self.move_past(record, ctx);
+        self.continue_after_record(record, ctx);
     }
 
     /// Counts and reports a run of consecutive records that starts with `record`.
     pub(super) fn report_processed(&mut self, record: &PolledRecord, records: u32, ctx: &mut Ctx<'_>) {
-        self.application.worked += u64::from(records);
-        record.measure(ctx);
+        self.application.processed_count += u64::from(records);
+        record.measure_latency(ctx);
         if let Some(membership) = &self.membership {
             let (group, partition) = (membership.group.clone(), record.partition.clone());
             let (first_offset, topic_id) = (record.offset, record.topic_id);
@@ -647,20 +644,20 @@ impl Consumer {
     }
 
     /// Continues after a record that was processed, skipped, or forwarded.
-    pub(super) fn move_past(&mut self, record: PolledRecord, ctx: &mut Ctx<'_>) {
+    pub(super) fn continue_after_record(&mut self, record: PolledRecord, ctx: &mut Ctx<'_>) {
         if self.config.application.commits == Commits::Each {
             let next = (record.offset + 1, Some(record.epoch));
             return self.commit_and_wait(SortedMap::from([(record.partition, next)]), ctx);
         }
-        self.go_on(ctx);
+        self.advance_application(ctx);
     }
 
     /// Calls `commitSync`, which blocks the application.
     pub(super) fn commit_and_wait(&mut self, offsets: super::Offsets, ctx: &mut Ctx<'_>) {
-        if self.dies_at_commit(true) {
-            return self.die("the process dies before it commits".into(), ctx);
+        if self.should_crash_at_commit(true) {
+            return self.crash("the process dies before it commits".into(), ctx);
         }
-        self.application.doing = ApplicationActivity::Committing;
+        self.application.activity = ApplicationActivity::Committing;
         match self.is_share() {
             true => self.commit_acknowledgments(ctx),
             false => self.commit_sync(offsets, ctx),
@@ -668,30 +665,33 @@ impl Consumer {
     }
 
     /// Resumes the application after `commitSync` returns.
-    pub(super) fn commit_returned(&mut self, is_ok: bool, ctx: &mut Ctx<'_>) {
-        if is_ok && self.dies_at_commit(false) {
-            return self.die("the process dies after its commit".into(), ctx);
+    pub(super) fn on_commit_sync_returned(&mut self, is_ok: bool, ctx: &mut Ctx<'_>) {
+        if is_ok && self.should_crash_at_commit(false) {
+            return self.crash("the process dies after its commit".into(), ctx);
         }
         self.commit_outcome = Some(is_ok);
-        self.go_on(ctx);
-        self.again = true;
+        self.advance_application(ctx);
+        self.needs_another_round = true;
     }
 
     /// Returns whether the current commit triggers the planned crash.
-    fn dies_at_commit(&self, before: bool) -> bool {
+    fn should_crash_at_commit(&self, is_before: bool) -> bool {
         let covered = match self.config.application.commits {
-            Commits::First => self.application.given,
-            _ => self.application.worked,
+            Commits::First => self.application.received_count,
+            _ => self.application.processed_count,
         };
-        self.config.application.dies.is_some_and(|death| death.before == before && death.record <= covered)
+        self.config.application.dies.is_some_and(|crash| crash.before == is_before && crash.record <= covered)
     }
 
     /// Exits the process without closing the consumer.
-    pub(super) fn die(&mut self, message: String, ctx: &mut Ctx<'_>) {
+    pub(super) fn crash(&mut self, message: String, ctx: &mut Ctx<'_>) {
         log!(ctx, Error, APPLICATION, "Exiting: {}", message);
         ctx.fact(Fact::ClientError { message });
         self.net.close(ctx);
-        self.dead = true;
+        self.has_exited = true;
         ctx.exit();
     }
+
+    #[deprecated(note = "renamed to `is_committing`")]
+    pub fn commits(&self) -> bool { self.is_committing() }
 }

@@ -66,12 +66,12 @@ impl ConsumerChanges {
         if let Some((name, value)) = self.properties.iter().find(|(name, _)| name == "group.protocol") {
             config.set(name, value)?;
             if config.group_protocol != before.group_protocol {
-                config.forget_other_protocol();
+                config.reset_other_protocol_configs();
             }
         }
         self.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
-        let says = |config: &str| self.properties.iter().any(|(name, _)| name == config);
-        if self.commits == Some(Commits::Never) && !says("enable.auto.commit") {
+        let is_set = |config: &str| self.properties.iter().any(|(name, _)| name == config);
+        if self.commits == Some(Commits::Never) && !is_set("enable.auto.commit") {
             config.enable_auto_commit = Some(false);
         }
         config.group_id = self.group.clone().or(config.group_id);
@@ -90,9 +90,9 @@ impl ConsumerChanges {
         application.hands_off = self.hands_off.unwrap_or(application.hands_off);
         application.fail_on = self.fail_on.clone().or(application.fail_on.take());
         application.fail_times = self.fail_times.or(application.fail_times);
-        let had_choice = before.share.enabled && before.application.fail_on.is_some();
+        let had_share_failure_policy = before.share.enabled && before.application.fail_on.is_some();
         if config.share.enabled
-            && !had_choice
+            && !had_share_failure_policy
             && application.fail_on.is_some()
             && application.on_failure == OnFailure::Retry
         {
@@ -110,14 +110,14 @@ impl ConsumerChanges {
     /// # Errors
     /// Fails if it subscribes to a pattern without a group, or if a share consumer doesn't name its topics.
     pub fn reads(&self, before: Option<&Reads>, config: &ConsumerConfig) -> Result<Option<Reads>, ConfigError> {
-        let in_group = config.group_id.is_some();
+        let is_in_group = config.group_id.is_some();
         match self.reads.as_ref().or(before).cloned() {
-            Some(Reads::All(topics)) if in_group => Ok(Some(Reads::Topics(topics))),
+            Some(Reads::All(topics)) if is_in_group => Ok(Some(Reads::Topics(topics))),
             Some(Reads::Pattern(_) | Reads::BrokerPattern(_) | Reads::Partitions(_)) if config.share.enabled => {
                 let text = "cannot use `--include` or `--assign` with `--share`: a share consumer needs `--topic`";
                 Err(ConfigError(text.into()))
             }
-            Some(Reads::Pattern(_)) if !in_group => {
+            Some(Reads::Pattern(_)) if !is_in_group => {
                 Err(ConfigError("missing `--group`: `--include` subscribes to a pattern, which needs a group".into()))
             }
             Some(Reads::Pattern(pattern) | Reads::BrokerPattern(pattern)) => Ok(Some(match config.group_protocol {
@@ -135,9 +135,12 @@ impl Consumer {
     ///
     /// # Errors
     /// Fails if the new settings are invalid.
-    pub fn again(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+    pub fn with_changes(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
         let config = changes.config(&self.config)?;
         let reads = changes.reads(Some(&self.reads), &config)?.expect("the previous subscription was passed in");
         Ok(Self::new(&self.name, reads, config, bootstrap))
     }
+
+    #[deprecated(note = "renamed to `with_changes`")]
+    pub fn again(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
 }

@@ -4,7 +4,7 @@
 //! heartbeat thread does at any time. Responses update this state as soon as they arrive.
 
 use super::heartbeat::Heartbeat;
-use super::joining::Join;
+use super::joining::JoinState;
 use super::membership::Protocol;
 use super::{Consumer, ConsumerConfig, ConsumerRequestContext};
 use crate::base::{SimTime, SortedMap, SortedSet};
@@ -62,24 +62,24 @@ pub(super) struct ClassicMember {
     pub(super) generation: Generation,
     /// The last generation in which it took an assignment. This stays the same when a heartbeat finds that the member
     /// has been removed from the group.
-    pub(super) assigned_in: Generation,
+    pub(super) assignment_generation: Generation,
     pub(super) rejoin_needed: bool,
     pub(super) rejoin_reason: String,
     pub(super) needs_join_prepare: bool,
-    pub(super) join_prepare_until: Option<SimTime>,
-    pub(super) join: Join,
+    pub(super) join_prepare_deadline: Option<SimTime>,
+    pub(super) join: JoinState,
     pub(super) join_not_before: SimTime,
     /// The topics of all members, if it's the group leader.
     pub(super) group_topics: SortedSet<Arc<str>>,
     pub(super) is_leader: bool,
     /// The topic metadata from which it computed the last assignment.
-    pub(super) assigned_from: Option<PartitionsPerTopic>,
+    pub(super) assignment_snapshot: Option<PartitionsPerTopic>,
     /// The topic metadata has changed since the last assignment.
     pub(super) metadata_changed: bool,
     /// It rejoined as a static leader, so the previous assignment stays in effect (KIP-814).
     pub(super) has_skipped_assignment: bool,
     pub(super) joined_topics: Option<SortedSet<Arc<str>>>,
-    pub(super) last: SortedMap<Assignor, LastAssignment>,
+    pub(super) last_assignments: SortedMap<Assignor, LastAssignment>,
     pub(super) heartbeat: Heartbeat,
 }
 
@@ -89,20 +89,20 @@ impl ClassicMember {
             protocol: config.rebalance_protocol(),
             state: MemberState::Unjoined,
             generation: Generation::none(),
-            assigned_in: Generation::none(),
+            assignment_generation: Generation::none(),
             rejoin_needed: true,
             rejoin_reason: String::new(),
             needs_join_prepare: true,
-            join_prepare_until: None,
-            join: Join::Idle,
+            join_prepare_deadline: None,
+            join: JoinState::Idle,
             join_not_before: SimTime::ZERO,
             group_topics: SortedSet::new(),
             is_leader: false,
-            assigned_from: None,
+            assignment_snapshot: None,
             metadata_changed: false,
             has_skipped_assignment: false,
             joined_topics: None,
-            last: SortedMap::new(),
+            last_assignments: SortedMap::new(),
             heartbeat: Heartbeat::default(),
         }
     }
@@ -116,7 +116,7 @@ impl ClassicMember {
     }
 
     /// Returns whether the heartbeat thread is running.
-    pub(super) fn heartbeats(&self) -> bool {
+    pub(super) fn is_heartbeating(&self) -> bool {
         matches!(self.state, MemberState::CompletingRebalance | MemberState::Stable)
     }
 
@@ -127,10 +127,10 @@ impl ClassicMember {
     }
 
     /// Resets the generation, and optionally the member ID, and requests a rejoin (`resetStateAndRejoin`).
-    pub(super) fn reset_and_rejoin(&mut self, reason: &str, forget_member: bool, ctx: &mut Ctx<'_>) {
-        let also = if forget_member { "and member id " } else { "" };
-        log!(ctx, Info, CONSUMER_COORDINATOR, "Resetting generation {}due to: {}", also, reason);
-        let member_id = if forget_member { "".into() } else { self.generation.member_id.clone() };
+    pub(super) fn reset_and_rejoin(&mut self, reason: &str, reset_member_id: bool, ctx: &mut Ctx<'_>) {
+        let member_id_clause = if reset_member_id { "and member id " } else { "" };
+        log!(ctx, Info, CONSUMER_COORDINATOR, "Resetting generation {}due to: {}", member_id_clause, reason);
+        let member_id = if reset_member_id { "".into() } else { self.generation.member_id.clone() };
         self.generation = Generation { member_id, ..Generation::none() };
         self.state = MemberState::Unjoined;
         self.request_rejoin(reason, ctx);
@@ -160,9 +160,9 @@ impl Consumer {
         let coordinator = self.coordinator(ctx);
         let is_static = self.member().instance.is_some();
         let member = self.classic();
-        let joined = member.state != MemberState::Unjoined && !member.generation.member_id.is_empty();
+        let has_joined = member.state != MemberState::Unjoined && !member.generation.member_id.is_empty();
         if !is_static
-            && joined
+            && has_joined
             && let Some(node) = coordinator
         {
             let member_id = member.member_id();
@@ -176,7 +176,7 @@ impl Consumer {
                 reason
             );
             let group = self.member().group_id();
-            let said = StrBytes::from_string(reason.to_owned());
+            let leave_reason = StrBytes::from_string(reason.to_owned());
             if self.net.ready(node, ctx) {
                 self.net.send(node, ApiKey::LeaveGroup, Some(ConsumerRequestContext::Leave), ctx, |version| {
                     let request = LeaveGroupRequest::default().with_group_id(group);
@@ -184,13 +184,13 @@ impl Consumer {
                         0..3 => request.with_member_id(member_id),
                         _ => {
                             let identity = MemberIdentity::default().with_member_id(member_id);
-                            let identity = if version >= 5 { identity.with_reason(Some(said)) } else { identity };
+                            let identity = if version >= 5 { identity.with_reason(Some(leave_reason)) } else { identity };
                             request.with_members(vec![identity])
                         }
                     })
                 });
-                self.leaving += 1;
-                let (group, member) = (self.member().group.clone(), self.member().owner());
+                self.leaves_in_flight += 1;
+                let (group, member) = (self.member().group.clone(), self.member().owner_name());
                 ctx.fact(Fact::LeftGroup { group, member, reason: reason.into() });
             }
         }

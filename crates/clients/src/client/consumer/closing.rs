@@ -17,9 +17,9 @@ const CLOSE_TIMEOUT: SimDuration = SimDuration::from_secs(30);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Closing {
     stage: Stage,
-    until: SimTime,
+    deadline: SimTime,
     /// The number of outstanding requests to close fetch sessions.
-    sessions: usize,
+    pending_session_closes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,86 +30,85 @@ enum Stage {
     Revoking,
     /// Waiting for the LeaveGroup response.
     Leaving,
-    /// Closing the fetch sessions.
-    Sessions,
+    ClosingSessions,
 }
 
 impl Consumer {
     /// Calls `close()` immediately, whatever the application is doing. See [`Consumer::shut_down`] for a graceful shutdown.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         if self.closing.is_none() {
-            self.begin_closing(ctx);
+            self.start_closing(ctx);
             self.drive(ctx);
         }
     }
 
-    pub(super) fn begin_closing(&mut self, ctx: &mut Ctx<'_>) {
-        let until = ctx.now() + CLOSE_TIMEOUT;
-        self.closing = Some(Closing { stage: Stage::Committing, until, sessions: 0 });
+    pub(super) fn start_closing(&mut self, ctx: &mut Ctx<'_>) {
+        let deadline = ctx.now() + CLOSE_TIMEOUT;
+        self.closing = Some(Closing { stage: Stage::Committing, deadline, pending_session_closes: 0 });
         self.close_share();
         let offsets = self.positions_to_commit();
-        if self.config.commits_by_itself() && !offsets.is_empty() {
+        if self.config.is_auto_commit_enabled() && !offsets.is_empty() {
             self.commit_sync(offsets, ctx);
         }
     }
 
-    pub(super) fn go_on_closing(&mut self, ctx: &mut Ctx<'_>) {
-        let Some(Closing { stage, until, sessions }) = self.closing else { return };
-        let late = until <= ctx.now();
-        if !late {
-            self.wake(until);
+    pub(super) fn continue_closing(&mut self, ctx: &mut Ctx<'_>) {
+        let Some(Closing { stage, deadline, pending_session_closes }) = self.closing else { return };
+        let has_timed_out = deadline <= ctx.now();
+        if !has_timed_out {
+            self.wake(deadline);
         }
         match stage {
             Stage::Committing => {
-                if self.is_share() && !late {
+                if self.is_share() && !has_timed_out {
                     self.drive_share_sessions(ctx);
                     if self.has_share_sessions() {
                         return;
                     }
-                } else if self.membership.is_some() && !late {
+                } else if self.membership.is_some() && !has_timed_out {
                     self.drive_commits(ctx);
-                    if self.commits.is_waited_for() || self.commits.is_any_pending() {
+                    if self.commits.is_sync_in_progress() || self.commits.is_any_pending() {
                         return;
                     }
                 }
                 if self.membership.is_some() {
                     self.drop_assignment(ctx);
                 }
-                self.enter(Stage::Revoking);
+                self.enter_closing_stage(Stage::Revoking);
             }
             Stage::Revoking if self.is_in_listener(ctx) => {}
             Stage::Revoking => {
-                if self.membership.is_some() && self.own_assignor.is_none() {
+                if self.membership.is_some() && self.custom_assignor.is_none() {
                     self.leave("the consumer is being closed", ctx);
                 }
-                self.enter(Stage::Leaving);
+                self.enter_closing_stage(Stage::Leaving);
             }
-            Stage::Leaving if self.leaving > 0 && !late => {}
+            Stage::Leaving if self.leaves_in_flight > 0 && !has_timed_out => {}
             Stage::Leaving => {
                 let sent = self.close_sessions(ctx);
-                self.enter(Stage::Sessions);
-                self.closing.as_mut().expect("`closing` was checked above").sessions = sent;
+                self.enter_closing_stage(Stage::ClosingSessions);
+                self.closing.as_mut().expect("`closing` was checked above").pending_session_closes = sent;
             }
-            Stage::Sessions if sessions > 0 && !late => {}
-            Stage::Sessions => {
+            Stage::ClosingSessions if pending_session_closes > 0 && !has_timed_out => {}
+            Stage::ClosingSessions => {
                 self.net.close(ctx);
-                self.dead = true;
+                self.has_exited = true;
                 ctx.exit();
             }
         }
     }
 
-    fn enter(&mut self, stage: Stage) {
+    fn enter_closing_stage(&mut self, stage: Stage) {
         self.closing.as_mut().expect("the consumer is closing").stage = stage;
-        self.again = true;
+        self.needs_another_round = true;
     }
 
     /// Asks the brokers to close their fetch sessions. Returns the number of requests sent.
     fn close_sessions(&mut self, ctx: &mut Ctx<'_>) -> usize {
         let mut sent = 0;
-        for (node, session) in std::mem::take(&mut self.sessions) {
+        for (node, session) in std::mem::take(&mut self.fetch_sessions) {
             let is_known = self.net.metadata().brokers().contains_key(&node);
-            if session.stands() && is_known && self.net.ready(node, ctx) {
+            if session.is_established() && is_known && self.net.ready(node, ctx) {
                 let request = FetchRequest::default()
                     .with_max_wait_ms(self.config.fetch_max_wait.as_millis() as i32)
                     .with_min_bytes(self.config.fetch_min_bytes)
@@ -118,16 +117,16 @@ impl Consumer {
                     .with_session_id(session.id())
                     .with_session_epoch(-1);
                 sent += 1;
-                let tied = Some(ConsumerRequestContext::CloseSession);
-                self.net.send(node, ApiKey::Fetch, tied, ctx, |_| RequestKind::Fetch(request));
+                let context = Some(ConsumerRequestContext::CloseSession);
+                self.net.send(node, ApiKey::Fetch, context, ctx, |_| RequestKind::Fetch(request));
             }
         }
         sent
     }
 
-    pub(super) fn session_closed(&mut self) {
+    pub(super) fn on_fetch_session_closed(&mut self) {
         if let Some(closing) = &mut self.closing {
-            closing.sessions = closing.sessions.saturating_sub(1);
+            closing.pending_session_closes = closing.pending_session_closes.saturating_sub(1);
         }
     }
 }

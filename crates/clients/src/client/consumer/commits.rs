@@ -6,7 +6,7 @@
 use super::classic_member::Generation;
 use super::logging::CoordinatorLoss;
 use super::logging::fetch_position;
-use super::refused_commits::CommitFailure;
+use super::commit_failure::CommitFailure;
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext, OffsetReset};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, by_topic, exponential_backoff};
@@ -30,7 +30,7 @@ pub(super) type Offsets = SortedMap<TopicPartition, (i64, Option<i32>)>;
 
 /// The reason for a commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Commit {
+pub(super) enum CommitKind {
     /// `auto.commit.interval.ms` has elapsed.
     Auto,
     /// The member's partitions are about to be revoked.
@@ -43,42 +43,40 @@ pub(super) enum Commit {
 
 /// The state of pending commits and committed offset fetches.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Commits {
-    /// When the next auto-commit is due.
-    pub(super) auto_due: SimTime,
+pub(super) struct CommitState {
+    pub(super) next_auto_commit_at: SimTime,
     /// Commits that are waiting for the coordinator to be found.
-    waiting: VecDeque<(Commit, Offsets)>,
+    waiting: VecDeque<(CommitKind, Offsets)>,
     in_flight: u32,
     before_rebalance_in_flight: bool,
     /// The result of the commit before a rebalance. An error says whether it's retriable, and when to retry.
-    pub(super) before_rebalance: Option<Result<(), (bool, SimTime)>>,
+    pub(super) before_rebalance_result: Option<Result<(), (bool, SimTime)>>,
     sync: Option<SyncCommit>,
-    /// An OffsetFetch is in flight.
-    fetching: bool,
+    offset_fetch_in_flight: bool,
     fetch_not_before: SimTime,
     fetch_failures: u32,
     /// Positions have just been set from the committed offsets.
-    pub(super) have_come: bool,
+    pub(super) has_fetched_offsets: bool,
 }
 
 /// A `commitSync` call in progress.
 #[derive(Clone, Debug)]
 struct SyncCommit {
     offsets: Offsets,
-    until: SimTime,
+    deadline: SimTime,
     not_before: SimTime,
     failures: u32,
     in_flight: bool,
 }
 
-impl Commits {
+impl CommitState {
     /// Returns whether any commit is in flight or queued.
     pub(super) fn is_any_pending(&self) -> bool {
         self.in_flight > 0 || !self.waiting.is_empty()
     }
 
     /// Returns whether `commitSync` is still blocking.
-    pub(super) fn is_waited_for(&self) -> bool {
+    pub(super) fn is_sync_in_progress(&self) -> bool {
         self.sync.is_some()
     }
 }
@@ -98,40 +96,39 @@ impl Consumer {
         valid.filter_map(position).collect()
     }
 
-    /// Auto-commits if it's due.
-    pub(super) fn auto_commit(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.config.commits_by_itself() {
+    pub(super) fn maybe_auto_commit(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.config.is_auto_commit_enabled() {
             return;
         }
-        if self.commits.auto_due > ctx.now() {
-            let due = self.commits.auto_due;
+        if self.commits.next_auto_commit_at > ctx.now() {
+            let due = self.commits.next_auto_commit_at;
             return self.wake(due);
         }
-        self.commits.auto_due = self.next_auto_commit(ctx.now());
-        let due = self.commits.auto_due;
+        self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
+        let due = self.commits.next_auto_commit_at;
         self.wake(due);
         let mut offsets = self.positions_to_commit();
         if ctx.is_mutant(Mutant::ConsumerCommitsWhatIsFetched) {
             for (tp, (offset, _)) in offsets.iter_mut() {
-                *offset = self.subscription.get(tp).map_or(*offset, |position| position.fetched_to);
+                *offset = self.subscription.get(tp).map_or(*offset, |position| position.next_fetch_offset);
             }
         }
-        self.commit(Commit::Auto, offsets, ctx);
+        self.commit(CommitKind::Auto, offsets, ctx);
     }
 
     pub(super) fn commit_async(&mut self, offsets: Offsets, ctx: &mut Ctx<'_>) {
         match self.is_share() {
             true => self.commit_acknowledgments(ctx),
-            false => self.commit(Commit::Async, offsets, ctx),
+            false => self.commit(CommitKind::Async, offsets, ctx),
         }
     }
 
     /// Commits before partitions are revoked, retrying after retriable errors. Returns `true` when it's finished.
-    pub(super) fn committed_before_rebalance(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        match self.commits.before_rebalance.take() {
+    pub(super) fn commit_before_rebalance(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        match self.commits.before_rebalance_result.take() {
             Some(Ok(())) | Some(Err((false, _))) => true,
             Some(Err((true, not_before))) if not_before > ctx.now() => {
-                self.commits.before_rebalance = Some(Err((true, not_before)));
+                self.commits.before_rebalance_result = Some(Err((true, not_before)));
                 self.wake(not_before);
                 false
             }
@@ -143,85 +140,85 @@ impl Consumer {
                 if offsets.is_empty() {
                     return true;
                 }
-                self.commit(Commit::BeforeRebalance, offsets, ctx);
-                matches!(self.commits.before_rebalance, Some(Ok(()) | Err((false, _))))
+                self.commit(CommitKind::BeforeRebalance, offsets, ctx);
+                matches!(self.commits.before_rebalance_result, Some(Ok(()) | Err((false, _))))
             }
         }
     }
 
-    /// Starts a `commitSync`. The result goes to [`Consumer::commit_returned`], unless the consumer is closing.
+    /// Starts a `commitSync`. The result goes to [`Consumer::on_commit_sync_returned`], unless the consumer is closing.
     pub(super) fn commit_sync(&mut self, offsets: Offsets, ctx: &mut Ctx<'_>) {
-        let until = ctx.now() + self.config.default_api_timeout;
+        let deadline = ctx.now() + self.config.default_api_timeout;
         let (not_before, failures) = (SimTime::ZERO, 0);
-        self.commits.sync = Some(SyncCommit { offsets, until, not_before, failures, in_flight: false });
-        self.again = true;
+        self.commits.sync = Some(SyncCommit { offsets, deadline, not_before, failures, in_flight: false });
+        self.needs_another_round = true;
     }
 
     /// Sends the commits that were waiting for the coordinator, and advances `commitSync`.
     pub(super) fn drive_commits(&mut self, ctx: &mut Ctx<'_>) {
         if !self.commits.waiting.is_empty()
-            && let Some(node) = self.coordinator_is_ready(ctx)
+            && let Some(node) = self.ensure_coordinator_ready(ctx)
         {
-            for (why, offsets) in std::mem::take(&mut self.commits.waiting) {
-                self.send_commit(node, why, offsets, ctx);
+            for (kind, offsets) in std::mem::take(&mut self.commits.waiting) {
+                self.send_commit(node, kind, offsets, ctx);
             }
         }
         let Some(sync) = self.commits.sync.clone() else { return };
         if sync.offsets.is_empty() {
-            return self.sync_returns(Ok(()), ctx);
+            return self.finish_commit_sync(Ok(()), ctx);
         }
-        if sync.until <= ctx.now() {
+        if sync.deadline <= ctx.now() {
             let timeout = self.config.default_api_timeout.as_millis();
             let message = format!("Timeout of {timeout}ms expired before successfully committing offsets");
-            return self.sync_returns(
+            return self.finish_commit_sync(
                 Err(CommitFailure::fatal(Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message)))),
                 ctx,
             );
         }
-        self.wake(sync.until);
+        self.wake(sync.deadline);
         if sync.in_flight {
             return;
         }
         if sync.not_before > ctx.now() {
             return self.wake(sync.not_before);
         }
-        if let Some(node) = self.coordinator_is_ready(ctx) {
+        if let Some(node) = self.ensure_coordinator_ready(ctx) {
             self.commits.sync.as_mut().expect("`sync` was checked above").in_flight = true;
-            self.send_commit(node, Commit::Sync, sync.offsets, ctx);
+            self.send_commit(node, CommitKind::Sync, sync.offsets, ctx);
         }
     }
 
-    fn sync_returns(&mut self, outcome: Result<(), CommitFailure>, ctx: &mut Ctx<'_>) {
+    fn finish_commit_sync(&mut self, outcome: Result<(), CommitFailure>, ctx: &mut Ctx<'_>) {
         let Some(sync) = self.commits.sync.take() else { return };
         if let Err(failure) = &outcome {
-            self.tell_commit_failed(Commit::Sync, failure, &sync.offsets, ctx);
+            self.report_commit_failure(CommitKind::Sync, failure, &sync.offsets, ctx);
             // Errors in `close` are only logged.
             if !self.is_closing() {
                 self.last_error = Some(failure.exception.message().into());
             }
         }
-        self.again = true;
+        self.needs_another_round = true;
         if !self.is_closing() {
-            self.commit_returned(outcome.is_ok(), ctx);
+            self.on_commit_sync_returned(outcome.is_ok(), ctx);
         }
     }
 
     /// Sends a commit, or queues it until the coordinator is found.
-    pub(super) fn commit(&mut self, why: Commit, offsets: Offsets, ctx: &mut Ctx<'_>) {
+    pub(super) fn commit(&mut self, kind: CommitKind, offsets: Offsets, ctx: &mut Ctx<'_>) {
         if offsets.is_empty() {
-            return self.commit_done(why, &offsets, Ok(()), ctx);
+            return self.complete_commit(kind, &offsets, Ok(()), ctx);
         }
-        if why == Commit::BeforeRebalance {
+        if kind == CommitKind::BeforeRebalance {
             self.commits.before_rebalance_in_flight = true;
         }
-        match self.coordinator_is_ready(ctx) {
-            Some(node) => self.send_commit(node, why, offsets, ctx),
-            None => self.commits.waiting.push_back((why, offsets)),
+        match self.ensure_coordinator_ready(ctx) {
+            Some(node) => self.send_commit(node, kind, offsets, ctx),
+            None => self.commits.waiting.push_back((kind, offsets)),
         }
     }
 
-    fn send_commit(&mut self, node: NodeId, why: Commit, offsets: Offsets, ctx: &mut Ctx<'_>) {
-        let (generation, instance) = match self.committer() {
+    fn send_commit(&mut self, node: NodeId, kind: CommitKind, offsets: Offsets, ctx: &mut Ctx<'_>) {
+        let (generation, instance) = match self.commit_identity() {
             Ok(committer) => committer,
             Err(failure) => {
                 log!(
@@ -230,7 +227,7 @@ impl Consumer {
                     CONSUMER_COORDINATOR,
                     "Failing OffsetCommit request since the consumer is not part of an active group"
                 );
-                return self.commit_done(why, &offsets, Err(failure), ctx);
+                return self.complete_commit(kind, &offsets, Err(failure), ctx);
             }
         };
         let request = OffsetCommitRequest::default()
@@ -239,61 +236,61 @@ impl Consumer {
             .with_member_id(StrBytes::from_string(generation.member_id.to_string()))
             .with_topics(commit_topics(&offsets));
         self.commits.in_flight += 1;
-        let tied = ConsumerRequestContext::Commit { why, generation, offsets };
-        self.net.send(node, ApiKey::OffsetCommit, Some(tied), ctx, |version| {
+        let context = ConsumerRequestContext::Commit { kind, generation, offsets };
+        self.net.send(node, ApiKey::OffsetCommit, Some(context), ctx, |version| {
             RequestKind::OffsetCommit(if version >= 7 { request.with_group_instance_id(instance) } else { request })
         });
     }
 
-    pub(super) fn commit_answered(
+    pub(super) fn handle_commit_response(
         &mut self,
-        (why, sent, offsets): (Commit, &Generation, &Offsets),
+        (kind, sent_generation, offsets): (CommitKind, &Generation, &Offsets),
         response: &OffsetCommitResponse,
         ctx: &mut Ctx<'_>,
     ) {
         self.commits.in_flight -= 1;
         let failed = response.topics.iter().find_map(|topic| {
-            let answer = topic.partitions.iter().find(|answer| answer.error_code != 0)?;
-            Some((TopicPartition::new(&**topic.name, answer.partition_index), ErrorCode(answer.error_code)))
+            let partition = topic.partitions.iter().find(|partition| partition.error_code != 0)?;
+            Some((TopicPartition::new(&**topic.name, partition.partition_index), ErrorCode(partition.error_code)))
         });
         let outcome = match failed {
             None => Ok(()),
             Some((tp, error)) => {
-                self.log_commit_error(&tp, offsets, error, sent, ctx);
-                Err(self.commit_refused((why, error), sent, ctx))
+                self.log_commit_error(&tp, offsets, error, sent_generation, ctx);
+                Err(self.handle_commit_error((kind, error), sent_generation, ctx))
             }
         };
-        self.commit_done(why, offsets, outcome, ctx);
+        self.complete_commit(kind, offsets, outcome, ctx);
     }
 
     /// Fails a commit whose connection was lost.
-    pub(super) fn commit_unanswered(&mut self, why: Commit, offsets: &Offsets, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_commit_request_failure(&mut self, kind: CommitKind, offsets: &Offsets, error: ErrorCode, ctx: &mut Ctx<'_>) {
         self.commits.in_flight -= 1;
-        self.commit_done(why, offsets, Err(CommitFailure::of(error)), ctx);
+        self.complete_commit(kind, offsets, Err(CommitFailure::from_error(error)), ctx);
     }
 
     /// Fails the queued commits after a failed coordinator lookup. They may be retried.
     pub(super) fn fail_waiting_commits(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
-        for (why, offsets) in std::mem::take(&mut self.commits.waiting) {
-            self.commit_done(why, &offsets, Err(CommitFailure::of(error)), ctx);
+        for (kind, offsets) in std::mem::take(&mut self.commits.waiting) {
+            self.complete_commit(kind, &offsets, Err(CommitFailure::from_error(error)), ctx);
         }
     }
 
-    fn commit_done(&mut self, why: Commit, offsets: &Offsets, outcome: Result<(), CommitFailure>, ctx: &mut Ctx<'_>) {
+    fn complete_commit(&mut self, kind: CommitKind, offsets: &Offsets, outcome: Result<(), CommitFailure>, ctx: &mut Ctx<'_>) {
         if outcome.is_ok() && !offsets.is_empty() {
             let member = self.member();
             let (group, generation) = (member.group.clone(), member.generation().id);
             let offsets = offsets.iter().map(|(tp, (offset, _))| (tp.clone(), *offset)).collect();
             ctx.fact(Fact::CommitAcknowledged { group, generation, offsets });
         }
-        let soon = ctx.now() + self.config.common.retry_backoff;
+        let retry_at = ctx.now() + self.config.common.retry_backoff;
         let is_fenced = outcome.as_ref().is_err_and(|it| it.exception.error() == Some(ErrorCode::FENCED_INSTANCE_ID));
-        if is_fenced && why != Commit::Sync && self.member().classic().is_some() {
+        if is_fenced && kind != CommitKind::Sync && self.member().classic().is_some() {
             self.throw_fenced(ctx);
         }
-        match (why, outcome) {
-            (Commit::Sync, Ok(())) => self.sync_returns(Ok(()), ctx),
-            (Commit::Sync, Err(failure)) if failure.may_pass => {
+        match (kind, outcome) {
+            (CommitKind::Sync, Ok(())) => self.finish_commit_sync(Ok(()), ctx),
+            (CommitKind::Sync, Err(failure)) if failure.is_retriable => {
                 let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
                 if let Some(sync) = &mut self.commits.sync {
                     sync.in_flight = false;
@@ -301,23 +298,23 @@ impl Consumer {
                     sync.not_before = ctx.now() + exponential_backoff(sync.failures, backoff, max, ctx.rng());
                 }
             }
-            (Commit::Sync, Err(failure)) => self.sync_returns(Err(failure), ctx),
-            (Commit::BeforeRebalance, outcome) => {
+            (CommitKind::Sync, Err(failure)) => self.finish_commit_sync(Err(failure), ctx),
+            (CommitKind::BeforeRebalance, outcome) => {
                 self.commits.before_rebalance_in_flight = false;
                 if let Err(failure) = outcome.as_ref()
-                    && !failure.may_pass
+                    && !failure.is_retriable
                 {
-                    self.tell_commit_failed(why, failure, offsets, ctx);
+                    self.report_commit_failure(kind, failure, offsets, ctx);
                 }
-                self.commits.before_rebalance = Some(outcome.map_err(|failure| (failure.may_pass, soon)));
-                self.again = true;
+                self.commits.before_rebalance_result = Some(outcome.map_err(|failure| (failure.is_retriable, retry_at)));
+                self.needs_another_round = true;
             }
-            (Commit::Auto, Err(failure)) if failure.may_pass => self.commits.auto_due = soon,
-            (why, Err(failure)) => {
-                if why == Commit::Async {
+            (CommitKind::Auto, Err(failure)) if failure.is_retriable => self.commits.next_auto_commit_at = retry_at,
+            (kind, Err(failure)) => {
+                if kind == CommitKind::Async {
                     self.last_error = Some(failure.exception.message().into());
                 }
-                self.tell_commit_failed(why, &failure, offsets, ctx);
+                self.report_commit_failure(kind, &failure, offsets, ctx);
             }
             (_, Ok(())) => {}
         }
@@ -334,8 +331,8 @@ impl Consumer {
         self.throw(Throwable::of(ErrorCode::FENCED_INSTANCE_ID, Some(&message)), ctx);
     }
 
-    fn tell_commit_failed(&mut self, why: Commit, failure: &CommitFailure, offsets: &Offsets, ctx: &mut Ctx<'_>) {
-        self.log_commit_failure(why, failure, offsets, ctx);
+    fn report_commit_failure(&mut self, kind: CommitKind, failure: &CommitFailure, offsets: &Offsets, ctx: &mut Ctx<'_>) {
+        self.log_commit_failure(kind, failure, offsets, ctx);
         let group = self.member().group.clone();
         let offsets = offsets.iter().map(|(tp, (offset, _))| (tp.clone(), *offset)).collect();
         ctx.fact(Fact::CommitFailed { group, offsets, message: failure.exception.message().into() });
@@ -343,14 +340,14 @@ impl Consumer {
 
     /// Fetches committed offsets for partitions without a position (`initWithCommittedOffsetsIfNeeded`). Returns `true`
     /// if none are missing.
-    pub(super) fn fetch_committed(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let initializing = |position: &super::Position| position.state == FetchState::Initializing && !position.stuck;
+    pub(super) fn fetch_committed_offsets(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let initializing = |position: &super::Position| position.state == FetchState::Initializing && !position.has_failed;
         let missing: SortedSet<TopicPartition> =
             self.subscription.iter().filter(|(_, position)| initializing(position)).map(|(tp, _)| tp.clone()).collect();
         if missing.is_empty() || self.membership.is_none() {
             return true;
         }
-        if self.commits.fetching {
+        if self.commits.offset_fetch_in_flight {
             return false;
         }
         if self.commits.fetch_not_before > ctx.now() {
@@ -358,21 +355,21 @@ impl Consumer {
             self.wake(at);
             return false;
         }
-        if let Some(node) = self.coordinator_is_ready(ctx) {
+        if let Some(node) = self.ensure_coordinator_ready(ctx) {
             self.send_offset_fetch(node, &missing, ctx);
         }
         false
     }
 
     fn send_offset_fetch(&mut self, node: NodeId, missing: &SortedSet<TopicPartition>, ctx: &mut Ctx<'_>) {
-        self.commits.fetching = true;
+        self.commits.offset_fetch_in_flight = true;
         let group = self.member().group_id();
-        let reader = self.member().epoch_to_show();
+        let member_epoch = self.member().member_id_and_epoch();
         let topics = by_topic(missing);
         self.net.send(
             node,
             ApiKey::OffsetFetch,
-            Some(ConsumerRequestContext::Committed { of: missing.clone() }),
+            Some(ConsumerRequestContext::OffsetFetch { partitions: missing.clone() }),
             ctx,
             |version| {
                 let request = OffsetFetchRequest::default();
@@ -384,7 +381,7 @@ impl Consumer {
                     };
                     let topics = Some(topics.into_iter().map(topic).collect());
                     let group = OffsetFetchRequestGroup::default().with_group_id(group).with_topics(topics);
-                    request.with_groups(vec![match reader.filter(|_| version >= 9) {
+                    request.with_groups(vec![match member_epoch.filter(|_| version >= 9) {
                         Some((member_id, epoch)) => group.with_member_id(Some(member_id)).with_member_epoch(epoch),
                         None => group,
                     }])
@@ -398,32 +395,32 @@ impl Consumer {
         );
     }
 
-    pub(super) fn committed_answered(
+    pub(super) fn handle_offset_fetch_response(
         &mut self,
-        of: &SortedSet<TopicPartition>,
+        requested: &SortedSet<TopicPartition>,
         response: &OffsetFetchResponse,
         ctx: &mut Ctx<'_>,
     ) {
-        self.commits.fetching = false;
-        let (error, answers) = committed(response);
+        self.commits.offset_fetch_in_flight = false;
+        let (error, results) = parse_offset_fetch_response(response);
         match error {
             ErrorCode::NONE => {}
             ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR => {
                 self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
-                return self.back_off_fetching_committed(ctx);
+                return self.back_off_offset_fetch(ctx);
             }
-            error if error.treatment() != ErrorHandling::Fatal => return self.back_off_fetching_committed(ctx),
+            error if error.treatment() != ErrorHandling::Fatal => return self.back_off_offset_fetch(ctx),
             // The member has moved to another epoch in the meantime, or is about to rejoin.
-            ErrorCode::STALE_MEMBER_EPOCH => return self.back_off_fetching_committed(ctx),
+            ErrorCode::STALE_MEMBER_EPOCH => return self.back_off_offset_fetch(ctx),
             error => {
                 return self.throw(self.fatal_exception(error, "Unexpected error in fetch offset response: "), ctx);
             }
         }
-        for (tp, _, _, error) in &answers {
+        for (tp, _, _, error) in &results {
             match *error {
                 ErrorCode::NONE => {}
                 ErrorCode::UNSTABLE_OFFSET_COMMIT => {
-                    let unstable = answers.iter().filter(|(.., other)| other == error).map(|(tp, ..)| tp);
+                    let unstable = results.iter().filter(|(.., other)| other == error).map(|(tp, ..)| tp);
                     log!(
                         ctx,
                         Info,
@@ -433,7 +430,7 @@ impl Consumer {
                          offsets waiting for replication after appending to local log",
                         Value::list(", ", unstable)
                     );
-                    return self.back_off_fetching_committed(ctx);
+                    return self.back_off_offset_fetch(ctx);
                 }
                 ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
                     return self.throw(
@@ -449,13 +446,13 @@ impl Consumer {
             }
         }
         self.commits.fetch_failures = 0;
-        for (tp, offset, epoch, _) in answers.into_iter().filter(|(tp, ..)| of.contains(tp)) {
+        for (tp, offset, epoch, _) in results.into_iter().filter(|(tp, ..)| requested.contains(tp)) {
             if offset < 0 {
                 log!(ctx, Info, self.commit_logger(), "Found no committed offset for partition {}", tp);
             }
             self.start_from_committed(&tp, offset, epoch, ctx);
         }
-        (self.commits.have_come, self.again) = (true, true);
+        (self.commits.has_fetched_offsets, self.needs_another_round) = (true, true);
     }
 
     /// Sets a partition's position to its committed offset, or falls back on `auto.offset.reset`.
@@ -484,12 +481,12 @@ impl Consumer {
         }
     }
 
-    pub(super) fn committed_unanswered(&mut self, ctx: &mut Ctx<'_>) {
-        self.commits.fetching = false;
-        self.back_off_fetching_committed(ctx);
+    pub(super) fn handle_offset_fetch_failure(&mut self, ctx: &mut Ctx<'_>) {
+        self.commits.offset_fetch_in_flight = false;
+        self.back_off_offset_fetch(ctx);
     }
 
-    fn back_off_fetching_committed(&mut self, ctx: &mut Ctx<'_>) {
+    fn back_off_offset_fetch(&mut self, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
         self.commits.fetch_failures += 1;
         let wait = exponential_backoff(self.commits.fetch_failures, backoff, max, ctx.rng());
@@ -515,22 +512,22 @@ fn commit_topics(offsets: &Offsets) -> Vec<OffsetCommitRequestTopic> {
 }
 
 /// Returns an OffsetFetch response's top-level error, and each partition's offset, leader epoch, and error.
-fn committed(response: &OffsetFetchResponse) -> (ErrorCode, Vec<(TopicPartition, i64, i32, ErrorCode)>) {
-    let mut all = Vec::new();
+fn parse_offset_fetch_response(response: &OffsetFetchResponse) -> (ErrorCode, Vec<(TopicPartition, i64, i32, ErrorCode)>) {
+    let mut results = Vec::new();
     let Some(group) = response.groups.first() else {
         for topic in &response.topics {
-            for p in &topic.partitions {
-                let tp = TopicPartition::new(&**topic.name, p.partition_index);
-                all.push((tp, p.committed_offset, p.committed_leader_epoch, ErrorCode(p.error_code)));
+            for partition in &topic.partitions {
+                let tp = TopicPartition::new(&**topic.name, partition.partition_index);
+                results.push((tp, partition.committed_offset, partition.committed_leader_epoch, ErrorCode(partition.error_code)));
             }
         }
-        return (ErrorCode(response.error_code), all);
+        return (ErrorCode(response.error_code), results);
     };
     for topic in &group.topics {
-        for p in &topic.partitions {
-            let tp = TopicPartition::new(&**topic.name, p.partition_index);
-            all.push((tp, p.committed_offset, p.committed_leader_epoch, ErrorCode(p.error_code)));
+        for partition in &topic.partitions {
+            let tp = TopicPartition::new(&**topic.name, partition.partition_index);
+            results.push((tp, partition.committed_offset, partition.committed_leader_epoch, ErrorCode(partition.error_code)));
         }
     }
-    (ErrorCode(group.error_code), all)
+    (ErrorCode(group.error_code), results)
 }

@@ -5,7 +5,7 @@ use super::application::{ApplicationConfig, Commits};
 use crate::base::SimDuration;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
 use crate::client::config::{
-    CommonClientConfigs, ConfigError, OwnConfigs, boolean, check_length, int, int_millis, invalid, one_of,
+    CommonClientConfigs, ConfigError, ClientSpecificConfigs, parse_boolean, check_length, parse_int, parse_int_millis, invalid, check_one_of,
 };
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +30,7 @@ pub struct ConsumerConfig {
     pub max_poll_interval: SimDuration,
     /// `partition.assignment.strategy`, in order of preference.
     pub assignors: Vec<Strategy>,
-    /// `enable.auto.commit`, if it was set explicitly. See [`ConsumerConfig::commits_by_itself`].
+    /// `enable.auto.commit`, if it was set explicitly. See [`ConsumerConfig::is_auto_commit_enabled`].
     pub enable_auto_commit: Option<bool>,
     /// `auto.commit.interval.ms`.
     pub auto_commit_interval: SimDuration,
@@ -75,7 +75,7 @@ pub enum GroupProtocol {
 }
 
 /// The configs that the consumer protocol rejects, in the order of Kafka's error message.
-const ONLY_CLASSIC: [&str; 3] = ["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
+const CLASSIC_ONLY_CONFIGS: [&str; 3] = ["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
 
 /// An element of `partition.assignment.strategy`, stored as an index into [`Assignor::ALL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,8 +83,8 @@ pub struct Strategy(u8);
 
 impl Strategy {
     pub fn of(assignor: Assignor) -> Self {
-        let place = Assignor::ALL.iter().position(|known| *known == assignor).expect("ALL has every assignor");
-        Self(place as u8)
+        let index = Assignor::ALL.iter().position(|known| *known == assignor).expect("ALL has every assignor");
+        Self(index as u8)
     }
 
     pub fn assignor(self) -> Assignor {
@@ -146,34 +146,34 @@ impl ConsumerConfig {
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         let value = value.trim();
         match name {
-            "fetch.min.bytes" => self.fetch_min_bytes = int(name, value, 0, i32::MAX)?,
-            "fetch.max.bytes" => self.fetch_max_bytes = int(name, value, 0, i32::MAX)?,
-            "max.partition.fetch.bytes" => self.max_partition_fetch_bytes = int(name, value, 0, i32::MAX)?,
-            "fetch.max.wait.ms" => self.fetch_max_wait = int_millis(name, value)?,
-            "max.poll.records" => self.max_poll_records = int(name, value, 1, i32::MAX)? as usize,
+            "fetch.min.bytes" => self.fetch_min_bytes = parse_int(name, value, 0, i32::MAX)?,
+            "fetch.max.bytes" => self.fetch_max_bytes = parse_int(name, value, 0, i32::MAX)?,
+            "max.partition.fetch.bytes" => self.max_partition_fetch_bytes = parse_int(name, value, 0, i32::MAX)?,
+            "fetch.max.wait.ms" => self.fetch_max_wait = parse_int_millis(name, value)?,
+            "max.poll.records" => self.max_poll_records = parse_int(name, value, 1, i32::MAX)? as usize,
             "isolation.level" => {
-                one_of(name, value, &["read_committed", "read_uncommitted"])?;
+                check_one_of(name, value, &["read_committed", "read_uncommitted"])?;
                 self.read_committed = value == "read_committed";
             }
-            "auto.offset.reset" => self.auto_offset_reset = offset_reset(name, value)?,
-            "check.crcs" => self.check_crcs = boolean(name, value)?,
-            "exclude.internal.topics" => self.exclude_internal_topics = boolean(name, value)?,
-            "allow.auto.create.topics" => self.allow_auto_create_topics = boolean(name, value)?,
+            "auto.offset.reset" => self.auto_offset_reset = parse_offset_reset(name, value)?,
+            "check.crcs" => self.check_crcs = parse_boolean(name, value)?,
+            "exclude.internal.topics" => self.exclude_internal_topics = parse_boolean(name, value)?,
+            "allow.auto.create.topics" => self.allow_auto_create_topics = parse_boolean(name, value)?,
             "share.acknowledgement.mode" | "share.acquire.mode" => self.share.set(name, value)?,
             "client.rack" => self.client_rack = value.into(),
-            _ => return self.set_of_group(name, value),
+            _ => return self.set_group_config(name, value),
         }
         Ok(())
     }
 
     /// Sets a group membership or commit config.
-    fn set_of_group(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        if ONLY_CLASSIC.contains(&name) && !value.is_empty() && !self.set_for_classic.iter().any(|set| set == name) {
+    fn set_group_config(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+        if CLASSIC_ONLY_CONFIGS.contains(&name) && !value.is_empty() && !self.set_for_classic.iter().any(|set| set == name) {
             self.set_for_classic.push(name.into());
         }
         match name {
             "group.id" => self.group_id = Some(value.into()),
-            "group.instance.id" => self.group_instance_id = Some(instance_id(name, value)?),
+            "group.instance.id" => self.group_instance_id = Some(parse_instance_id(name, value)?),
             "group.protocol" => match value.to_ascii_lowercase().as_str() {
                 "classic" => self.group_protocol = GroupProtocol::Classic,
                 "consumer" => self.group_protocol = GroupProtocol::Consumer,
@@ -182,32 +182,32 @@ impl ConsumerConfig {
             "group.remote.assignor" => {
                 self.group_remote_assignor = Some(value.to_owned()).filter(|value| !value.is_empty());
             }
-            "session.timeout.ms" => self.session_timeout = any_int_millis(name, value)?,
-            "heartbeat.interval.ms" => self.heartbeat_interval = any_int_millis(name, value)?,
+            "session.timeout.ms" => self.session_timeout = parse_unbounded_int_millis(name, value)?,
+            "heartbeat.interval.ms" => self.heartbeat_interval = parse_unbounded_int_millis(name, value)?,
             "max.poll.interval.ms" => {
-                self.max_poll_interval = SimDuration::from_millis(int(name, value, 1, i32::MAX)? as u64);
+                self.max_poll_interval = SimDuration::from_millis(parse_int(name, value, 1, i32::MAX)? as u64);
             }
-            "partition.assignment.strategy" => self.assignors = strategies(value)?,
-            "enable.auto.commit" => self.enable_auto_commit = Some(boolean(name, value)?),
-            "auto.commit.interval.ms" => self.auto_commit_interval = int_millis(name, value)?,
-            _ => return self.set_of_network(name, value),
+            "partition.assignment.strategy" => self.assignors = parse_strategies(value)?,
+            "enable.auto.commit" => self.enable_auto_commit = Some(parse_boolean(name, value)?),
+            "auto.commit.interval.ms" => self.auto_commit_interval = parse_int_millis(name, value)?,
+            _ => return self.set_network_config(name, value),
         }
         Ok(())
     }
 
     /// Sets a timeout or connection config.
-    fn set_of_network(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+    fn set_network_config(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         match name {
-            "default.api.timeout.ms" => self.default_api_timeout = int_millis(name, value)?,
-            _ => self.common.set(name, value, &OWN)?,
+            "default.api.timeout.ms" => self.default_api_timeout = parse_int_millis(name, value)?,
+            _ => self.common.set(name, value, &CONSUMER_CONFIGS)?,
         }
         Ok(())
     }
 
     /// Returns whether auto-commit is enabled. In a group, it's enabled by default unless the application commits.
-    pub fn commits_by_itself(&self) -> bool {
-        let unless_set = self.application.commits == Commits::Never;
-        self.group_id.is_some() && !self.share.enabled && self.enable_auto_commit.unwrap_or(unless_set)
+    pub fn is_auto_commit_enabled(&self) -> bool {
+        let by_default = self.application.commits == Commits::Never;
+        self.group_id.is_some() && !self.share.enabled && self.enable_auto_commit.unwrap_or(by_default)
     }
 
     /// Returns the assignors in order of preference.
@@ -228,13 +228,13 @@ impl ConsumerConfig {
         self.common.login()?;
         check_length("group.id", self.group_id.as_deref())?;
         check_length("client.rack", Some(&self.client_rack))?;
-        let refuse = |text: &str| Err(ConfigError(text.into()));
+        let reject = |text: &str| Err(ConfigError(text.into()));
         match &self.group_id {
             None if self.enable_auto_commit == Some(true) => {
-                return refuse("enable.auto.commit cannot be set to true when default group id (null) is used.");
+                return reject("enable.auto.commit cannot be set to true when default group id (null) is used.");
             }
             Some(group) if group.trim().is_empty() => {
-                return refuse("The configured group.id should not be an empty string or whitespace.");
+                return reject("The configured group.id should not be an empty string or whitespace.");
             }
             _ => {}
         }
@@ -242,11 +242,11 @@ impl ConsumerConfig {
         self.validate_protocol()?;
         let is_classic = self.group_protocol == GroupProtocol::Classic;
         if self.group_id.is_some() && is_classic && self.heartbeat_interval >= self.session_timeout {
-            return refuse("Heartbeat must be set lower than the session timeout");
+            return reject("Heartbeat must be set lower than the session timeout");
         }
-        let all = self.assignors();
-        let twice = all.iter().enumerate().find(|(at, assignor)| all[..*at].contains(assignor));
-        if let Some((_, assignor)) = twice {
+        let assignors = self.assignors();
+        let duplicate = assignors.iter().enumerate().find(|(index, assignor)| assignors[..*index].contains(assignor));
+        if let Some((_, assignor)) = duplicate {
             let (name, class) = (assignor.name(), assignor.class_name());
             let text = format!("The assignor name: '{name}' is used in more than one assignor: {class}, {class}");
             return Err(ConfigError(text));
@@ -256,37 +256,39 @@ impl ConsumerConfig {
 
     /// Rejects configs that belong to the other group protocol.
     fn validate_protocol(&self) -> Result<(), ConfigError> {
-        let (protocol, refused) = match self.group_protocol {
+        let (protocol, rejected) = match self.group_protocol {
             GroupProtocol::Classic => {
                 ("CLASSIC", self.group_remote_assignor.iter().map(|_| "group.remote.assignor").collect::<Vec<_>>())
             }
             GroupProtocol::Consumer => {
                 let is_set = |name: &&str| self.set_for_classic.iter().any(|set| set == name);
-                ("CONSUMER", ONLY_CLASSIC.into_iter().filter(is_set).collect())
+                ("CONSUMER", CLASSIC_ONLY_CONFIGS.into_iter().filter(is_set).collect())
             }
         };
-        if refused.is_empty() {
+        if rejected.is_empty() {
             return Ok(());
         }
-        Err(ConfigError(format!("{} cannot be set when group.protocol={protocol}", refused.join(", "))))
+        Err(ConfigError(format!("{} cannot be set when group.protocol={protocol}", rejected.join(", "))))
     }
 
     /// Resets the previous group protocol's configs, which the new protocol would reject.
-    pub(super) fn forget_other_protocol(&mut self) {
-        let usual = Self::default();
+    pub(super) fn reset_other_protocol_configs(&mut self) {
+        let defaults = Self::default();
         match self.group_protocol {
             GroupProtocol::Classic => self.group_remote_assignor = None,
             GroupProtocol::Consumer => {
                 self.set_for_classic.clear();
-                (self.session_timeout, self.heartbeat_interval) = (usual.session_timeout, usual.heartbeat_interval);
-                self.assignors = usual.assignors;
+                (self.session_timeout, self.heartbeat_interval) = (defaults.session_timeout, defaults.heartbeat_interval);
+                self.assignors = defaults.assignors;
             }
         }
     }
+
+    #[deprecated(note = "renamed to `is_auto_commit_enabled`")]
+    pub fn commits_by_itself(&self) -> bool { self.is_auto_commit_enabled() }
 }
 
-/// The configs that are specific to consumers.
-const OWN: OwnConfigs = OwnConfigs {
+const CONSUMER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {
     names: &[
         "allow.auto.create.topics",
         "auto.commit.interval.ms",
@@ -317,18 +319,18 @@ const OWN: OwnConfigs = OwnConfigs {
         "share.acquire.mode",
         "value.deserializer",
     ],
-    defaults: &[("receive.buffer.bytes", "65536"), ("internal.leave.group.on.close", "true")],
+    unsimulated_defaults: &[("receive.buffer.bytes", "65536"), ("internal.leave.group.on.close", "true")],
     codec: "Deserializer",
 };
 
 /// Parses an INT config with no range limits as milliseconds. A negative value becomes zero.
-fn any_int_millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
-    let number = int(name, value, i32::MIN, i32::MAX)?;
+fn parse_unbounded_int_millis(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
+    let number = parse_int(name, value, i32::MIN, i32::MAX)?;
     Ok(SimDuration::from_millis(u64::try_from(number).unwrap_or(0)))
 }
 
 /// Parses the class names in `partition.assignment.strategy`. Kafka accepts an empty list.
-fn strategies(value: &str) -> Result<Vec<Strategy>, ConfigError> {
+fn parse_strategies(value: &str) -> Result<Vec<Strategy>, ConfigError> {
     let strategy = |class: &str| {
         let found = Assignor::from_class_name(class).map(Strategy::of);
         found.ok_or_else(|| ConfigError(format!("{class} ClassNotFoundException exception occurred")))
@@ -337,8 +339,8 @@ fn strategies(value: &str) -> Result<Vec<Strategy>, ConfigError> {
 }
 
 /// Validates `group.instance.id`, which follows the rules for topic names (`JoinGroupRequest.validateGroupInstanceId`).
-fn instance_id(name: &str, value: &str) -> Result<String, ConfigError> {
-    let why = match value {
+fn parse_instance_id(name: &str, value: &str) -> Result<String, ConfigError> {
+    let reason = match value {
         "" => return Err(invalid(name, value, "String must be non-empty")),
         "." | ".." => format!("'{value}' is not allowed"),
         _ if value.len() > 249 => format!("the length of '{value}' is longer than the max allowed length 249"),
@@ -347,28 +349,28 @@ fn instance_id(name: &str, value: &str) -> Result<String, ConfigError> {
         }
         _ => return Ok(value.into()),
     };
-    Err(ConfigError(format!("Group instance id is invalid: {why}")))
+    Err(ConfigError(format!("Group instance id is invalid: {reason}")))
 }
 
-fn offset_reset(name: &str, value: &str) -> Result<OffsetReset, ConfigError> {
-    let duration = value.strip_prefix("by_duration:").and_then(iso_duration);
+fn parse_offset_reset(name: &str, value: &str) -> Result<OffsetReset, ConfigError> {
+    let duration = value.strip_prefix("by_duration:").and_then(parse_iso_duration);
     match (value, duration) {
         ("earliest", _) => Ok(OffsetReset::Earliest),
         ("latest", _) => Ok(OffsetReset::Latest),
         ("none", _) => Ok(OffsetReset::None),
         (_, Some(duration)) => Ok(OffsetReset::ByDuration(duration)),
         _ => {
-            let why = format!(
+            let reason = format!(
                 "Invalid value `{value}` for configuration {name}. The value must be either 'earliest', 'latest', \
                  'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
             );
-            Err(invalid(name, value, &why))
+            Err(invalid(name, value, &reason))
         }
     }
 }
 
 /// Parses a nonnegative duration such as `P1DT2H3M4.5S`, as `java.time.Duration.parse` does.
-fn iso_duration(text: &str) -> Option<SimDuration> {
+fn parse_iso_duration(text: &str) -> Option<SimDuration> {
     let text = text.to_ascii_uppercase();
     let (days, times) = match text.strip_prefix('P')?.split_once('T') {
         Some((_, "")) => return None,
@@ -397,8 +399,8 @@ fn iso_duration(text: &str) -> Option<SimDuration> {
         total = total.checked_add(whole.parse::<u64>().ok()?.checked_mul(unit_us)?)?.checked_add(micros)?;
         number.clear();
     }
-    let fits = number.is_empty() && days.chars().all(|c| !"HMS".contains(c)) && !times.contains('D');
-    (fits && !(days.is_empty() && times.is_empty())).then_some(SimDuration(total))
+    let is_well_formed = number.is_empty() && days.chars().all(|c| !"HMS".contains(c)) && !times.contains('D');
+    (is_well_formed && !(days.is_empty() && times.is_empty())).then_some(SimDuration(total))
 }
 
 #[cfg(test)]
@@ -483,10 +485,10 @@ mod tests {
         ] {
             assert_eq!(set(&[pair]), Err(message), "{pair:?}");
         }
-        let mut alone = ConsumerConfig::default();
-        alone.set("enable.auto.commit", "true").expect("a valid value");
+        let mut standalone = ConsumerConfig::default();
+        standalone.set("enable.auto.commit", "true").expect("a valid value");
         let message = "enable.auto.commit cannot be set to true when default group id (null) is used.";
-        assert_eq!(alone.validate(), Err(ConfigError(message.into())));
+        assert_eq!(standalone.validate(), Err(ConfigError(message.into())));
     }
 
     #[test]
@@ -503,12 +505,12 @@ mod tests {
 
     #[test]
     fn parses_durations_like_java() {
-        let micros = |text: &str| iso_duration(text).map(|duration| duration.0);
+        let micros = |text: &str| parse_iso_duration(text).map(|duration| duration.0);
         assert_eq!(micros("PT1H"), Some(3_600_000_000));
         assert_eq!(micros("P1DT2H3M4.5S"), Some(93_784_500_000));
         assert_eq!(micros("p1d"), Some(86_400_000_000));
-        for wrong in ["", "P", "PT", "P1H", "PT1D", "PT1S1H", "-PT1H", "PT-1H", "1H", "PT1.5H", "PTS", "PT1"] {
-            assert_eq!(micros(wrong), None, "{wrong}");
+        for invalid_text in ["", "P", "PT", "P1H", "PT1D", "PT1S1H", "-PT1H", "PT-1H", "1H", "PT1.5H", "PTS", "PT1"] {
+            assert_eq!(micros(invalid_text), None, "{invalid_text}");
         }
     }
 }

@@ -39,26 +39,24 @@ pub(super) enum MemberState {
     Fatal,
 }
 
-/// Partitions by topic ID.
-pub(super) type ByTopic = SortedMap<Uuid, SortedSet<i32>>;
+pub(super) type PartitionsByTopicId = SortedMap<Uuid, SortedSet<i32>>;
 
 /// An assignment and its sequence number, so that an assignment that comes back after a different one counts as new.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct LocalAssignment {
-    count: u64,
-    pub(super) partitions: ByTopic,
+    local_epoch: u64,
+    pub(super) partitions: PartitionsByTopicId,
 }
 
 /// A reconciliation that is waiting for its offset commit or for the rebalance listener.
 #[derive(Clone, Debug)]
 struct Reconciliation {
     /// The part of the target assignment whose topic names are known.
-    to: LocalAssignment,
+    resolved_target: LocalAssignment,
     partitions: SortedSet<TopicPartition>,
     /// The member epoch when the reconciliation started.
     epoch: i32,
-    /// The deadline for the commit.
-    until: SimTime,
+    commit_deadline: SimTime,
     /// Whether the partitions have changed hands, so that only the rebalance listener has yet to return.
     is_applied: bool,
 }
@@ -78,7 +76,7 @@ pub(super) struct ConsumerMember {
     pub(super) current: Option<LocalAssignment>,
     reconciliation: Option<Reconciliation>,
     /// The names of assigned topics, cached because they may disappear from the metadata.
-    names: SortedMap<Uuid, Arc<str>>,
+    topic_names: SortedMap<Uuid, Arc<str>>,
     pub(super) heartbeat: GroupHeartbeat,
 }
 
@@ -100,7 +98,7 @@ impl MemberState {
 impl ConsumerMember {
     fn transition_to(&mut self, state: MemberState, ctx: &mut Ctx<'_>) {
         // Java's member passes through more states as it leaves. This logs the first of them.
-        let leaves = self.is_in_group() && matches!(state, MemberState::Unsubscribed | MemberState::Stale);
+        let is_leaving = self.is_in_group() && matches!(state, MemberState::Unsubscribed | MemberState::Stale);
         if state != self.state {
             log!(
                 ctx,
@@ -110,7 +108,7 @@ impl ConsumerMember {
                 self.member_id,
                 self.epoch,
                 self.state.name(),
-                if leaves { "PREPARE_LEAVING" } else { state.name() }
+                if is_leaving { "PREPARE_LEAVING" } else { state.name() }
             );
         }
         self.state = state;
@@ -150,22 +148,22 @@ impl ConsumerMember {
 
     /// Starts joining with no assignment (`transitionToJoining`).
     fn join(&mut self, ctx: &mut Ctx<'_>) {
-        self.forget(MemberState::Joining, ctx);
+        self.reset_to(MemberState::Joining, ctx);
     }
 
     /// Clears the epoch and assignment, because the member is no longer in the group.
-    pub(super) fn forget(&mut self, state: MemberState, ctx: &mut Ctx<'_>) {
+    pub(super) fn reset_to(&mut self, state: MemberState, ctx: &mut Ctx<'_>) {
         self.transition_to(state, ctx);
         self.epoch = 0;
         (self.target, self.current, self.reconciliation) = (None, None, None);
-        self.names.clear();
+        self.topic_names.clear();
     }
 
     /// Takes a target assignment from the coordinator (`processAssignmentReceived`).
-    pub(super) fn assign(&mut self, partitions: ByTopic, ctx: &mut Ctx<'_>) {
+    pub(super) fn set_target_assignment(&mut self, partitions: PartitionsByTopicId, ctx: &mut Ctx<'_>) {
         if self.target.as_ref().is_none_or(|target| target.partitions != partitions) {
-            let count = self.target.as_ref().map_or(0, |target| target.count + 1);
-            self.target = Some(LocalAssignment { count, partitions });
+            let local_epoch = self.target.as_ref().map_or(0, |target| target.local_epoch + 1);
+            self.target = Some(LocalAssignment { local_epoch, partitions });
         }
         if !self.is_reconciled() {
             self.transition_to(MemberState::Reconciling, ctx);
@@ -179,7 +177,7 @@ impl ConsumerMember {
     }
 
     /// Updates the state once a heartbeat has reported the current assignment.
-    pub(super) fn acknowledged(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn on_heartbeat_sent(&mut self, ctx: &mut Ctx<'_>) {
         if self.state == MemberState::Acknowledging {
             self.transition_to(if self.is_reconciled() { MemberState::Stable } else { MemberState::Reconciling }, ctx);
         }
@@ -196,7 +194,7 @@ impl Consumer {
     }
 
     /// Generates the member ID, if the group protocol leaves that to the client.
-    pub(super) fn name_member(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn generate_member_id(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(Protocol::Consumer(member)) = self.membership.as_mut().map(|member| &mut member.protocol) {
             member.member_id = uuid_text(ctx.rng().uuid()).into();
             member.is_share = self.config.share.enabled;
@@ -206,88 +204,88 @@ impl Consumer {
     }
 
     /// Takes a member epoch from the coordinator.
-    pub(super) fn enter_epoch(&mut self, epoch: i32, ctx: &mut Ctx<'_>) {
+    pub(super) fn update_member_epoch(&mut self, epoch: i32, ctx: &mut Ctx<'_>) {
         let member = self.consumer_member();
-        let joins = member.state == MemberState::Joining;
+        let is_joining = member.state == MemberState::Joining;
         if std::mem::replace(&mut member.epoch, epoch) == epoch || self.is_share() {
             return;
         }
         let owned = self.subscription.assigned().into_iter().collect();
         let member = self.member();
-        ctx.fact(Fact::MemberEpoch { group: member.group.clone(), member: member.owner(), epoch, joins, owned });
+        ctx.fact(Fact::MemberEpoch { group: member.group.clone(), member: member.owner_name(), epoch, joins: is_joining, owned });
     }
 
     /// Does the application thread's membership work inside `poll` (`maybeReconcile` and the listener callbacks).
     pub(super) fn reconcile(&mut self, ctx: &mut Ctx<'_>) {
         let state = self.consumer_member().state;
         match state {
-            MemberState::Unsubscribed if self.subscription.is_pattern() && !self.net.metadata().is_known() => {}
+            MemberState::Unsubscribed if self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() => {}
             MemberState::Unsubscribed => {
                 self.consumer_member().join(ctx);
-                self.again = true;
+                self.needs_another_round = true;
             }
             MemberState::Fenced | MemberState::Stale => {
                 let lost = self.subscription.assigned();
                 if !lost.is_empty() {
-                    self.tell_lost(lost.into_iter().collect(), ctx);
+                    self.notify_partitions_lost(lost.into_iter().collect(), ctx);
                     self.subscription.assign(&SortedSet::new());
                 }
                 self.consumer_member().join(ctx);
-                self.again = true;
+                self.needs_another_round = true;
             }
-            MemberState::Reconciling => self.go_to_target(ctx),
+            MemberState::Reconciling => self.advance_reconciliation(ctx),
             _ => {}
         }
     }
 
-    fn go_to_target(&mut self, ctx: &mut Ctx<'_>) {
+    fn advance_reconciliation(&mut self, ctx: &mut Ctx<'_>) {
         let Some(reconciliation) = self.consumer_member().reconciliation.take() else {
-            return self.begin_reconciliation(ctx);
+            return self.start_reconciliation(ctx);
         };
         if reconciliation.is_applied {
             return self.finish_reconciliation(reconciliation, ctx);
         }
-        let until = reconciliation.until;
-        if self.config.commits_by_itself() && until > ctx.now() && !self.committed_before_rebalance(ctx) {
+        let commit_deadline = reconciliation.commit_deadline;
+        if self.config.is_auto_commit_enabled() && commit_deadline > ctx.now() && !self.commit_before_rebalance(ctx) {
             self.consumer_member().reconciliation = Some(reconciliation);
-            return self.wake(until);
+            return self.wake(commit_deadline);
         }
-        self.commits.before_rebalance = None;
-        self.take_assignment(reconciliation, ctx);
+        self.commits.before_rebalance_result = None;
+        self.revoke_and_assign(reconciliation, ctx);
     }
 
     /// Resolves the target assignment and stops consuming the partitions that will be revoked.
-    fn begin_reconciliation(&mut self, ctx: &mut Ctx<'_>) {
+    fn start_reconciliation(&mut self, ctx: &mut Ctx<'_>) {
         let Some(target) = self.consumer_member().target.clone() else { return };
-        let (to, partitions) = self.resolve(target);
+        let (resolved_target, partitions) = self.resolve_assignment(target);
         let member = self.consumer_member();
         // While a topic's name is unknown, there may be nothing to do.
-        if member.current.as_ref().is_some_and(|current| current.partitions == to.partitions) {
-            member.current = Some(to);
+        if member.current.as_ref().is_some_and(|current| current.partitions == resolved_target.partitions) {
+            member.current = Some(resolved_target);
             member.transition_to(MemberState::Acknowledging, ctx);
-            self.again = true;
+            self.needs_another_round = true;
             return;
         }
         for (tp, position) in self.subscription.iter_mut() {
             position.pending_revocation = !partitions.contains(tp);
         }
-        let until = ctx.now() + self.config.max_poll_interval;
+        let commit_deadline = ctx.now() + self.config.max_poll_interval;
         let member = self.consumer_member();
-        member.reconciliation = Some(Reconciliation { to, partitions, epoch: member.epoch, until, is_applied: false });
-        self.again = true;
+        member.reconciliation = Some(Reconciliation { resolved_target, partitions, epoch: member.epoch, commit_deadline, is_applied: false });
+        self.needs_another_round = true;
     }
 
     /// Returns the part of an assignment whose topic names are known, and requests metadata for the rest.
-    fn resolve(&mut self, target: LocalAssignment) -> (LocalAssignment, SortedSet<TopicPartition>) {
-        let (mut known, mut partitions) = (ByTopic::new(), SortedSet::new());
+    fn resolve_assignment(&mut self, target: LocalAssignment) -> (LocalAssignment, SortedSet<TopicPartition>) {
+        let (mut known, mut partitions) = (PartitionsByTopicId::new(), SortedSet::new());
         for (topic, indexes) in target.partitions {
-            let named = self.net.metadata().name_of(topic).cloned();
+            let metadata_name = self.net.metadata().name_of(topic).cloned();
             let member = self.consumer_member();
-            let Some(name) = named.or_else(|| member.names.get(&topic).cloned()) else {
+            let Some(name) = metadata_name.or_else(|| member.topic_names.get(&topic).cloned()) else {
                 self.net.metadata_mut().request_refresh();
                 continue;
             };
-            member.names.insert(topic, name.clone());
+            member.topic_names.insert(topic, name.clone());
             partitions.extend(indexes.iter().map(|index| TopicPartition::new(name.clone(), *index)));
             known.insert(topic, indexes);
         }
@@ -295,7 +293,7 @@ impl Consumer {
     }
 
     /// Revokes the old partitions and adds the new ones (`revokeAndAssign`).
-    fn take_assignment(&mut self, reconciliation: Reconciliation, ctx: &mut Ctx<'_>) {
+    fn revoke_and_assign(&mut self, reconciliation: Reconciliation, ctx: &mut Ctx<'_>) {
         let partitions = match ctx.is_mutant(Mutant::MemberTakesEverything) {
             true => {
                 self.subscription.topics.iter().flat_map(|topic| self.net.metadata().partitions_of(topic)).collect()
@@ -305,17 +303,17 @@ impl Consumer {
         let owned = self.subscription.assigned();
         let revoked: Vec<TopicPartition> = owned.difference(&partitions).cloned().collect();
         if !revoked.is_empty() && !self.is_share() {
-            self.tell_revoked(revoked, ctx);
+            self.notify_partitions_revoked(revoked, ctx);
         }
         let added = partitions.difference(&owned).cloned().collect();
         self.subscription.assign(&partitions);
         // Like Java's consumer, this finishes a reconciliation even if a newer target has replaced it. The coordinator
         // may have given the added partitions to another member in the new epoch.
         let member = self.consumer_member();
-        let is_replaced = member.target.as_ref().is_some_and(|target| target.count != reconciliation.to.count);
+        let is_replaced = member.target.as_ref().is_some_and(|target| target.local_epoch != reconciliation.resolved_target.local_epoch);
         let epoch = if is_replaced { reconciliation.epoch } else { member.generation().id };
-        self.tell_assigned(added, epoch, ctx);
-        self.commits.auto_due = self.next_auto_commit(ctx.now());
+        self.notify_partitions_assigned(added, epoch, ctx);
+        self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
         self.finish_reconciliation(Reconciliation { is_applied: true, ..reconciliation }, ctx);
     }
 
@@ -326,12 +324,12 @@ impl Consumer {
             return;
         }
         let is_share = self.is_share();
-        let (member, to) = (self.consumer_member(), reconciliation.to);
+        let (member, resolved_target) = (self.consumer_member(), reconciliation.resolved_target);
         // A share consumer that joins with an empty assignment waits for its next regular heartbeat.
-        let waits = is_share && member.current.is_none() && member.assigned_topics().is_empty();
-        member.names.retain(|topic, _| to.partitions.contains_key(topic));
-        member.current = Some(to);
-        member.transition_to(if waits { MemberState::Stable } else { MemberState::Acknowledging }, ctx);
-        self.again = true;
+        let skips_acknowledgment = is_share && member.current.is_none() && member.assigned_topics().is_empty();
+        member.topic_names.retain(|topic, _| resolved_target.partitions.contains_key(topic));
+        member.current = Some(resolved_target);
+        member.transition_to(if skips_acknowledgment { MemberState::Stable } else { MemberState::Acknowledging }, ctx);
+        self.needs_another_round = true;
     }
 }

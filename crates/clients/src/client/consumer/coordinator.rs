@@ -20,20 +20,20 @@ const COORDINATOR_BASE: NodeId = NodeId::MAX;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Coordinator {
     node: Option<NodeId>,
-    finding: bool,
+    lookup_in_flight: bool,
     not_before: SimTime,
     failures: u32,
 }
 
 impl Consumer {
     /// Returns the last discovered coordinator, whether or not it's reachable.
-    pub(super) fn named_coordinator(&self) -> Option<NodeId> {
+    pub(super) fn last_known_coordinator(&self) -> Option<NodeId> {
         self.membership.as_ref()?.coordinator.node
     }
 
     /// Returns the coordinator if it's known and its connection hasn't failed (`checkAndGetCoordinator`).
     pub(super) fn coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<NodeId> {
-        let node = self.named_coordinator()?;
+        let node = self.last_known_coordinator()?;
         // The connection failed and is still in its reconnect backoff (`NetworkClientUtils.isUnavailable`).
         if self.net.retry_at(node).is_some_and(|at| at > ctx.now()) {
             self.log_coordinator_lost(node, CoordinatorLoss::Disconnected, ctx);
@@ -45,9 +45,9 @@ impl Consumer {
 
     /// Returns the coordinator if it can take a request now. Starts a lookup if it's unknown
     /// (`ensureCoordinatorReady`).
-    pub(super) fn coordinator_is_ready(&mut self, ctx: &mut Ctx<'_>) -> Option<NodeId> {
+    pub(super) fn ensure_coordinator_ready(&mut self, ctx: &mut Ctx<'_>) -> Option<NodeId> {
         match self.coordinator(ctx) {
-            Some(node) if self.reach(node, ctx) => Some(node),
+            Some(node) if self.ensure_node_ready(node, ctx) => Some(node),
             Some(_) => None,
             None => {
                 self.find_coordinator(ctx);
@@ -57,8 +57,8 @@ impl Consumer {
     }
 
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>) {
-        let Coordinator { finding, not_before, .. } = self.member().coordinator;
-        if finding {
+        let Coordinator { lookup_in_flight, not_before, .. } = self.member().coordinator;
+        if lookup_in_flight {
             return;
         }
         if not_before > ctx.now() {
@@ -66,31 +66,31 @@ impl Consumer {
         }
         let Some(node) = self.net.least_loaded(ctx) else {
             self.net.metadata_mut().request_refresh();
-            return self.wait_for_a_broker(ctx);
+            return self.wait_for_broker(ctx);
         };
         let key = StrBytes::from_string(self.member().group.to_string());
-        self.net.send(node, ApiKey::FindCoordinator, Some(ConsumerRequestContext::Coordinator), ctx, |version| {
-            RequestKind::FindCoordinator(CoordinatorType::Group.request_for_one(key, version))
+        self.net.send(node, ApiKey::FindCoordinator, Some(ConsumerRequestContext::FindCoordinator), ctx, |version| {
+            RequestKind::FindCoordinator(CoordinatorType::Group.single_key_request(key, version))
         });
-        self.member().coordinator.finding = true;
+        self.member().coordinator.lookup_in_flight = true;
     }
 
     /// Schedules a retry when no broker is available (`noBrokersAvailable`). A connection in progress needs no timer,
     /// because its outcome wakes the consumer.
-    fn wait_for_a_broker(&mut self, ctx: &mut Ctx<'_>) {
+    fn wait_for_broker(&mut self, ctx: &mut Ctx<'_>) {
         match self.net.reachable_at() {
             None => {}
             Some(at) if at > ctx.now() => self.wake(at),
             Some(_) => {
-                self.back_off_finding(ctx);
+                self.back_off_coordinator_lookup(ctx);
                 let at = self.member().coordinator.not_before;
                 self.wake(at);
             }
         }
     }
 
-    pub(super) fn coordinator_found(&mut self, response: &FindCoordinatorResponse, ctx: &mut Ctx<'_>) {
-        self.member().coordinator.finding = false;
+    pub(super) fn handle_find_coordinator_response(&mut self, response: &FindCoordinatorResponse, ctx: &mut Ctx<'_>) {
+        self.member().coordinator.lookup_in_flight = false;
         let FoundCoordinator { error, node, endpoint, .. } = response.into();
         match error {
             ErrorCode::NONE => {
@@ -98,46 +98,46 @@ impl Consumer {
                 self.log_coordinator_found(node, id, &endpoint, ctx);
                 self.net.add_node(id, endpoint);
                 self.member().coordinator.node = Some(id);
-                self.named(id, ctx);
+                self.on_coordinator_discovered(id, ctx);
                 self.net.ready(id, ctx);
             }
             error if error.treatment() == ErrorHandling::Fatal => {
-                self.coordinator_lookup_failed(error, ctx);
+                self.handle_find_coordinator_failure(error, ctx);
                 self.throw(self.fatal_exception(error, "Group coordinator lookup failed: "), ctx);
             }
-            error => self.coordinator_lookup_failed(error, ctx),
+            error => self.handle_find_coordinator_failure(error, ctx),
         }
     }
 
     /// Handles a successful lookup. The backoff before the next lookup depends on the group protocol.
-    fn named(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
-        let is_broken = self.net.retry_at(node).is_some_and(|at| at > ctx.now());
-        let session_until = ctx.now() + self.config.session_timeout;
+    fn on_coordinator_discovered(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
+        let is_in_backoff = self.net.retry_at(node).is_some_and(|at| at > ctx.now());
+        let session_deadline = ctx.now() + self.config.session_timeout;
         match &mut self.member().protocol {
             Protocol::Classic(member) => {
-                member.heartbeat.session_until = session_until;
+                member.heartbeat.session_deadline = session_deadline;
                 // Don't immediately retry a connection that just failed.
-                if is_broken {
-                    return self.back_off_finding(ctx);
+                if is_in_backoff {
+                    return self.back_off_coordinator_lookup(ctx);
                 }
             }
             // This protocol backs off after every lookup, even a successful one.
             Protocol::Consumer(_) => {
                 self.member().coordinator.failures = 0;
-                self.back_off_finding(ctx);
+                self.back_off_coordinator_lookup(ctx);
             }
         }
         self.member().coordinator.failures = 0;
     }
 
-    pub(super) fn coordinator_lookup_failed(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
-        self.member().coordinator.finding = false;
+    pub(super) fn handle_find_coordinator_failure(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        self.member().coordinator.lookup_in_flight = false;
         self.net.metadata_mut().request_refresh();
-        self.back_off_finding(ctx);
+        self.back_off_coordinator_lookup(ctx);
         self.fail_waiting_commits(error, ctx);
     }
 
-    fn back_off_finding(&mut self, ctx: &mut Ctx<'_>) {
+    fn back_off_coordinator_lookup(&mut self, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
         let coordinator = &mut self.member().coordinator;
         coordinator.failures += 1;
@@ -145,12 +145,12 @@ impl Consumer {
     }
 
     /// Forgets the coordinator. A classic member also closes the connection, which fails its in-flight requests.
-    pub(super) fn mark_coordinator_unknown(&mut self, why: CoordinatorLoss, ctx: &mut Ctx<'_>) {
+    pub(super) fn mark_coordinator_unknown(&mut self, cause: CoordinatorLoss, ctx: &mut Ctx<'_>) {
         let Some(node) = self.member().coordinator.node.take() else { return };
-        self.log_coordinator_lost(node, why, ctx);
+        self.log_coordinator_lost(node, cause, ctx);
         if matches!(self.member().protocol, Protocol::Classic(_)) {
-            for (asked, error) in self.net.give_up(node, ctx) {
-                self.request_failed(asked, error, ctx);
+            for (context, error) in self.net.disconnect(node, ctx) {
+                self.handle_request_failure(context, error, ctx);
             }
         }
     }

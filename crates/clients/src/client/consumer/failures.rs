@@ -59,7 +59,7 @@ impl Failures {
     }
 
     /// Whether a record has to follow an earlier one with the same key.
-    pub(super) fn diverts(&self, record: &PolledRecord) -> bool {
+    pub(super) fn is_diverted(&self, record: &PolledRecord) -> bool {
         record.record.as_ref().and_then(|it| it.key.as_ref()).is_some_and(|key| self.diverted_keys.contains(key))
     }
 }
@@ -81,16 +81,16 @@ impl Consumer {
     }
 
     /// Handles a failed attempt.
-    pub(super) fn catch(&mut self, record: PolledRecord, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_processing_failure(&mut self, record: PolledRecord, ctx: &mut Ctx<'_>) {
         self.failures.count += 1;
         log!(ctx, Error, APPLICATION, "Could not process {} at offset {}", record.partition, record.offset);
-        self.last_error = Some(record.failure());
-        ctx.fact(Fact::ClientError { message: record.failure() });
+        self.last_error = Some(record.failure_message());
+        ctx.fact(Fact::ClientError { message: record.failure_message() });
         match self.config.application.on_failure {
             OnFailure::Retry => self.application.retry_at(record, ctx.now() + BACKOFF),
-            OnFailure::Skip => self.give_up_on(record, AcknowledgeType::Accept, ctx),
-            OnFailure::Release => self.give_up_on(record, AcknowledgeType::Release, ctx),
-            OnFailure::Reject => self.give_up_on(record, AcknowledgeType::Reject, ctx),
+            OnFailure::Skip => self.skip_record(record, AcknowledgeType::Accept, ctx),
+            OnFailure::Release => self.skip_record(record, AcknowledgeType::Release, ctx),
+            OnFailure::Reject => self.skip_record(record, AcknowledgeType::Reject, ctx),
             OnFailure::Forward(_) => self.forward(record, ctx),
             OnFailure::Divert(_) => {
                 self.failures.diverted_keys.extend(record.record.as_ref().and_then(|it| it.key.clone()));
@@ -100,9 +100,9 @@ impl Consumer {
     }
 
     /// Continues with the next record. A share consumer acknowledges this one first.
-    fn give_up_on(&mut self, record: PolledRecord, kind: AcknowledgeType, ctx: &mut Ctx<'_>) {
+    fn skip_record(&mut self, record: PolledRecord, kind: AcknowledgeType, ctx: &mut Ctx<'_>) {
         self.acknowledge(&record, kind);
-        self.move_past(record, ctx);
+        self.continue_after_record(record, ctx);
     }
 
     /// Sends a record's key, value, and headers to the other topic, and starts waiting for the acknowledgment.
@@ -111,7 +111,7 @@ impl Consumer {
         let producer = self.failures.producer.as_mut().expect("an application that forwards has a producer");
         match producer.send(ProducerRecord { record: contents, ..ProducerRecord::default() }, ctx) {
             Ok(()) => self.application.wait_for_forward(record),
-            Err(error) => self.die(error.0, ctx),
+            Err(error) => self.crash(error.0, ctx),
         }
     }
 
@@ -120,6 +120,6 @@ impl Consumer {
         let Some(outcome) = self.failures.producer.as_mut().and_then(|it| it.take_outcomes().pop()) else {
             return false;
         };
-        outcome.result.map_err(|(_, message)| self.die(message, ctx)).is_ok()
+        outcome.result.map_err(|(_, message)| self.crash(message, ctx)).is_ok()
     }
 }

@@ -3,11 +3,11 @@
 //! At most one fetch is in flight per broker, in an incremental fetch session. Each poll takes up to `max.poll.records`
 //! from the buffer, then sends new fetches only to brokers that have no buffered records (KAFKA-17182).
 
-use super::aborted::AbortedTransactionFilter;
+use super::aborted_transactions::AbortedTransactionFilter;
 use super::application::PolledRecord;
 use super::logging::{fetch_position, log_fetch_error};
-use super::subscription::{Buffered, FetchState};
-use super::unsent::Unsent;
+use super::subscription::{BufferedRecord, FetchState};
+use super::unsent::UnsentRequest;
 use super::{Consumer, ConsumerRequestContext, FetchFrom, OffsetReset, Position, topic_name};
 use crate::base::{OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::admin::Throwable;
@@ -28,18 +28,18 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 /// The last Fetch version that identifies topics by name. It's used while a topic's ID is missing from the metadata.
-const LAST_WITH_TOPIC_NAME: i16 = 12;
+const LAST_VERSION_WITH_TOPIC_NAMES: i16 = 12;
 
 /// The minimum time for one iteration of the application's loop. A fetch that immediately comes back empty is repeated
 /// with no backoff, but simulated time still has to advance.
-pub(super) const ROUND: SimDuration = SimDuration::from_millis(1);
+pub(super) const MIN_LOOP_TIME: SimDuration = SimDuration::from_millis(1);
 
 /// The most memory for the records that a consumer unpacks ahead of its application. Compression can make them hundreds
 /// of times as large as the response. The batches that don't fit are fetched again.
-const MAX_UNPACKED: u64 = 256 << 20;
+const MAX_UNPACKED_BYTES: u64 = 256 << 20;
 
 /// A partition can always unpack this much.
-const MIN_UNPACKED: u64 = 1 << 20;
+const MIN_UNPACKED_BYTES: u64 = 1 << 20;
 
 /// The estimated bytes of memory for an assigned partition, including its part of a fetch session.
 const PARTITION_MEMORY: u64 = 1_000;
@@ -49,7 +49,7 @@ pub fn consumer_memory(consumer: &Consumer) -> u64 {
     // The middle record stands for the others, because there can be millions.
     let memory = |position: &Position| {
         let count = position.buffered.len();
-        count as u64 * position.buffered.get(count / 2).map_or(0, Buffered::memory)
+        count as u64 * position.buffered.get(count / 2).map_or(0, BufferedRecord::memory)
     };
     consumer.subscription.iter().map(|(_, position)| PARTITION_MEMORY + memory(position)).sum::<u64>()
         + consumer.net.metadata().memory()
@@ -63,11 +63,11 @@ pub fn has_paused_all(consumer: &Consumer) -> bool {
 
 /// The state of fetching from one broker.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Fetching {
+pub(super) enum NodeFetchState {
     /// A fetch has been in flight, or waiting for a connection, since this time.
-    Asked(SimTime),
+    InFlight(SimTime),
     /// The last fetch was empty, and the next one is due at this time.
-    Resting(SimTime),
+    Delayed(SimTime),
 }
 
 /// What to fetch from each broker. It's kept between polls, so that each one only has to update the active partitions.
@@ -75,28 +75,28 @@ pub(super) enum Fetching {
 pub(super) struct FetchPlan {
     by_node: SortedMap<i32, OrdMap<TopicPartition, FetchFrom>>,
     /// How many metadata updates the topic IDs reflect.
-    updates: u64,
+    metadata_updates: u64,
 }
 
 impl Consumer {
     /// Takes up to `max.poll.records` buffered records for the application.
-    pub(super) fn collect(&mut self, ctx: &mut Ctx<'_>) -> Vec<PolledRecord> {
-        let mut room = self.config.max_poll_records;
-        let (mut records, mut thrown) = (Vec::new(), None);
+    pub(super) fn collect_fetch(&mut self, ctx: &mut Ctx<'_>) -> Vec<PolledRecord> {
+        let mut remaining = self.config.max_poll_records;
+        let (mut records, mut failure) = (Vec::new(), None);
         for tp in &self.subscription.fetchable(|position| !position.buffered.is_empty()) {
             let Some(position) = self.subscription.get_mut(tp) else { continue };
-            let mut count = room.min(position.buffered.len());
+            let mut count = remaining.min(position.buffered.len());
             if let Some(deserializer) = &mut self.deserializer {
-                count = deserialize(deserializer, (tp, position), count, &mut thrown, ctx);
+                count = deserialize_buffered(deserializer, (tp, position), count, &mut failure, ctx);
             }
             if count == 0 {
                 continue;
             }
-            let taken: Vec<Buffered> = position.buffered.drain(..count).collect();
-            let (first, last) = (taken[0].offset, &taken[count - 1]);
-            room -= count;
+            let drained: Vec<BufferedRecord> = position.buffered.drain(..count).collect();
+            let (first, last) = (drained[0].offset, &drained[count - 1]);
+            remaining -= count;
             // The last record may be followed by offsets that the application never sees, such as a transaction marker.
-            position.offset = Some(if position.buffered.is_empty() { position.fetched_to } else { last.offset + 1 });
+            position.offset = Some(if position.buffered.is_empty() { position.next_fetch_offset } else { last.offset + 1 });
             position.offset_epoch = Some(last.epoch);
             ctx.fact(Fact::Polled {
                 partition: tp.clone(),
@@ -106,20 +106,20 @@ impl Consumer {
                 topic_id: position.topic_id,
             });
             let topic_id = position.topic_id;
-            records.extend(taken.into_iter().map(|record| record.polled(tp.clone(), topic_id)));
+            records.extend(drained.into_iter().map(|record| record.into_polled(tp.clone(), topic_id)));
         }
         // Return the records before the bad one first. The next poll will hit it again.
-        if let Some((exception, message, fact)) = thrown.filter(|_| records.is_empty()) {
+        if let Some((exception, message, fact)) = failure.filter(|_| records.is_empty()) {
             log!(ctx, Error, APPLICATION, "Could not poll: {}", exception);
             ctx.fact(Fact::Registry(fact));
-            (self.last_error, self.failed, self.again) = (Some(message), true, true);
+            (self.last_error, self.has_failed, self.needs_another_round) = (Some(message), true, true);
         }
         self.delivered += records.len() as u64;
         records
     }
 
     /// Groups the partitions that match `is_due` by target node, each with its leader epoch.
-    pub(super) fn by_node(
+    pub(super) fn group_by_node(
         &self,
         is_due: impl Fn(&Position) -> bool,
         node_of: impl Fn(&TopicPartition, &Position) -> Option<(i32, i32)>,
@@ -134,50 +134,50 @@ impl Consumer {
     }
 
     /// Clears preferred read replicas that have expired or are no longer available (`selectReadReplica`).
-    fn review_read_replicas(&mut self, now: SimTime) {
-        let mut misses_replica = false;
+    fn expire_read_replicas(&mut self, now: SimTime) {
+        let mut is_replica_missing = false;
         for tp in &self.subscription.fetchable(|position| position.read_replica.is_some()) {
             let Some(position) = self.subscription.get_mut(tp) else { continue };
             let Some((replica, until)) = position.read_replica else { continue };
-            let is_there = self.net.metadata().has_replica(tp, replica);
-            if now > until || !is_there {
+            let is_available = self.net.metadata().has_replica(tp, replica);
+            if now > until || !is_available {
                 position.read_replica = None;
-                misses_replica |= now <= until;
+                is_replica_missing |= now <= until;
             }
         }
-        if misses_replica {
+        if is_replica_missing {
             self.net.metadata_mut().request_refresh();
         }
     }
 
-    /// Schedules a wakeup for the earliest backoff to expire among the partitions that match `waits`.
-    pub(super) fn wake_for_backoffs(&mut self, waits: impl Fn(&Position) -> bool, now: SimTime) {
-        let later = self.subscription.iter().filter(|(_, p)| waits(p) && p.not_before > now).map(|(_, p)| p.not_before);
-        if let Some(at) = later.min() {
+    /// Schedules a wakeup for the earliest backoff to expire among the partitions that match `is_waiting`.
+    pub(super) fn wake_for_backoffs(&mut self, is_waiting: impl Fn(&Position) -> bool, now: SimTime) {
+        let backoff_ends = self.subscription.iter().filter(|(_, p)| is_waiting(p) && p.not_before > now).map(|(_, p)| p.not_before);
+        if let Some(at) = backoff_ends.min() {
             self.wake(at);
         }
     }
 
     /// Fetches from each broker that has no fetch in progress and no buffered records.
-    pub(super) fn fetch(&mut self, ctx: &mut Ctx<'_>) {
-        self.review_read_replicas(ctx.now());
-        let (buffered, misses_leader) = self.plan_fetches();
-        let by_node = std::mem::take(&mut self.plan.by_node);
-        for (&node, wanted) in &by_node {
+    pub(super) fn send_fetches(&mut self, ctx: &mut Ctx<'_>) {
+        self.expire_read_replicas(ctx.now());
+        let (buffered, is_leader_missing) = self.plan_fetches();
+        let by_node = std::mem::take(&mut self.fetch_plan.by_node);
+        for (&node, partitions) in &by_node {
             let buffered = buffered.get(&node).copied().unwrap_or(0);
-            match self.fetching_from.get(&node).copied() {
-                Some(Fetching::Asked(_)) => {}
-                Some(Fetching::Resting(until)) if until > ctx.now() && buffered < wanted.len() => self.wake(until),
+            match self.node_fetch_states.get(&node).copied() {
+                Some(NodeFetchState::InFlight(_)) => {}
+                Some(NodeFetchState::Delayed(until)) if until > ctx.now() && buffered < partitions.len() => self.wake(until),
                 _ if buffered > 0 || self.is_unavailable(node, ctx) => {}
                 _ => {
-                    self.fetching_from.insert(node, Fetching::Asked(ctx.now()));
-                    self.ask(node, Unsent::Fetch(wanted.clone()), ctx);
+                    self.node_fetch_states.insert(node, NodeFetchState::InFlight(ctx.now()));
+                    self.send_or_queue(node, UnsentRequest::Fetch(partitions.clone()), ctx);
                 }
             }
         }
-        self.plan.by_node = by_node;
+        self.fetch_plan.by_node = by_node;
         // Refresh as often as the backoff allows.
-        if misses_leader {
+        if is_leader_missing {
             self.net.metadata_mut().request_refresh();
         }
     }
@@ -185,41 +185,41 @@ impl Consumer {
     /// Updates the plan. Returns how many of each broker's partitions have buffered records, and whether any
     /// partition's leader is unknown.
     fn plan_fetches(&mut self) -> (SortedMap<i32, usize>, bool) {
-        let (metadata, FetchPlan { by_node, updates }) = (self.net.metadata(), &mut self.plan);
-        let stays = |(tp, position): (&TopicPartition, &Position)| match position.source() {
-            Some((node, _)) => by_node.get(&node).is_some_and(|wanted| wanted.contains_key(tp)),
-            None => !by_node.values().any(|wanted| wanted.contains_key(tp)),
+        let (metadata, FetchPlan { by_node, metadata_updates }) = (self.net.metadata(), &mut self.fetch_plan);
+        let has_same_node = |(tp, position): (&TopicPartition, &Position)| match position.fetch_source() {
+            Some((node, _)) => by_node.get(&node).is_some_and(|partitions| partitions.contains_key(tp)),
+            None => !by_node.values().any(|partitions| partitions.contains_key(tp)),
         };
         let latest = CachedLeaders(metadata).updates();
-        if *updates != latest || self.subscription.are_all_active() || !self.subscription.active().all(stays) {
+        if *metadata_updates != latest || self.subscription.are_all_active() || !self.subscription.active().all(has_same_node) {
             self.subscription.activate_all();
-            (*by_node, *updates) = (SortedMap::new(), latest);
+            (*by_node, *metadata_updates) = (SortedMap::new(), latest);
         }
-        let (mut buffered, mut misses_leader, mut topics) = (SortedMap::new(), false, metadata.finder());
+        let (mut buffered, mut is_leader_missing, mut topics) = (SortedMap::new(), false, metadata.finder());
         for (tp, position) in self.subscription.active() {
-            let Some((node, epoch)) = position.source() else {
-                misses_leader |= position.is_fetchable();
+            let Some((node, epoch)) = position.fetch_source() else {
+                is_leader_missing |= position.is_fetchable();
                 continue;
             };
             if !position.buffered.is_empty() {
                 *buffered.entry(node).or_default() += 1;
             }
-            let from = (position.fetched_to, epoch, topics.find(&tp.topic).map_or(Uuid::nil(), |topic| topic.id));
-            let wanted = by_node.entry(node).or_default();
-            if wanted.get(tp) != Some(&from) {
-                wanted.insert(tp.clone(), from);
+            let from = (position.next_fetch_offset, epoch, topics.find(&tp.topic).map_or(Uuid::nil(), |topic| topic.id));
+            let partitions = by_node.entry(node).or_default();
+            if partitions.get(tp) != Some(&from) {
+                partitions.insert(tp.clone(), from);
             }
         }
-        self.subscription.settle();
-        (buffered, misses_leader)
+        self.subscription.deactivate_idle();
+        (buffered, is_leader_missing)
     }
 
-    pub(super) fn send_fetch(&mut self, node: i32, wanted: OrdMap<TopicPartition, FetchFrom>, ctx: &mut Ctx<'_>) {
-        let session = self.sessions.entry(node).or_default();
-        let before = session.named().clone();
-        let next = session.next(wanted.clone());
+    pub(super) fn send_fetch(&mut self, node: i32, partitions: OrdMap<TopicPartition, FetchFrom>, ctx: &mut Ctx<'_>) {
+        let session = self.fetch_sessions.entry(node).or_default();
+        let session_partitions = session.partitions().clone();
+        let next = session.next(partitions.clone());
         let max_bytes = self.config.max_partition_fetch_bytes;
-        let asked = |(tp, (offset, epoch, id)): (TopicPartition, FetchFrom)| {
+        let to_fetch_partition = |(tp, (offset, epoch, id)): (TopicPartition, FetchFrom)| {
             let mut partition = FetchPartition::default();
             partition.partition = tp.partition;
             partition.current_leader_epoch = epoch;
@@ -229,15 +229,15 @@ impl Consumer {
         };
         // A recreated topic replaces the old one in the session (replaced partitions in `FetchSessionHandler`).
         let is_replaced = |(tp, from): &&(TopicPartition, FetchFrom)| {
-            before.get(tp).is_some_and(|known| known.2 != from.2 && !known.2.is_nil() && !from.2.is_nil())
+            session_partitions.get(tp).is_some_and(|known| known.2 != from.2 && !known.2.is_nil() && !from.2.is_nil())
         };
         let replaced = next.named.iter().filter(|_| next.epoch != 0).filter(is_replaced).map(|(tp, _)| tp);
-        let dropped = |tp: &TopicPartition| ((tp.topic.clone(), before[tp].2), tp.partition);
-        let forgotten = by_topic(next.forgotten.iter().chain(replaced).map(dropped));
+        let to_forgotten_partition = |tp: &TopicPartition| ((tp.topic.clone(), session_partitions[tp].2), tp.partition);
+        let forgotten = by_topic(next.forgotten.iter().chain(replaced).map(to_forgotten_partition));
         let all_have_ids =
-            wanted.iter().all(|(_, (.., id))| !id.is_nil()) && forgotten.keys().all(|(_, id)| !id.is_nil());
-        let limits = Limits { version: (!all_have_ids).then_some(LAST_WITH_TOPIC_NAME), ..Limits::default() };
-        let named = by_topic(next.named.into_iter().map(asked));
+            partitions.iter().all(|(_, (.., id))| !id.is_nil()) && forgotten.keys().all(|(_, id)| !id.is_nil());
+        let limits = Limits { version: (!all_have_ids).then_some(LAST_VERSION_WITH_TOPIC_NAMES), ..Limits::default() };
+        let to_send = by_topic(next.named.into_iter().map(to_fetch_partition));
         let mut request = FetchRequest::default();
         request.max_wait_ms = self.config.fetch_max_wait.as_millis() as i32;
         request.min_bytes = self.config.fetch_min_bytes;
@@ -246,9 +246,9 @@ impl Consumer {
         request.session_id = next.id;
         request.session_epoch = next.epoch;
         let rack = StrBytes::from_string(self.config.client_rack.clone());
-        let tied = Some(ConsumerRequestContext::Fetch { node, wanted });
-        self.net.send_with(limits, node, ApiKey::Fetch, tied, ctx, |version| {
-            let by_id = version > LAST_WITH_TOPIC_NAME;
+        let context = Some(ConsumerRequestContext::Fetch { node, partitions });
+        self.net.send_with(limits, node, ApiKey::Fetch, context, ctx, |version| {
+            let by_id = version > LAST_VERSION_WITH_TOPIC_NAMES;
             // From v11, the broker can direct the consumer to a follower (KIP-392).
             if version >= 11 {
                 request.rack_id = rack;
@@ -257,35 +257,35 @@ impl Consumer {
                 let topic = FetchTopic::default().with_partitions(partitions);
                 if by_id { topic.with_topic_id(id) } else { topic.with_topic(topic_name(&name)) }
             };
-            let dropped = |((name, id), partitions): ((Arc<str>, Uuid), Vec<i32>)| {
+            let to_forgotten_topic = |((name, id), partitions): ((Arc<str>, Uuid), Vec<i32>)| {
                 let topic = ForgottenTopic::default().with_partitions(partitions);
                 if by_id { topic.with_topic_id(id) } else { topic.with_topic(topic_name(&name)) }
             };
-            request.topics = named.into_iter().map(topic).collect();
-            request.forgotten_topics_data = forgotten.into_iter().map(dropped).collect();
+            request.topics = to_send.into_iter().map(topic).collect();
+            request.forgotten_topics_data = forgotten.into_iter().map(to_forgotten_topic).collect();
             RequestKind::Fetch(request)
         });
     }
 
     /// Handles a failed fetch. The partitions go back to their leaders, which may suggest other replicas.
-    pub(super) fn fetch_failed(&mut self, node: i32, wanted: &OrdMap<TopicPartition, FetchFrom>) {
-        self.fetching_from.remove(&node);
-        self.sessions.entry(node).or_default().failed();
-        for tp in wanted.keys() {
+    pub(super) fn handle_fetch_failure(&mut self, node: i32, requested: &OrdMap<TopicPartition, FetchFrom>) {
+        self.node_fetch_states.remove(&node);
+        self.fetch_sessions.entry(node).or_default().handle_error();
+        for tp in requested.keys() {
             self.subscription.get_mut(tp).into_iter().for_each(|position| position.read_replica = None);
         }
     }
 
-    pub(super) fn fetched(
+    pub(super) fn handle_fetch_response(
         &mut self,
         node: i32,
-        wanted: &OrdMap<TopicPartition, FetchFrom>,
+        requested: &OrdMap<TopicPartition, FetchFrom>,
         response: &FetchResponse,
         ctx: &mut Ctx<'_>,
     ) {
-        self.rest_after_fetch(node, response, ctx.now());
+        self.schedule_next_fetch(node, response, ctx.now());
         let error = ErrorCode(response.error_code);
-        self.sessions.entry(node).or_default().answered(response.session_id, error);
+        self.fetch_sessions.entry(node).or_default().handle_response(response.session_id, error);
         if error == ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR {
             self.net.metadata_mut().request_refresh();
         }
@@ -293,33 +293,33 @@ impl Consumer {
             // The next fetch opens a new session.
             return;
         }
-        self.follow_hints(response, wanted);
+        self.apply_leader_hints(response, requested);
         for topic in &response.responses {
-            let Some(name) = name_of(topic, wanted) else { continue };
-            for answer in &topic.partitions {
-                let tp = TopicPartition::new(name.clone(), answer.partition_index);
-                if let Some((from, _, id)) = wanted.get(&tp) {
-                    self.take_fetched(&tp, (*from, *id), answer, ctx);
+            let Some(name) = response_topic_name(topic, requested) else { continue };
+            for partition_data in &topic.partitions {
+                let tp = TopicPartition::new(name.clone(), partition_data.partition_index);
+                if let Some((fetch_offset, _, id)) = requested.get(&tp) {
+                    self.handle_partition_data(&tp, (*fetch_offset, *id), partition_data, ctx);
                 }
             }
         }
     }
 
     /// Allows the next fetch from a broker. It's delayed only if this one immediately came back empty.
-    fn rest_after_fetch(&mut self, node: i32, response: &FetchResponse, now: SimTime) {
-        let Some(Fetching::Asked(since)) = self.fetching_from.remove(&node) else { return };
-        let mut answers = response.responses.iter().flat_map(|topic| &topic.partitions);
-        let has_records = answers.any(|answer| answer.records.as_ref().is_some_and(|records| !records.is_empty()));
-        if !has_records && now < since + ROUND {
-            self.fetching_from.insert(node, Fetching::Resting(since + ROUND));
+    fn schedule_next_fetch(&mut self, node: i32, response: &FetchResponse, now: SimTime) {
+        let Some(NodeFetchState::InFlight(since)) = self.node_fetch_states.remove(&node) else { return };
+        let mut partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+        let has_records = partitions.any(|partition| partition.records.as_ref().is_some_and(|records| !records.is_empty()));
+        if !has_records && now < since + MIN_LOOP_TIME {
+            self.node_fetch_states.insert(node, NodeFetchState::Delayed(since + MIN_LOOP_TIME));
         }
     }
 
-    fn take_fetched(
+    fn handle_partition_data(
         &mut self,
         tp: &TopicPartition,
-        (from, topic_id): (i64, Uuid),
-        answer: &PartitionData,
+        (fetch_offset, topic_id): (i64, Uuid),
+        partition_data: &PartitionData,
         ctx: &mut Ctx<'_>,
     ) {
         let Some(position) = self.subscription.get_mut(tp) else { return };
@@ -327,23 +327,23 @@ impl Consumer {
         if position.state != FetchState::Fetching {
             return;
         }
-        let has_moved = position.fetched_to != from;
-        match ErrorCode(answer.error_code) {
+        let has_moved = position.next_fetch_offset != fetch_offset;
+        match ErrorCode(partition_data.error_code) {
             ErrorCode::NONE if has_moved => {}
             ErrorCode::NONE => {
                 position.topic_id = topic_id;
-                let end = if self.config.read_committed { answer.last_stable_offset } else { answer.high_watermark };
-                position.end = Some(end).filter(|end| *end >= 0);
-                self.buffer(tp, answer, from, ctx);
+                let end = if self.config.read_committed { partition_data.last_stable_offset } else { partition_data.high_watermark };
+                position.end_offset = Some(end).filter(|end| *end >= 0);
+                self.buffer_records(tp, partition_data, fetch_offset, ctx);
             }
-            ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(tp, from, ctx),
-            error => self.fetch_refused(tp, error, ctx),
+            ErrorCode::OFFSET_OUT_OF_RANGE => self.handle_offset_out_of_range(tp, fetch_offset, ctx),
+            error => self.handle_partition_fetch_error(tp, error, ctx),
         }
     }
 
     /// Handles a partition error (`handleInitializeErrors`). The next fetch goes to the last known leader with no
     /// backoff.
-    fn fetch_refused(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    fn handle_partition_fetch_error(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
         log_fetch_error(tp, error, ctx);
         match error {
             ErrorCode::NOT_LEADER_OR_FOLLOWER
@@ -359,84 +359,84 @@ impl Consumer {
             }
             // The broker hasn't learned about this leader epoch yet.
             ErrorCode::UNKNOWN_LEADER_EPOCH | ErrorCode::UNKNOWN_SERVER_ERROR => {}
-            error => self.give_up_partition(tp, error, ctx),
+            error => self.fail_partition(tp, error, ctx),
         }
     }
 
     /// Buffers a response's records, starting at the requested offset.
-    fn buffer(&mut self, tp: &TopicPartition, answer: &PartitionData, from: i64, ctx: &mut Ctx<'_>) {
-        let batches = match answer.records.clone().map_or(Ok(Vec::new()), records::split) {
+    fn buffer_records(&mut self, tp: &TopicPartition, partition_data: &PartitionData, fetch_offset: i64, ctx: &mut Ctx<'_>) {
+        let batches = match partition_data.records.clone().map_or(Ok(Vec::new()), records::split) {
             Ok(batches) => batches,
-            Err(error) => return self.corrupt(tp, &error, ctx),
+            Err(error) => return self.handle_corrupt_batch(tp, &error, ctx),
         };
         let (check_crcs, poison) = (self.config.check_crcs, self.config.application.poison.clone());
         let may_fail = self.config.application.fail_on.is_some();
-        let is_read = self.taken.is_some() || self.deserializer.is_some() || self.sequence.is_kept() || may_fail;
-        let is_left_out = self.config.read_committed && !ctx.is_mutant(Mutant::ConsumerTakesWhatWasAborted);
+        let needs_contents = self.collector.is_some() || self.deserializer.is_some() || self.sequence.is_recording() || may_fail;
+        let skips_aborted = self.config.read_committed && !ctx.is_mutant(Mutant::ConsumerTakesWhatWasAborted);
         let mut aborted =
-            if is_left_out { AbortedTransactionFilter::of(answer) } else { AbortedTransactionFilter::default() };
-        let mut passed: Vec<SkippedOffsets> = Vec::new();
-        let mut room = (MAX_UNPACKED / self.subscription.iter().len() as u64).max(MIN_UNPACKED);
+            if skips_aborted { AbortedTransactionFilter::from_response(partition_data) } else { AbortedTransactionFilter::default() };
+        let mut skipped: Vec<SkippedOffsets> = Vec::new();
+        let mut remaining_bytes = (MAX_UNPACKED_BYTES / self.subscription.iter().len() as u64).max(MIN_UNPACKED_BYTES);
         let fresh_until = ctx.now() + self.config.common.metadata_max_age;
         let position = self.subscription.get_mut(tp).expect("the caller checked that the partition is assigned");
-        if answer.preferred_read_replica.0 >= 0 {
-            position.prefer(answer.preferred_read_replica.0, fresh_until);
+        if partition_data.preferred_read_replica.0 >= 0 {
+            position.set_read_replica(partition_data.preferred_read_replica.0, fresh_until);
         }
         for (header, bytes) in batches {
-            if room == 0 {
+            if remaining_bytes == 0 {
                 break;
             }
             // A gap before the batch means that compaction removed those records.
-            pass(&mut passed, (position.fetched_to, header.base_offset - 1), false);
+            add_skipped_offsets(&mut skipped, (position.next_fetch_offset, header.base_offset - 1), false);
             if check_crcs && let Err(error) = records::check_crc(&bytes) {
-                return self.corrupt(tp, &error, ctx);
+                return self.handle_corrupt_batch(tp, &error, ctx);
             }
-            let is_aborted = aborted.has(&header, &bytes);
+            let is_aborted = aborted.is_aborted(&header, &bytes);
             // Applications never see control records.
             if is_aborted || header.is_control() {
-                pass(&mut passed, (header.base_offset, header.last_offset()), is_aborted);
+                add_skipped_offsets(&mut skipped, (header.base_offset, header.last_offset()), is_aborted);
             } else {
-                let read = if is_read { read(&header, &bytes, poison.as_deref(), from) } else { None };
-                let read = read.unwrap_or_else(|| opened(&header, &bytes, poison.as_deref(), from));
+                let decoded = if needs_contents { decode_batch(&header, &bytes, poison.as_deref(), fetch_offset) } else { None };
+                let decoded = decoded.unwrap_or_else(|| decode_batch_without_contents(&header, &bytes, poison.as_deref(), fetch_offset));
                 if header.record_count <= header.last_offset_delta {
-                    let offsets = read.iter().map(|record| record.offset).chain([header.next_offset()]);
-                    offsets.fold(header.base_offset.max(from), |next, offset| {
-                        pass(&mut passed, (next, offset - 1), false);
+                    let offsets = decoded.iter().map(|record| record.offset).chain([header.next_offset()]);
+                    offsets.fold(header.base_offset.max(fetch_offset), |next, offset| {
+                        add_skipped_offsets(&mut skipped, (next, offset - 1), false);
                         offset + 1
                     });
                 }
-                room = room.saturating_sub(read.iter().map(Buffered::memory).sum());
-                position.buffered.extend(read);
+                remaining_bytes = remaining_bytes.saturating_sub(decoded.iter().map(BufferedRecord::memory).sum());
+                position.buffered.extend(decoded);
             }
-            position.fetched_to = header.next_offset();
+            position.next_fetch_offset = header.next_offset();
         }
         // There are no records for the application, so advance the position now.
-        if position.buffered.is_empty() && position.fetched_to > from {
-            position.offset = Some(position.fetched_to);
+        if position.buffered.is_empty() && position.next_fetch_offset > fetch_offset {
+            position.offset = Some(position.next_fetch_offset);
         }
-        for SkippedOffsets { first_offset, last_offset, is_aborted } in passed {
+        for SkippedOffsets { first_offset, last_offset, is_aborted } in skipped {
             let (partition, topic_id) = (tp.clone(), position.topic_id);
             ctx.fact(Fact::PassedOver { partition, first_offset, last_offset, is_aborted, topic_id });
         }
     }
 
-    fn corrupt(&mut self, tp: &TopicPartition, error: &records::BatchError, ctx: &mut Ctx<'_>) {
-        self.subscription.get_mut(tp).into_iter().for_each(|position| position.stuck = true);
+    fn handle_corrupt_batch(&mut self, tp: &TopicPartition, error: &records::BatchError, ctx: &mut Ctx<'_>) {
+        self.subscription.get_mut(tp).into_iter().for_each(|position| position.has_failed = true);
         ctx.fact(Fact::ClientError { message: format!("{tp}: {error}") });
     }
 
-    fn out_of_range(&mut self, tp: &TopicPartition, offset: i64, ctx: &mut Ctx<'_>) {
+    fn handle_offset_out_of_range(&mut self, tp: &TopicPartition, offset: i64, ctx: &mut Ctx<'_>) {
         let reset = self.config.auto_offset_reset;
 
         let Some(position) = self.subscription.get_mut(tp) else { return };
         // A follower may be lagging, so check with the leader before resetting.
-        if position.read_replica.take().is_some() || position.fetched_to != offset {
+        if position.read_replica.take().is_some() || position.next_fetch_offset != offset {
             return;
         }
         let fetched = fetch_position(offset, position, self.net.metadata());
         let message = Value::of("Fetch position {} is out of range for partition {}", &[&fetched, tp]);
         if reset == OffsetReset::None {
-            position.stuck = true;
+            position.has_failed = true;
             log!(
                 ctx,
                 Info,
@@ -444,7 +444,7 @@ impl Consumer {
                 "{}, raising error to the application since no reset policy is configured",
                 message
             );
-            return self.partition_exception(Throwable::new(exceptions::OUT_OF_RANGE, message.to_string()), ctx);
+            return self.throw_for_partition(Throwable::new(exceptions::OUT_OF_RANGE, message.to_string()), ctx);
         }
         log!(ctx, Info, FETCH_COLLECTOR, "{}, resetting offset", message);
         position.reset(reset);
@@ -452,7 +452,7 @@ impl Consumer {
 
     /// Raises an exception for one partition. A group member exits, but a standalone consumer continues with its other
     /// partitions.
-    pub(super) fn partition_exception(&mut self, exception: Throwable, ctx: &mut Ctx<'_>) {
+    pub(super) fn throw_for_partition(&mut self, exception: Throwable, ctx: &mut Ctx<'_>) {
         match self.membership.is_some() {
             true => self.throw(exception, ctx),
             false => self.report_exception(&exception, ctx),
@@ -460,19 +460,19 @@ impl Consumer {
     }
 }
 
-/// Deserializes up to `count` buffered Avro records, and returns how many succeeded. Stores any failure in `thrown`.
-fn deserialize(
+/// Deserializes up to `count` buffered Avro records, and returns how many succeeded. Stores any failure in `last_failure`.
+fn deserialize_buffered(
     deserializer: &mut Codec,
     (tp, position): (&TopicPartition, &mut Position),
     count: usize,
-    thrown: &mut Option<(Throwable, String, RegistryFact)>,
+    last_failure: &mut Option<(Throwable, String, RegistryFact)>,
     ctx: &mut Ctx<'_>,
 ) -> usize {
-    for (n, Buffered { offset, record, .. }) in position.buffered.iter_mut().take(count).enumerate() {
+    for (n, BufferedRecord { offset, record, .. }) in position.buffered.iter_mut().take(count).enumerate() {
         let Some(record) = record else { continue };
         match deserializer.deserialize(record, ctx) {
-            Ok(read) => *record = Arc::new(read),
-            Err(CodecError::Waits) => return n,
+            Ok(deserialized) => *record = Arc::new(deserialized),
+            Err(CodecError::Pending) => return n,
             Err(CodecError::Failed(part, reason)) => {
                 let label = if part == "key" { "Key" } else { "Value" };
                 log!(
@@ -488,7 +488,7 @@ fn deserialize(
                 let advice = format!("{failure}. If needed, please seek past the record to continue consumption.");
                 let message = format!("{failure}: {reason}");
                 let fact = RegistryFact::NotDeserialized { partition: tp.clone(), offset: *offset, reason };
-                *thrown = Some((Throwable::new(exceptions::DESERIALIZATION, advice), message, fact));
+                *last_failure = Some((Throwable::new(exceptions::DESERIALIZATION, advice), message, fact));
                 return n;
             }
         }
@@ -503,24 +503,24 @@ struct SkippedOffsets {
     is_aborted: bool,
 }
 
-fn pass(passed: &mut Vec<SkippedOffsets>, (first_offset, last_offset): (i64, i64), is_aborted: bool) {
+fn add_skipped_offsets(skipped: &mut Vec<SkippedOffsets>, (first_offset, last_offset): (i64, i64), is_aborted: bool) {
     if first_offset > last_offset {
         return;
     }
-    match passed.last_mut() {
+    match skipped.last_mut() {
         Some(last) if (last.last_offset + 1, last.is_aborted) == (first_offset, is_aborted) => {
             last.last_offset = last_offset;
         }
-        _ => passed.push(SkippedOffsets { first_offset, last_offset, is_aborted }),
+        _ => skipped.push(SkippedOffsets { first_offset, last_offset, is_aborted }),
     }
 }
 
-/// Decodes a batch's records, including their contents, starting at offset `from`.
-pub(super) fn read(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) -> Option<Vec<Buffered>> {
-    let wanted = records::decode(bytes).ok()?.into_iter().filter(|(offset, _)| *offset >= from);
+/// Decodes a batch's records, including their contents, starting at offset `fetch_offset`.
+pub(super) fn decode_batch(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, fetch_offset: i64) -> Option<Vec<BufferedRecord>> {
+    let wanted = records::decode(bytes).ok()?.into_iter().filter(|(offset, _)| *offset >= fetch_offset);
     let buffered = |(offset, record): (i64, Record)| {
         let poison = poison.is_some_and(|poison| record.value.as_deref() == Some(poison.as_bytes()));
-        Buffered {
+        BufferedRecord {
             offset,
             epoch: header.leader_epoch,
             timestamp_ms: record.timestamp_ms,
@@ -531,15 +531,15 @@ pub(super) fn read(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, fr
     Some(wanted.map(buffered).collect())
 }
 
-/// Lists a batch's records without their contents, starting at offset `from`. If this build can't decode the batch, the
+/// Lists a batch's records without their contents, starting at offset `fetch_offset`. If this build can't decode the batch, the
 /// offsets come from its header.
-fn opened(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) -> Vec<Buffered> {
+fn decode_batch_without_contents(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, fetch_offset: i64) -> Vec<BufferedRecord> {
     let epoch = header.leader_epoch;
     let is_poison = |value: Option<&[u8]>| poison.is_some_and(|poison| value == Some(poison.as_bytes()));
-    let mut found = Vec::new();
-    let opened = records::look_at_records(bytes, |offset, record| {
-        if offset >= from {
-            found.push(Buffered {
+    let mut buffered = Vec::new();
+    let result = records::for_each_record(bytes, |offset, record| {
+        if offset >= fetch_offset {
+            buffered.push(BufferedRecord {
                 offset,
                 epoch,
                 timestamp_ms: record.timestamp_ms,
@@ -548,10 +548,10 @@ fn opened(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) 
             });
         }
     });
-    if opened.is_err() {
-        let offsets = header.base_offset.max(from)..=header.last_offset();
-        found = offsets
-            .map(|offset| Buffered {
+    if result.is_err() {
+        let offsets = header.base_offset.max(fetch_offset)..=header.last_offset();
+        buffered = offsets
+            .map(|offset| BufferedRecord {
                 offset,
                 epoch,
                 timestamp_ms: header.base_timestamp_ms,
@@ -560,14 +560,14 @@ fn opened(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) 
             })
             .collect();
     }
-    found
+    buffered
 }
 
 /// Returns the name of a topic in a response, which may identify it by name or by ID.
-pub(super) fn name_of(topic: &FetchableTopicResponse, wanted: &OrdMap<TopicPartition, FetchFrom>) -> Option<Arc<str>> {
+pub(super) fn response_topic_name(topic: &FetchableTopicResponse, requested: &OrdMap<TopicPartition, FetchFrom>) -> Option<Arc<str>> {
     match topic.topic_id.is_nil() {
         true => Some((**topic.topic).into()),
-        false => wanted.iter().find(|(_, (.., id))| *id == topic.topic_id).map(|(tp, _)| tp.topic.clone()),
+        false => requested.iter().find(|(_, (.., id))| *id == topic.topic_id).map(|(tp, _)| tp.topic.clone()),
     }
 }
 

@@ -3,7 +3,7 @@
 //! A member uses heartbeats to join, stay in, and leave the group, and to receive its assignment. A heartbeat only
 //! includes the fields that have changed since the last successful one.
 
-use super::consumer_member::{ByTopic, LocalAssignment, MemberState};
+use super::consumer_member::{PartitionsByTopicId, LocalAssignment, MemberState};
 use super::logging::CoordinatorLoss;
 use super::subscription::Reads;
 use super::{Consumer, ConsumerRequestContext};
@@ -22,13 +22,13 @@ use std::sync::Arc;
 const MAX_SLEEP: SimDuration = SimDuration::from_secs(5);
 
 /// The member epochs that mean leaving: permanently, or, for a static member, until the instance returns.
-const LEAVE: i32 = -1;
-const LEAVE_FOR_A_WHILE: i32 = -2;
+const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
+const LEAVE_GROUP_STATIC_MEMBER_EPOCH: i32 = -2;
 
-const NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on \
+const CONSUMER_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on \
                              the consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
 
-const NO_SHARE_GROUPS: &str = "The cluster does not support the share group protocol. To use share groups, the cluster \
+const SHARE_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the share group protocol. To use share groups, the cluster \
                                must have the share group protocol enabled.";
 
 /// The fields that the member has already sent to the coordinator.
@@ -50,27 +50,27 @@ pub(super) struct GroupHeartbeat {
     due: SimTime,
     not_before: SimTime,
     in_flight: bool,
-    said: SentHeartbeatFields,
+    sent_fields: SentHeartbeatFields,
 }
 
 impl Consumer {
     /// Runs the group-related part of one iteration of the network thread.
-    pub(super) fn group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
-        let Some(node) = self.named_coordinator() else { return self.find_coordinator(ctx) };
+    pub(super) fn drive_group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
+        let Some(node) = self.last_known_coordinator() else { return self.find_coordinator(ctx) };
         if !self.consumer_member().is_in_group() {
             return;
         }
         let now = ctx.now();
         if self.has_stopped_polling(now) {
-            return self.leave_for_want_of_polls(ctx);
+            return self.leave_on_poll_timeout(ctx);
         }
         if !self.application.is_polling() {
             self.wake(now + MAX_SLEEP);
         }
         let member = self.consumer_member();
-        let at_once = matches!(member.state, MemberState::Joining | MemberState::Acknowledging);
+        let should_heartbeat_now = matches!(member.state, MemberState::Joining | MemberState::Acknowledging);
         let heartbeat = &member.heartbeat;
-        let due = if at_once { now } else { heartbeat.due.max(heartbeat.not_before) };
+        let due = if should_heartbeat_now { now } else { heartbeat.due.max(heartbeat.not_before) };
         if heartbeat.in_flight {
             return;
         }
@@ -80,41 +80,41 @@ impl Consumer {
         if self.net.ready(node, ctx) {
             self.send_group_heartbeat(node, ctx);
         } else if !self.net.is_waiting(node) {
-            self.group_heartbeat_unanswered(ctx);
-            self.again = true;
+            self.handle_group_heartbeat_disconnect(ctx);
+            self.needs_another_round = true;
         }
     }
 
     /// Returns whether the application has gone `max.poll.interval.ms` without polling. Returning to `poll` at this
     /// exact moment counts as on time.
     fn has_stopped_polling(&self, now: SimTime) -> bool {
-        let since = self.membership.as_ref().map_or(now, |member| member.polled_at);
-        let works = self.application.done_at(SimDuration::ZERO).is_none_or(|until| until > now);
-        !self.application.is_polling() && works && since + self.config.max_poll_interval <= now
+        let polled_at = self.membership.as_ref().map_or(now, |member| member.polled_at);
+        let is_still_processing = self.application.done_at(SimDuration::ZERO).is_none_or(|until| until > now);
+        !self.application.is_polling() && is_still_processing && polled_at + self.config.max_poll_interval <= now
     }
 
     fn send_group_heartbeat(&mut self, node: i32, ctx: &mut Ctx<'_>) {
         if self.is_share() && self.net.advertised(node, ApiKey::ShareGroupHeartbeat).is_none() {
-            return self.group_heartbeat_refused(ErrorCode::UNSUPPORTED_VERSION, None, ctx);
+            return self.handle_group_heartbeat_error(ErrorCode::UNSUPPORTED_VERSION, None, ctx);
         }
         let is_joining = self.consumer_member().state == MemberState::Joining;
-        let (topics, regex) = self.subscribed();
-        let request = self.say(is_joining, topics, regex);
+        let (topics, regex) = self.subscribed_topics_or_regex();
+        let request = self.build_heartbeat_request(is_joining, topics, regex);
         let now = ctx.now();
         let member = self.consumer_member();
         member.heartbeat.in_flight = true;
         member.heartbeat.due = now + member.heartbeat.interval;
-        member.acknowledged(ctx);
-        self.send_either_heartbeat(node, request, ConsumerRequestContext::GroupHeartbeat, ctx);
-        self.again = true;
+        member.on_heartbeat_sent(ctx);
+        self.send_heartbeat_request(node, request, ConsumerRequestContext::GroupHeartbeat, ctx);
+        self.needs_another_round = true;
     }
 
     /// Sends a heartbeat. A share group's heartbeat has some of the same fields.
-    fn send_either_heartbeat(
+    fn send_heartbeat_request(
         &mut self,
         node: i32,
         request: ConsumerGroupHeartbeatRequest,
-        tied: ConsumerRequestContext,
+        context: ConsumerRequestContext,
         ctx: &mut Ctx<'_>,
     ) {
         let request = match self.is_share() {
@@ -125,26 +125,26 @@ impl Consumer {
                 rack_id: request.rack_id,
                 subscribed_topic_names: request
                     .subscribed_topic_names
-                    .map(|all| all.into_iter().map(|it| it.0).collect()),
+                    .map(|names| names.into_iter().map(|it| it.0).collect()),
             }),
             false => RequestKind::ConsumerGroupHeartbeat(request),
         };
         let api = if self.is_share() { ApiKey::ShareGroupHeartbeat } else { ApiKey::ConsumerGroupHeartbeat };
-        self.net.send(node, api, Some(tied), ctx, |_| request);
+        self.net.send(node, api, Some(context), ctx, |_| request);
     }
 
     /// Returns the subscription: topic names, or a regular expression for the coordinator to resolve.
-    fn subscribed(&self) -> (SortedSet<Arc<str>>, Option<String>) {
+    fn subscribed_topics_or_regex(&self) -> (SortedSet<Arc<str>>, Option<String>) {
         match &self.subscription.reads {
             Some(Reads::BrokerPattern(regex)) => (SortedSet::new(), Some(regex.clone())),
             _ => (self.subscription.topics.clone(), None),
         }
     }
 
-    /// Builds a heartbeat with the fields that have changed, or with `all` of them when joining.
-    fn say(&mut self, all: bool, topics: SortedSet<Arc<str>>, regex: Option<String>) -> ConsumerGroupHeartbeatRequest {
+    /// Builds a heartbeat with the fields that have changed, or with `send_all_fields` of them when joining.
+    fn build_heartbeat_request(&mut self, send_all_fields: bool, topics: SortedSet<Arc<str>>, regex: Option<String>) -> ConsumerGroupHeartbeatRequest {
         let (timeout, assignor) = (self.config.max_poll_interval, self.config.group_remote_assignor.clone());
-        let rack = Some(self.config.client_rack.clone()).filter(|rack| all && !rack.is_empty());
+        let rack = Some(self.config.client_rack.clone()).filter(|rack| send_all_fields && !rack.is_empty());
         let (group, instance) = (self.member().group_id(), self.member().instance_id());
         let member = self.consumer_member();
         let mut request = ConsumerGroupHeartbeatRequest::default()
@@ -154,55 +154,55 @@ impl Consumer {
             .with_instance_id(instance)
             .with_rack_id(rack.map(StrBytes::from_string));
         let owned = member.current.clone();
-        let said = &mut member.heartbeat.said;
-        if all || said.rebalance_timeout != Some(timeout) {
+        let sent = &mut member.heartbeat.sent_fields;
+        if send_all_fields || sent.rebalance_timeout != Some(timeout) {
             request.rebalance_timeout_ms = timeout.as_millis() as i32;
-            said.rebalance_timeout = Some(timeout);
+            sent.rebalance_timeout = Some(timeout);
         }
-        if all || said.topics.as_ref() != Some(&topics) {
+        if send_all_fields || sent.topics.as_ref() != Some(&topics) {
             let name = |topic: &Arc<str>| TopicName(StrBytes::from_string(topic.to_string()));
             request.subscribed_topic_names = Some(topics.iter().map(name).collect());
-            said.topics = Some(topics);
+            sent.topics = Some(topics);
         }
-        if all && regex.is_some() || said.regex != regex {
+        if send_all_fields && regex.is_some() || sent.regex != regex {
             request.subscribed_topic_regex = Some(StrBytes::from_string(regex.clone().unwrap_or_default()));
-            said.regex = regex;
+            sent.regex = regex;
         }
-        if assignor.is_some() && (all || said.assignor != assignor) {
+        if assignor.is_some() && (send_all_fields || sent.assignor != assignor) {
             request.server_assignor = assignor.clone().map(StrBytes::from_string);
-            said.assignor = assignor;
+            sent.assignor = assignor;
         }
-        if all || said.owned.as_ref() != Some(&owned) {
+        if send_all_fields || sent.owned.as_ref() != Some(&owned) {
             let topics = owned.iter().flat_map(|owned| &owned.partitions);
             let topic = |(id, partitions): (&uuid::Uuid, &SortedSet<i32>)| {
                 TopicPartitions::default().with_topic_id(*id).with_partitions(partitions.iter().copied().collect())
             };
             request.topic_partitions = Some(topics.map(topic).collect());
-            said.owned = Some(owned);
+            sent.owned = Some(owned);
         }
         request
     }
 
-    pub(super) fn share_heartbeat_answered(&mut self, answer: &ShareGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_share_heartbeat_response(&mut self, response: &ShareGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
         use crate::wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
-        let mut same = ConsumerGroupHeartbeatResponse::default();
-        (same.error_code, same.error_message) = (answer.error_code, answer.error_message.clone());
-        (same.member_epoch, same.heartbeat_interval_ms) = (answer.member_epoch, answer.heartbeat_interval_ms);
-        same.assignment = answer.assignment.as_ref().map(|assignment| {
+        let mut converted = ConsumerGroupHeartbeatResponse::default();
+        (converted.error_code, converted.error_message) = (response.error_code, response.error_message.clone());
+        (converted.member_epoch, converted.heartbeat_interval_ms) = (response.member_epoch, response.heartbeat_interval_ms);
+        converted.assignment = response.assignment.as_ref().map(|assignment| {
             let topics = assignment.topic_partitions.iter();
             let topics = topics
                 .map(|it| TopicPartitions::default().with_topic_id(it.topic_id).with_partitions(it.partitions.clone()));
             Assignment::default().with_topic_partitions(topics.collect())
         });
-        self.group_heartbeat_answered(&same, ctx);
+        self.handle_group_heartbeat_response(&converted, ctx);
     }
 
-    pub(super) fn group_heartbeat_answered(&mut self, answer: &ConsumerGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
-        let error = ErrorCode(answer.error_code);
+    pub(super) fn handle_group_heartbeat_response(&mut self, response: &ConsumerGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
+        let error = ErrorCode(response.error_code);
         if !error.is_ok() {
-            return self.group_heartbeat_refused(error, answer.error_message.as_deref(), ctx);
+            return self.handle_group_heartbeat_error(error, response.error_message.as_deref(), ctx);
         }
-        let interval = SimDuration::from_millis(answer.heartbeat_interval_ms.max(0) as u64);
+        let interval = SimDuration::from_millis(response.heartbeat_interval_ms.max(0) as u64);
         let now = ctx.now();
         let member = self.consumer_member();
         let heartbeat = &mut member.heartbeat;
@@ -210,28 +210,28 @@ impl Consumer {
         if heartbeat.interval != interval {
             (heartbeat.interval, heartbeat.due) = (interval, now + interval);
         }
-        if !member.is_in_group() || answer.member_epoch < 0 {
+        if !member.is_in_group() || response.member_epoch < 0 {
             return;
         }
-        self.enter_epoch(answer.member_epoch, ctx);
-        if let Some(assignment) = &answer.assignment {
+        self.update_member_epoch(response.member_epoch, ctx);
+        if let Some(assignment) = &response.assignment {
             let topic = |topic: &crate::wire::messages::consumer_group_heartbeat_response::TopicPartitions| {
                 (topic.topic_id, topic.partitions.iter().copied().collect())
             };
-            let assigned: ByTopic = assignment.topic_partitions.iter().map(topic).collect();
-            self.consumer_member().assign(assigned, ctx);
-            self.refresh_wanted();
+            let assigned: PartitionsByTopicId = assignment.topic_partitions.iter().map(topic).collect();
+            self.consumer_member().set_target_assignment(assigned, ctx);
+            self.update_metadata_topics();
         }
-        self.again = true;
+        self.needs_another_round = true;
     }
 
     /// Handles an error response (`onErrorResponse`).
-    fn group_heartbeat_refused(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
-        self.heartbeat_has_failed(ctx);
-        self.again = true;
-        let said = message.unwrap_or(error.message());
+    fn handle_group_heartbeat_error(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
+        self.back_off_group_heartbeat(ctx);
+        self.needs_another_round = true;
+        let error_message = message.unwrap_or(error.message());
         let backoff = self.consumer_member().heartbeat.not_before.since(ctx.now());
-        self.log_heartbeat_error(error, said, backoff, ctx);
+        self.log_heartbeat_error(error, error_message, backoff, ctx);
         match error {
             ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => {
                 self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
@@ -240,44 +240,44 @@ impl Consumer {
             ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => {}
             ErrorCode::FENCED_MEMBER_EPOCH | ErrorCode::UNKNOWN_MEMBER_ID => {
                 self.consumer_member().heartbeat.not_before = SimTime::ZERO;
-                self.fenced(said, ctx);
+                self.transition_to_fenced(error_message, ctx);
             }
             error => {
                 let message = match error {
                     ErrorCode::GROUP_AUTHORIZATION_FAILED => self.fatal_exception(error, "").message().into(),
-                    ErrorCode::UNSUPPORTED_VERSION if self.is_share() => NO_SHARE_GROUPS.into(),
-                    ErrorCode::UNSUPPORTED_VERSION => NOT_SUPPORTED.into(),
+                    ErrorCode::UNSUPPORTED_VERSION if self.is_share() => SHARE_PROTOCOL_NOT_SUPPORTED.into(),
+                    ErrorCode::UNSUPPORTED_VERSION => CONSUMER_PROTOCOL_NOT_SUPPORTED.into(),
                     ErrorCode::INVALID_REGULAR_EXPRESSION => {
-                        format!("Invalid RE2J SubscriptionPattern provided in the call to subscribe. {said}")
+                        format!("Invalid RE2J SubscriptionPattern provided in the call to subscribe. {error_message}")
                     }
-                    _ => said.to_owned(),
+                    _ => error_message.to_owned(),
                 };
-                self.consumer_member().forget(MemberState::Fatal, ctx);
+                self.consumer_member().reset_to(MemberState::Fatal, ctx);
                 self.throw(Throwable::of(error, Some(&message)), ctx);
             }
         }
     }
 
     /// Handles the coordinator rejecting the member's ID or epoch. Its partitions are lost on the next poll.
-    fn fenced(&mut self, why: &str, ctx: &mut Ctx<'_>) {
+    fn transition_to_fenced(&mut self, reason: &str, ctx: &mut Ctx<'_>) {
         if !self.consumer_member().is_in_group() {
             return;
         }
-        let (group, member) = (self.member().group.clone(), self.member().owner());
+        let (group, member) = (self.member().group.clone(), self.member().owner_name());
         let epoch = self.consumer_member().epoch();
-        ctx.fact(Fact::MemberFenced { group, member, epoch, reason: why.into() });
-        self.consumer_member().forget(MemberState::Fenced, ctx);
+        ctx.fact(Fact::MemberFenced { group, member, epoch, reason: reason.into() });
+        self.consumer_member().reset_to(MemberState::Fenced, ctx);
     }
 
     /// Handles a heartbeat whose connection was lost.
-    pub(super) fn group_heartbeat_unanswered(&mut self, ctx: &mut Ctx<'_>) {
-        self.heartbeat_has_failed(ctx);
+    pub(super) fn handle_group_heartbeat_disconnect(&mut self, ctx: &mut Ctx<'_>) {
+        self.back_off_group_heartbeat(ctx);
         self.mark_coordinator_unknown(CoordinatorLoss::Disconnected, ctx);
     }
 
     /// Backs off, and makes the next heartbeat send every field again. Kafka passes `max.poll.interval.ms` as the
     /// backoff's jitter, so the backoff is either zero or the maximum.
-    fn heartbeat_has_failed(&mut self, ctx: &mut Ctx<'_>) {
+    fn back_off_group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
         let wait = match max > backoff {
             true if ctx.rng().below(2) == 0 => SimDuration::ZERO,
@@ -287,14 +287,14 @@ impl Consumer {
         let now = ctx.now();
         let heartbeat = &mut self.consumer_member().heartbeat;
         (heartbeat.in_flight, heartbeat.due, heartbeat.not_before) = (false, now, now + wait);
-        heartbeat.said = SentHeartbeatFields::default();
+        heartbeat.sent_fields = SentHeartbeatFields::default();
     }
 
-    fn leave_for_want_of_polls(&mut self, ctx: &mut Ctx<'_>) {
+    fn leave_on_poll_timeout(&mut self, ctx: &mut Ctx<'_>) {
         self.log_poll_timeout(ctx);
-        let (topics, regex) = self.subscribed();
+        let (topics, regex) = self.subscribed_topics_or_regex();
         self.send_leave(POLL_TIMEOUT, topics, regex, ctx);
-        self.consumer_member().forget(MemberState::Stale, ctx);
+        self.consumer_member().reset_to(MemberState::Stale, ctx);
         let heartbeat = &mut self.consumer_member().heartbeat;
         *heartbeat = GroupHeartbeat { interval: heartbeat.interval, ..GroupHeartbeat::default() };
     }
@@ -304,19 +304,19 @@ impl Consumer {
         if self.consumer_member().is_in_group() {
             self.send_leave(reason, SortedSet::new(), None, ctx);
         }
-        self.consumer_member().forget(MemberState::Unsubscribed, ctx);
+        self.consumer_member().reset_to(MemberState::Unsubscribed, ctx);
     }
 
     fn send_leave(&mut self, reason: &str, topics: SortedSet<Arc<str>>, regex: Option<String>, ctx: &mut Ctx<'_>) {
-        let Some(node) = self.named_coordinator().filter(|node| self.net.can_send(*node)) else { return };
+        let Some(node) = self.last_known_coordinator().filter(|node| self.net.can_send(*node)) else { return };
         self.consumer_member().current = None;
         let is_static = self.member().instance.is_some();
-        let request = self.say(false, topics, regex);
-        let request = request.with_member_epoch(if is_static { LEAVE_FOR_A_WHILE } else { LEAVE });
-        self.send_either_heartbeat(node, request, ConsumerRequestContext::Leave, ctx);
-        self.leaving += 1;
+        let request = self.build_heartbeat_request(false, topics, regex);
+        let request = request.with_member_epoch(if is_static { LEAVE_GROUP_STATIC_MEMBER_EPOCH } else { LEAVE_GROUP_MEMBER_EPOCH });
+        self.send_heartbeat_request(node, request, ConsumerRequestContext::Leave, ctx);
+        self.leaves_in_flight += 1;
         if !is_static {
-            let (group, member) = (self.member().group.clone(), self.member().owner());
+            let (group, member) = (self.member().group.clone(), self.member().owner_name());
             ctx.fact(Fact::LeftGroup { group, member, reason: reason.into() });
         }
     }

@@ -22,7 +22,7 @@ pub(super) struct Heartbeat {
     in_flight: bool,
     failures: u32,
     /// The coordinator is presumed dead if it hasn't responded by this time.
-    pub(super) session_until: SimTime,
+    pub(super) session_deadline: SimTime,
 }
 
 impl Consumer {
@@ -32,33 +32,33 @@ impl Consumer {
         let (interval, session) = (self.config.heartbeat_interval, self.config.session_timeout);
         let heartbeat = &mut self.classic().heartbeat;
         heartbeat.due = now + interval;
-        heartbeat.session_until = now + session;
+        heartbeat.session_deadline = now + session;
         self.member().polled_at = now;
     }
 
     /// Runs one iteration of the heartbeat thread.
-    pub(super) fn heartbeat(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.classic().heartbeats() {
+    pub(super) fn drive_classic_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.classic().is_heartbeating() {
             return;
         }
         let now = ctx.now();
-        let Some(node) = self.coordinator_is_ready(ctx) else { return };
-        let polling = self.application.is_polling();
+        let Some(node) = self.ensure_coordinator_ready(ctx) else { return };
+        let is_polling = self.application.is_polling();
         let max_poll_interval = self.config.max_poll_interval;
-        let poll_until = self.member().polled_at + max_poll_interval;
+        let poll_deadline = self.member().polled_at + max_poll_interval;
         let heartbeat = &mut self.classic().heartbeat;
-        if heartbeat.session_until <= now {
+        if heartbeat.session_deadline <= now {
             self.mark_coordinator_unknown(CoordinatorLoss::SessionTimeout, ctx);
-            self.again = true;
-        } else if !polling && poll_until <= now {
+            self.needs_another_round = true;
+        } else if !is_polling && poll_deadline <= now {
             self.log_poll_timeout(ctx);
             self.leave(POLL_TIMEOUT, ctx);
         } else if !heartbeat.in_flight && heartbeat.due <= now {
             self.send_heartbeat(node, ctx);
         } else {
-            let due = if heartbeat.in_flight { heartbeat.session_until } else { heartbeat.due };
-            let due = due.min(heartbeat.session_until);
-            self.wake(if polling { due } else { due.min(poll_until) });
+            let due = if heartbeat.in_flight { heartbeat.session_deadline } else { heartbeat.due };
+            let due = due.min(heartbeat.session_deadline);
+            self.wake(if is_polling { due } else { due.min(poll_deadline) });
         }
     }
 
@@ -82,14 +82,14 @@ impl Consumer {
                 RequestKind::Heartbeat(if version >= 3 { request.with_group_instance_id(instance) } else { request })
             },
         );
-        self.again = true;
+        self.needs_another_round = true;
     }
 
-    pub(super) fn heartbeat_answered(&mut self, sent: &Generation, response: &HeartbeatResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_heartbeat_response(&mut self, sent_generation: &Generation, response: &HeartbeatResponse, ctx: &mut Ctx<'_>) {
         let member = self.classic();
-        let is_current = member.generation == *sent;
+        let is_current = member.generation == *sent_generation;
         match ErrorCode(response.error_code) {
-            ErrorCode::NONE => self.heartbeat_received(ctx),
+            ErrorCode::NONE => self.on_heartbeat_success(ctx),
             error @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
                 log!(
                     ctx,
@@ -98,30 +98,30 @@ impl Consumer {
                     "Attempt to heartbeat failed since coordinator {} is either not started or not valid",
                     self.describe_coordinator()
                 );
-                self.heartbeat_failed(ctx);
+                self.on_heartbeat_failure(ctx);
                 self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
             }
             ErrorCode::REBALANCE_IN_PROGRESS => {
                 if member.state == MemberState::Stable {
                     member.request_rejoin("group is already rebalancing", ctx);
                 }
-                self.heartbeat_received(ctx);
+                self.on_heartbeat_success(ctx);
             }
             error @ (ErrorCode::ILLEGAL_GENERATION | ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::FENCED_INSTANCE_ID) => {
                 if !is_current {
-                    return self.heartbeat_received(ctx);
+                    return self.on_heartbeat_success(ctx);
                 }
                 log!(
                     ctx,
                     Info,
                     CONSUMER_COORDINATOR,
                     "Attempt to heartbeat with {} and group instance id {} failed due to {}, resetting generation",
-                    sent,
+                    sent_generation,
                     self.describe_instance(),
                     error
                 );
                 self.classic().reset_on_error("HEARTBEAT", error, ctx);
-                self.heartbeat_failed(ctx);
+                self.on_heartbeat_failure(ctx);
                 if error == ErrorCode::FENCED_INSTANCE_ID {
                     log!(
                         ctx,
@@ -134,7 +134,7 @@ impl Consumer {
                 }
             }
             error => {
-                self.heartbeat_failed(ctx);
+                self.on_heartbeat_failure(ctx);
                 if error == ErrorCode::GROUP_AUTHORIZATION_FAILED {
                     self.throw(self.fatal_exception(error, ""), ctx);
                 }
@@ -142,15 +142,15 @@ impl Consumer {
         }
     }
 
-    fn heartbeat_received(&mut self, ctx: &Ctx<'_>) {
+    fn on_heartbeat_success(&mut self, ctx: &Ctx<'_>) {
         let session = self.config.session_timeout;
         let heartbeat = &mut self.classic().heartbeat;
         heartbeat.in_flight = false;
         heartbeat.failures = 0;
-        heartbeat.session_until = ctx.now() + session;
+        heartbeat.session_deadline = ctx.now() + session;
     }
 
-    pub(super) fn heartbeat_failed(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn on_heartbeat_failure(&mut self, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
         let heartbeat = &mut self.classic().heartbeat;
         heartbeat.in_flight = false;

@@ -12,7 +12,7 @@ impl Consumer {
         // generation, it would look like a standalone consumer, and could commit offsets that another member is
         // processing.
         let generation = match &member.protocol {
-            Protocol::Classic(member) => member.assigned_in.clone(),
+            Protocol::Classic(member) => member.assignment_generation.clone(),
             Protocol::Consumer(member) => member.generation(),
         };
         Some(GroupMetadata {

@@ -33,10 +33,10 @@ const PROTOCOL_TYPE: &str = "consumer";
 
 /// The progress of a join (`joinFuture`).
 #[derive(Clone, Debug)]
-pub(super) enum Join {
+pub(super) enum JoinState {
     Idle,
     /// JoinGroup will be sent as soon as the coordinator is reachable.
-    Wanted,
+    ReadyToSend,
     /// JoinGroup or SyncGroup is in flight, or the application is computing the assignment.
     InFlight,
     /// The leader is waiting for a metadata refresh. If there's no assignor, the application assigns.
@@ -49,21 +49,21 @@ pub(super) enum Join {
 #[derive(Clone, Debug)]
 pub(super) struct JoinFailure {
     /// The name of Kafka's exception, which becomes part of the next join's reason.
-    exception: String,
+    exception_name: String,
     /// The exception's message, if it has one.
     message: Option<&'static str>,
-    then: JoinRecovery,
+    recovery: JoinRecovery,
 }
 
 #[derive(Clone, Debug)]
 enum JoinRecovery {
-    AtOnce,
-    AfterBackoff,
+    RetryImmediately,
+    RetryAfterBackoff,
     Throw(Throwable),
 }
 
 /// Returns the Java exception for an error code, such as `NotCoordinatorException` for NOT_COORDINATOR.
-fn exception(error: ErrorCode) -> String {
+fn java_exception_name(error: ErrorCode) -> String {
     let special = match error {
         ErrorCode::NETWORK_EXCEPTION => "DisconnectException",
         ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => "CoordinatorLoadInProgressException",
@@ -72,33 +72,33 @@ fn exception(error: ErrorCode) -> String {
     if !special.is_empty() {
         return special.into();
     }
-    let word = |word: &str| word[..1].to_owned() + &word[1..].to_ascii_lowercase();
-    error.name().split('_').map(word).collect::<String>() + "Exception"
+    let capitalize = |capitalize: &str| capitalize[..1].to_owned() + &capitalize[1..].to_ascii_lowercase();
+    error.name().split('_').map(capitalize).collect::<String>() + "Exception"
 }
 
 impl JoinFailure {
-    fn of(error: ErrorCode) -> Self {
-        let then = match error {
+    fn from_error(error: ErrorCode) -> Self {
+        let recovery = match error {
             ErrorCode::UNKNOWN_MEMBER_ID
             | ErrorCode::ILLEGAL_GENERATION
             | ErrorCode::REBALANCE_IN_PROGRESS
-            | ErrorCode::MEMBER_ID_REQUIRED => JoinRecovery::AtOnce,
+            | ErrorCode::MEMBER_ID_REQUIRED => JoinRecovery::RetryImmediately,
             error if error.treatment() == ErrorHandling::Fatal => JoinRecovery::Throw(Throwable::of(error, None)),
-            _ => JoinRecovery::AfterBackoff,
+            _ => JoinRecovery::RetryAfterBackoff,
         };
         let is_disconnect = matches!(error, ErrorCode::NETWORK_EXCEPTION);
-        Self { exception: exception(error), message: (!is_disconnect).then(|| error.message()), then }
+        Self { exception_name: java_exception_name(error), message: (!is_disconnect).then(|| error.message()), recovery }
     }
 
     fn fatal(class: &'static str, message: String) -> Self {
-        let exception = class.rsplit('.').next().unwrap_or(class).into();
-        Self { exception, message: None, then: JoinRecovery::Throw(Throwable::new(class, message)) }
+        let exception_name = class.rsplit('.').next().unwrap_or(class).into();
+        Self { exception_name, message: None, recovery: JoinRecovery::Throw(Throwable::new(class, message)) }
     }
 }
 
 impl Consumer {
     /// Throws if there's no assignor, because a subscription needs one.
-    pub(super) fn check_strategy(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn check_assignment_strategy(&mut self, ctx: &mut Ctx<'_>) {
         if self.classic().protocol.is_none() {
             let message = "User configured partition.assignment.strategy to empty while trying to subscribe for group \
                            protocol to auto assign partitions";
@@ -112,7 +112,7 @@ impl Consumer {
             if self.is_in_listener(ctx) {
                 return false;
             }
-            if self.has_rebalance_step() || self.subscription.is_pattern() && !self.net.metadata().is_known() {
+            if self.has_rebalance_step() || self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() {
                 return false;
             }
             if self.classic().join_not_before > ctx.now() {
@@ -120,46 +120,46 @@ impl Consumer {
                 self.wake(at);
                 return false;
             }
-            let Some(node) = self.coordinator_is_ready(ctx) else { return false };
+            let Some(node) = self.ensure_coordinator_ready(ctx) else { return false };
             if self.classic().needs_join_prepare && !self.prepare_to_join(ctx) {
                 return false;
             }
             self.classic().needs_join_prepare = false;
-            match std::mem::replace(&mut self.classic().join, Join::Idle) {
-                Join::Idle => {
+            match std::mem::replace(&mut self.classic().join, JoinState::Idle) {
+                JoinState::Idle => {
                     self.classic().state = MemberState::PreparingRebalance;
-                    self.classic().join = Join::Wanted;
+                    self.classic().join = JoinState::ReadyToSend;
                 }
-                Join::Wanted if self.own_assignor.as_ref().is_some_and(|own| own.user_data.is_none()) => {
-                    self.classic().join = Join::Wanted;
-                    self.hand_over_step(RebalanceStep::Subscribe);
+                JoinState::ReadyToSend if self.custom_assignor.as_ref().is_some_and(|assignor| assignor.user_data.is_none()) => {
+                    self.classic().join = JoinState::ReadyToSend;
+                    self.queue_rebalance_step(RebalanceStep::Subscribe);
                 }
-                Join::Wanted => {
-                    self.classic().join = Join::InFlight;
+                JoinState::ReadyToSend => {
+                    self.classic().join = JoinState::InFlight;
                     self.send_join(node, ctx);
                     return false;
                 }
-                waits @ (Join::InFlight | Join::Leading(..)) => {
-                    self.classic().join = waits;
+                pending @ (JoinState::InFlight | JoinState::Leading(..)) => {
+                    self.classic().join = pending;
                     return false;
                 }
-                Join::Done(assignment) => self.joined(&assignment, ctx),
-                Join::Failed(failure) => self.join_failed(failure, ctx),
+                JoinState::Done(assignment) => self.on_join_complete(&assignment, ctx),
+                JoinState::Failed(failure) => self.on_join_failure(failure, ctx),
             }
         }
         !self.is_closing()
     }
 
     fn rejoin_needed_or_pending(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        if !self.subscription.is_by_group() {
+        if !self.subscription.has_auto_assigned_partitions() {
             return false;
         }
         let Some(member) = self.membership.as_mut().and_then(Membership::classic_mut) else { return false };
-        let subscribed_anew = member.joined_topics.as_ref().is_some_and(|joined| *joined != self.subscription.topics);
-        let reason = match (member.metadata_changed, subscribed_anew) {
+        let subscription_changed = member.joined_topics.as_ref().is_some_and(|joined| *joined != self.subscription.topics);
+        let reason = match (member.metadata_changed, subscription_changed) {
             (true, _) => METADATA_CHANGED,
             (false, true) => SUBSCRIPTION_CHANGED,
-            (false, false) => return member.rejoin_needed || !matches!(member.join, Join::Idle),
+            (false, false) => return member.rejoin_needed || !matches!(member.join, JoinState::Idle),
         };
         if !member.rejoin_needed {
             member.request_rejoin(reason, ctx);
@@ -169,17 +169,17 @@ impl Consumer {
 
     /// Returns the topic metadata that the leader's assignment depends on (`MetadataSnapshot`). It includes racks only
     /// if `client.rack` is set.
-    fn snapshot(&self) -> PartitionsPerTopic {
+    fn metadata_snapshot(&self) -> PartitionsPerTopic {
         let with_racks = !self.config.client_rack.is_empty();
-        let of_group = self.membership.iter().filter_map(Membership::classic).flat_map(|member| &member.group_topics);
-        self.net.metadata().partitions_per_topic(of_group.chain(&self.subscription.topics), with_racks)
+        let group_topics = self.membership.iter().filter_map(Membership::classic).flat_map(|member| &member.group_topics);
+        self.net.metadata().partitions_per_topic(group_topics.chain(&self.subscription.topics), with_racks)
     }
 
     /// Checks whether the metadata has changed since this member computed the assignment.
-    pub(super) fn compare_metadata(&mut self) {
+    pub(super) fn check_metadata_changed(&mut self) {
         let member = self.membership.as_ref().and_then(Membership::classic);
-        let assigned_from = member.and_then(|member| member.assigned_from.as_ref());
-        let changed = assigned_from.is_some_and(|known| *known != self.snapshot());
+        let assigned_from = member.and_then(|member| member.assignment_snapshot.as_ref());
+        let changed = assigned_from.is_some_and(|known| *known != self.metadata_snapshot());
         if let Some(member) = self.membership.as_mut().and_then(Membership::classic_mut) {
             member.metadata_changed = changed;
         }
@@ -188,22 +188,22 @@ impl Consumer {
     /// Commits and then revokes partitions as needed before a join (`onJoinPrepare`). Returns `false` while it's
     /// waiting.
     fn prepare_to_join(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let until = ctx.now() + self.config.max_poll_interval;
-        let until = *self.classic().join_prepare_until.get_or_insert(until);
-        if self.config.commits_by_itself() && until > ctx.now() {
-            self.pause_what_will_be_revoked();
-            if !self.committed_before_rebalance(ctx) {
-                self.wake(until);
+        let deadline = ctx.now() + self.config.max_poll_interval;
+        let deadline = *self.classic().join_prepare_deadline.get_or_insert(deadline);
+        if self.config.is_auto_commit_enabled() && deadline > ctx.now() {
+            self.mark_pending_revocation();
+            if !self.commit_before_rebalance(ctx) {
+                self.wake(deadline);
                 return false;
             }
         }
         let owned = self.subscription.assigned();
         let member = self.classic();
-        member.join_prepare_until = None;
+        member.join_prepare_deadline = None;
         member.is_leader = false;
         member.group_topics.clear();
         let is_reset = member.generation.is_none();
-        let cooperative = member.protocol == Some(RebalanceProtocol::Cooperative);
+        let is_cooperative = member.protocol == Some(RebalanceProtocol::Cooperative);
         if is_reset {
             if !owned.is_empty() {
                 log!(
@@ -213,37 +213,37 @@ impl Consumer {
                     "Giving away all assigned partitions as lost since generation/memberID has been reset,indicating \
                      that consumer is in old state or no longer part of the group"
                 );
-                self.tell_lost(owned.into_iter().collect(), ctx);
+                self.notify_partitions_lost(owned.into_iter().collect(), ctx);
                 self.subscription.assign(&SortedSet::new());
             }
-        } else if cooperative {
+        } else if is_cooperative {
             let topics = self.subscription.topics.clone();
-            let (kept, gone): (SortedSet<_>, SortedSet<_>) =
+            let (kept, revoked): (SortedSet<_>, SortedSet<_>) =
                 owned.into_iter().partition(|tp| topics.contains(&tp.topic));
-            if !gone.is_empty() {
-                self.tell_revoked(gone.into_iter().collect(), ctx);
+            if !revoked.is_empty() {
+                self.notify_partitions_revoked(revoked.into_iter().collect(), ctx);
                 self.subscription.assign(&kept);
             }
         } else {
-            self.tell_revoked(owned.into_iter().collect(), ctx);
+            self.notify_partitions_revoked(owned.into_iter().collect(), ctx);
             self.subscription.assign(&SortedSet::new());
         }
-        self.commits.before_rebalance = None;
+        self.commits.before_rebalance_result = None;
         true
     }
 
     /// Stops returning records from partitions that will be revoked, so that the commit stays accurate.
-    fn pause_what_will_be_revoked(&mut self) {
-        let by_cooperation = self.classic().protocol == Some(RebalanceProtocol::Cooperative);
+    fn mark_pending_revocation(&mut self) {
+        let is_cooperative = self.classic().protocol == Some(RebalanceProtocol::Cooperative);
         let topics = self.subscription.topics.clone();
         for (tp, position) in self.subscription.iter_mut() {
-            position.pending_revocation = !by_cooperation || !topics.contains(&tp.topic);
+            position.pending_revocation = !is_cooperative || !topics.contains(&tp.topic);
         }
     }
 
     fn send_join(&mut self, node: NodeId, ctx: &mut Ctx<'_>) {
         log!(ctx, Info, CONSUMER_COORDINATOR, "(Re-)joining group");
-        let protocols = self.protocols();
+        let protocols = self.join_protocols();
         let timeout = self.config.common.request_timeout.max(self.config.max_poll_interval + JOIN_GROUP_TIMEOUT_LAPSE);
         let (session, rebalance) = (self.config.session_timeout, self.config.max_poll_interval);
         let member = self.classic();
@@ -251,12 +251,12 @@ impl Consumer {
         let reason: String = member.rejoin_reason.chars().take(255).collect();
         let member_id = member.member_id();
         let (group, instance) = (self.member().group_id(), self.member().instance_id());
-        let tied = ConsumerRequestContext::Join { generation };
+        let context = ConsumerRequestContext::Join { generation };
         self.net.send_with(
             Limits { timeout: Some(timeout), ..Limits::default() },
             node,
             ApiKey::JoinGroup,
-            Some(tied),
+            Some(context),
             ctx,
             |version| {
                 let request = JoinGroupRequest::default()
@@ -274,18 +274,18 @@ impl Consumer {
     }
 
     /// Builds the member's subscription metadata for each assignor (`ConsumerCoordinator.metadata`).
-    fn protocols(&mut self) -> Vec<JoinGroupRequestProtocol> {
+    fn join_protocols(&mut self) -> Vec<JoinGroupRequestProtocol> {
         let topics = self.subscription.topics.clone();
         let owned_partitions: Vec<TopicPartition> = self.subscription.assigned().into_iter().collect();
         let rack = Some(&self.config.client_rack).filter(|rack| !rack.is_empty()).map(|rack| rack.as_str().into());
         let assignors = self.config.assignors();
-        let own = self.own_assignor.as_mut().map(|own| (own.name, own.user_data.take()));
+        let custom = self.custom_assignor.as_mut().map(|custom| (custom.name, custom.user_data.take()));
         let member = self.classic();
         member.joined_topics = Some(topics.clone());
         let generation = member.generation.id;
         let protocol = |assignor: Assignor| {
-            let last = member.last.get(&assignor).cloned().unwrap_or_default();
-            let (name, user_data) = own.clone().unwrap_or_else(|| (assignor.name(), assignor.user_data(&last)));
+            let last = member.last_assignments.get(&assignor).cloned().unwrap_or_default();
+            let (name, user_data) = custom.clone().unwrap_or_else(|| (assignor.name(), assignor.user_data(&last)));
             let subscription = Subscription {
                 topics: topics.iter().cloned().collect(),
                 user_data,
@@ -300,18 +300,18 @@ impl Consumer {
         assignors.into_iter().map(protocol).collect()
     }
 
-    pub(super) fn join_answered(&mut self, sent: &Generation, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_join_response(&mut self, sent_generation: &Generation, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
         let error = ErrorCode(response.error_code);
         if error.is_ok() {
-            return self.has_joined(response, ctx);
+            return self.handle_join_success(response, ctx);
         }
         if matches!(error, ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) {
             self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
         }
-        self.log_join_error(ApiKey::JoinGroup, error, sent, ctx);
-        let mut failure = JoinFailure::of(error);
+        self.log_join_error(ApiKey::JoinGroup, error, sent_generation, ctx);
+        let mut failure = JoinFailure::from_error(error);
         match error {
-            ErrorCode::UNKNOWN_MEMBER_ID if self.classic().generation == *sent => {
+            ErrorCode::UNKNOWN_MEMBER_ID if self.classic().generation == *sent_generation => {
                 self.classic().reset_on_error("JOIN_GROUP", error, ctx);
             }
 
@@ -323,26 +323,26 @@ impl Consumer {
             }
             _ => {}
         }
-        if let JoinRecovery::Throw(exception) = &mut failure.then {
+        if let JoinRecovery::Throw(exception) = &mut failure.recovery {
             *exception = self.fatal_exception(error, "Unexpected error in join group response: ");
         }
-        self.classic().join = Join::Failed(failure);
+        self.classic().join = JoinState::Failed(failure);
     }
 
-    fn has_joined(&mut self, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
-        let consistent = response.protocol_type.as_ref().is_none_or(|kind| &**kind == PROTOCOL_TYPE);
-        if !consistent {
-            self.classic().join = Join::Failed(JoinFailure::of(ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
+    fn handle_join_success(&mut self, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
+        let is_consistent = response.protocol_type.as_ref().is_none_or(|kind| &**kind == PROTOCOL_TYPE);
+        if !is_consistent {
+            self.classic().join = JoinState::Failed(JoinFailure::from_error(ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
             return;
         }
         if self.classic().state != MemberState::PreparingRebalance {
             // The member left the group while the request was in flight.
             let failure = JoinFailure {
-                exception: "UnjoinedGroupException".into(),
+                exception_name: "UnjoinedGroupException".into(),
                 message: None,
-                then: JoinRecovery::AfterBackoff,
+                recovery: JoinRecovery::RetryAfterBackoff,
             };
-            self.classic().join = Join::Failed(failure);
+            self.classic().join = JoinState::Failed(failure);
             return;
         }
         let is_leader = response.leader == response.member_id;
@@ -356,63 +356,63 @@ impl Consumer {
         log!(ctx, Info, CONSUMER_COORDINATOR, "Successfully joined group with generation {}", member.generation);
         let generation = member.generation.id;
         let protocol = member.generation.protocol.clone().unwrap_or_default();
-        let (group, member) = (self.member().group.clone(), self.member().owner());
+        let (group, member) = (self.member().group.clone(), self.member().owner_name());
         ctx.fact(Fact::JoinedGroup { group, member, generation, protocol, leads: is_leader });
         self.enable_heartbeat(ctx);
         match is_leader {
-            true => self.lead(response, ctx),
+            true => self.on_leader_elected(response, ctx),
             false => self.send_sync(Vec::new(), ctx),
         }
     }
 
     /// As group leader, collects all the members' topics and assigns their partitions (`onLeaderElected`).
-    fn lead(&mut self, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
+    fn on_leader_elected(&mut self, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
         let name = response.protocol_name.as_ref().map_or("", |name| &**name);
-        let assignor = Assignor::from_name(name).filter(|one| self.config.assignors().contains(one));
-        if assignor.is_none() && self.own_assignor.as_ref().is_none_or(|own| own.name != name) {
+        let assignor = Assignor::from_name(name).filter(|assignor| self.config.assignors().contains(assignor));
+        if assignor.is_none() && self.custom_assignor.as_ref().is_none_or(|custom| custom.name != name) {
             let message = format!("Coordinator selected invalid assignment protocol: {name}");
-            self.classic().join = Join::Failed(JoinFailure::fatal(exceptions::ILLEGAL_STATE, message));
+            self.classic().join = JoinState::Failed(JoinFailure::fatal(exceptions::ILLEGAL_STATE, message));
             return;
         }
         let members = match read_members(&response.members) {
             Ok(members) => members,
             Err(error) => {
                 let failure = JoinFailure::fatal(exceptions::SCHEMA, error.to_string());
-                self.classic().join = Join::Failed(failure);
+                self.classic().join = JoinState::Failed(failure);
                 return;
             }
         };
         self.classic().group_topics = subscribed_topics(&members);
         self.classic().is_leader = true;
-        self.refresh_wanted();
+        self.update_metadata_topics();
         self.classic().has_skipped_assignment = response.skip_assignment;
         if response.skip_assignment {
-            self.remember_what_was_assigned();
+            self.save_assignment_snapshot();
             return self.send_sync(Vec::new(), ctx);
         }
-        self.classic().join = Join::Leading(members, assignor);
+        self.classic().join = JoinState::Leading(members, assignor);
         if !self.net.metadata().is_refresh_requested() {
-            self.assign(ctx);
+            self.perform_assignment(ctx);
         }
     }
 
     /// Computes the assignment if this member is the leader. Kafka's leader waits for a pending metadata refresh
     /// (`ensureFreshMetadata`), but not for every topic to appear, because a topic may not exist.
-    pub(super) fn assign(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn perform_assignment(&mut self, ctx: &mut Ctx<'_>) {
         let metadata = self.net.metadata();
         let Some(member) = self.membership.as_ref().and_then(Membership::classic) else { return };
-        let Join::Leading(members, assignor) = &member.join else { return };
+        let JoinState::Leading(members, assignor) = &member.join else { return };
         let topics = metadata.partitions_per_topic(member.group_topics.iter(), true);
         let Some(assignor) = assignor else {
             let counts = topics.iter().map(|(topic, partitions)| (topic.clone(), partitions.len() as i32)).collect();
             let step = RebalanceStep::Assign(members.clone(), counts);
-            self.classic().join = Join::InFlight;
-            self.remember_what_was_assigned();
-            return self.hand_over_step(step);
+            self.classic().join = JoinState::InFlight;
+            self.save_assignment_snapshot();
+            return self.queue_rebalance_step(step);
         };
         match assignor.perform_assignment(members, &topics) {
             Ok(assignments) => {
-                self.remember_what_was_assigned();
+                self.save_assignment_snapshot();
                 self.send_sync(assignments, ctx);
             }
             Err(error) => {
@@ -421,27 +421,27 @@ impl Consumer {
                     assignor::AssignError::IllegalState(_) => exceptions::ILLEGAL_STATE,
                     assignor::AssignError::Subscription(_) => exceptions::SCHEMA,
                 };
-                self.classic().join = Join::Failed(JoinFailure::fatal(exception, error.to_string()));
-                self.again = true;
+                self.classic().join = JoinState::Failed(JoinFailure::fatal(exception, error.to_string()));
+                self.needs_another_round = true;
             }
         }
     }
 
-    fn remember_what_was_assigned(&mut self) {
-        let snapshot = self.snapshot();
-        self.classic().assigned_from = Some(snapshot);
+    fn save_assignment_snapshot(&mut self) {
+        let snapshot = self.metadata_snapshot();
+        self.classic().assignment_snapshot = Some(snapshot);
         self.classic().metadata_changed = false;
     }
 
     pub(super) fn send_sync(&mut self, assignments: Vec<SyncGroupRequestAssignment>, ctx: &mut Ctx<'_>) {
         let Some(node) = self.coordinator(ctx).filter(|node| self.net.can_send(*node)) else {
-            self.classic().join = Join::Failed(JoinFailure::of(ErrorCode::COORDINATOR_NOT_AVAILABLE));
-            self.again = true;
+            self.classic().join = JoinState::Failed(JoinFailure::from_error(ErrorCode::COORDINATOR_NOT_AVAILABLE));
+            self.needs_another_round = true;
             return;
         };
         let (group, instance) = (self.member().group_id(), self.member().instance_id());
         let member = self.classic();
-        member.join = Join::InFlight;
+        member.join = JoinState::InFlight;
         let generation = member.generation.clone();
         let request = SyncGroupRequest::default()
             .with_group_id(group)
@@ -460,31 +460,31 @@ impl Consumer {
         });
     }
 
-    pub(super) fn sync_answered(&mut self, sent: &Generation, response: &SyncGroupResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_sync_response(&mut self, sent_generation: &Generation, response: &SyncGroupResponse, ctx: &mut Ctx<'_>) {
         let error = ErrorCode(response.error_code);
-        self.log_join_error(ApiKey::SyncGroup, error, sent, ctx);
+        self.log_join_error(ApiKey::SyncGroup, error, sent_generation, ctx);
         let member = self.classic();
         if error.is_ok() {
-            let kind = response.protocol_type.as_ref().is_none_or(|kind| &**kind == PROTOCOL_TYPE);
-            let name =
+            let is_same_type = response.protocol_type.as_ref().is_none_or(|is_same_type| &**is_same_type == PROTOCOL_TYPE);
+            let is_same_name =
                 response.protocol_name.as_ref().is_none_or(|n| Some(&**n) == member.generation.protocol.as_deref());
             member.join = if member.generation.is_reset() || member.state != MemberState::CompletingRebalance {
-                Join::Failed(JoinFailure::of(ErrorCode::ILLEGAL_GENERATION))
-            } else if !kind || !name {
-                Join::Failed(JoinFailure::of(ErrorCode::INCONSISTENT_GROUP_PROTOCOL))
+                JoinState::Failed(JoinFailure::from_error(ErrorCode::ILLEGAL_GENERATION))
+            } else if !is_same_type || !is_same_name {
+                JoinState::Failed(JoinFailure::from_error(ErrorCode::INCONSISTENT_GROUP_PROTOCOL))
             } else {
                 log!(ctx, Info, CONSUMER_COORDINATOR, "Successfully synced group in generation {}", member.generation);
                 member.state = MemberState::Stable;
                 member.rejoin_reason.clear();
                 member.rejoin_needed = false;
-                Join::Done(response.assignment.clone())
+                JoinState::Done(response.assignment.clone())
             };
             return;
         }
-        let mut failure = JoinFailure::of(error);
+        let mut failure = JoinFailure::from_error(error);
         match error {
             ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION => {
-                if member.generation == *sent {
+                if member.generation == *sent_generation {
                     member.reset_on_error("SYNC_GROUP", error, ctx);
                 }
             }
@@ -493,24 +493,24 @@ impl Consumer {
             }
             ErrorCode::REBALANCE_IN_PROGRESS => {}
             error => {
-                failure.then = JoinRecovery::Throw(self.fatal_exception(error, "Unexpected error from SyncGroup: "));
+                failure.recovery = JoinRecovery::Throw(self.fatal_exception(error, "Unexpected error from SyncGroup: "));
             }
         }
-        self.classic().join = Join::Failed(failure);
+        self.classic().join = JoinState::Failed(failure);
     }
 
     /// Handles a JoinGroup or SyncGroup request that will never get a response.
-    pub(super) fn join_unanswered(&mut self, error: ErrorCode) {
+    pub(super) fn handle_join_request_failure(&mut self, error: ErrorCode) {
         let member = self.classic();
-        if matches!(member.join, Join::InFlight) {
-            member.join = Join::Failed(JoinFailure::of(error));
+        if matches!(member.join, JoinState::InFlight) {
+            member.join = JoinState::Failed(JoinFailure::from_error(error));
         }
     }
 
-    fn join_failed(&mut self, failure: JoinFailure, ctx: &mut Ctx<'_>) {
+    fn on_join_failure(&mut self, failure: JoinFailure, ctx: &mut Ctx<'_>) {
         let not_before = ctx.now() + self.config.common.retry_backoff;
         let member = self.classic();
-        if failure.exception != "MemberIdRequiredException" {
+        if failure.exception_name != "MemberIdRequiredException" {
             // The log gets a longer reason than the coordinator does.
             log!(
                 ctx,
@@ -518,20 +518,20 @@ impl Consumer {
                 CONSUMER_COORDINATOR,
                 "Request joining group due to: rebalance failed due to '{}' ({})",
                 failure.message,
-                failure.exception
+                failure.exception_name
             );
-            member.rejoin_reason = format!("rebalance failed due to {}", failure.exception);
+            member.rejoin_reason = format!("rebalance failed due to {}", failure.exception_name);
             member.rejoin_needed = true;
         }
-        match failure.then {
-            JoinRecovery::AtOnce => {}
-            JoinRecovery::AfterBackoff => member.join_not_before = not_before,
+        match failure.recovery {
+            JoinRecovery::RetryImmediately => {}
+            JoinRecovery::RetryAfterBackoff => member.join_not_before = not_before,
             JoinRecovery::Throw(exception) => self.throw(exception, ctx),
         }
     }
 
     /// Applies the assignment (`onJoinComplete`).
-    fn joined(&mut self, assignment: &Bytes, ctx: &mut Ctx<'_>) {
+    fn on_join_complete(&mut self, assignment: &Bytes, ctx: &mut Ctx<'_>) {
         let member = self.classic();
         member.needs_join_prepare = true;
         if member.generation.is_reset() || member.state != MemberState::Stable {
@@ -544,9 +544,9 @@ impl Consumer {
             );
             return member.reset_and_rejoin(&reason, true, ctx);
         }
-        member.assigned_in = member.generation.clone();
+        member.assignment_generation = member.generation.clone();
         if !member.is_leader {
-            (member.assigned_from, member.metadata_changed) = (None, false);
+            (member.assignment_snapshot, member.metadata_changed) = (None, false);
             member.has_skipped_assignment = false;
         }
         let (assigned, user_data): (SortedSet<TopicPartition>, _) = match Assignment::decode(assignment) {
@@ -567,20 +567,20 @@ impl Consumer {
         if self.classic().protocol == Some(RebalanceProtocol::Cooperative) {
             let revoked: Vec<TopicPartition> = owned.difference(&assigned).cloned().collect();
             if !revoked.is_empty() {
-                self.tell_revoked(revoked, ctx);
+                self.notify_partitions_revoked(revoked, ctx);
                 self.classic().request_rejoin("need to revoke partitions and re-join", ctx);
             }
         }
         let member = self.classic();
         if let Some(assignor) = member.generation.protocol.as_deref().and_then(Assignor::from_name) {
             let partitions = Some(assigned.iter().cloned().collect());
-            member.last.insert(assignor, LastAssignment { partitions, generation: member.generation.id });
+            member.last_assignments.insert(assignor, LastAssignment { partitions, generation: member.generation.id });
         }
-        self.commits.auto_due = self.next_auto_commit(ctx.now());
+        self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
         self.subscription.assign(&assigned);
         let generation = self.member().generation().id;
-        self.tell_assigned(added, generation, ctx);
-        self.hand_over_step(RebalanceStep::Assigned(user_data));
-        self.again = true;
+        self.notify_partitions_assigned(added, generation, ctx);
+        self.queue_rebalance_step(RebalanceStep::Assigned(user_data));
+        self.needs_another_round = true;
     }
 }

@@ -1,9 +1,9 @@
 //! The consumer's log lines that depend on an error code or on the group protocol.
 
 use super::classic_member::Generation;
-use super::commits::{Commit, Offsets};
+use super::commits::{CommitKind, Offsets};
 use super::membership::Membership;
-use super::refused_commits::CommitFailure;
+use super::commit_failure::CommitFailure;
 use super::{Consumer, Position};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::exceptions;
@@ -74,7 +74,7 @@ impl Consumer {
     }
 
     pub(super) fn describe_coordinator(&self) -> Option<Value> {
-        self.net.describe(self.named_coordinator()?)
+        self.net.describe(self.last_known_coordinator()?)
     }
 
     pub(super) fn describe_instance(&self) -> Value {
@@ -99,8 +99,8 @@ impl Consumer {
         }
     }
 
-    pub(super) fn log_coordinator_lost(&self, node: NodeId, why: CoordinatorLoss, ctx: &mut Ctx<'_>) {
-        let cause = || match (why, self.is_classic()) {
+    pub(super) fn log_coordinator_lost(&self, node: NodeId, loss: CoordinatorLoss, ctx: &mut Ctx<'_>) {
+        let cause = || match (loss, self.is_classic()) {
             (CoordinatorLoss::Disconnected, true) => Value::of("coordinator unavailable. isDisconnected: true", &[]),
             // A `DisconnectException` has no message.
             (CoordinatorLoss::Disconnected, false) => Value::of("null", &[]),
@@ -136,7 +136,7 @@ impl Consumer {
     }
 
     /// Logs the error in a JoinGroup or SyncGroup response, if there is one.
-    pub(super) fn log_join_error(&self, api: ApiKey, error: ErrorCode, sent: &Generation, ctx: &mut Ctx<'_>) {
+    pub(super) fn log_join_error(&self, api: ApiKey, error: ErrorCode, sent_generation: &Generation, ctx: &mut Ctx<'_>) {
         let (logger, message) = (CONSUMER_COORDINATOR, error.message());
         let is_sync = api == ApiKey::SyncGroup;
         let api = if is_sync { "SyncGroup" } else { "JoinGroup" };
@@ -149,7 +149,7 @@ impl Consumer {
                 "{} failed: {} Need to re-join the group. Sent generation was {}",
                 api,
                 message,
-                sent
+                sent_generation
             ),
             ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR => log!(
                 ctx,
@@ -158,7 +158,7 @@ impl Consumer {
                 "{} failed: {} Marking coordinator unknown. Sent generation was {}",
                 api,
                 message,
-                sent
+                sent_generation
             ),
             ErrorCode::FENCED_INSTANCE_ID => log!(
                 ctx,
@@ -167,7 +167,7 @@ impl Consumer {
                 "{} failed: The group instance id {} has been fenced by another instance. Sent generation was {}",
                 api,
                 self.describe_instance(),
-                sent
+                sent_generation
             ),
             ErrorCode::REBALANCE_IN_PROGRESS if is_sync => log!(
                 ctx,
@@ -175,7 +175,7 @@ impl Consumer {
                 logger,
                 "SyncGroup failed: The group began another rebalance. Need to re-join the group. Sent generation was \
                  {}",
-                sent
+                sent_generation
             ),
             _ if is_sync => {}
             ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => log!(
@@ -208,7 +208,7 @@ impl Consumer {
         let request = if self.is_share() { "ShareGroupHeartbeatRequest" } else { "ConsumerGroupHeartbeatRequest" };
         let coordinator = Value::optional(self.describe_coordinator());
         let member = self.consumer_member();
-        let why = match error {
+        let reason = match error {
             ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => Value::of(
                 "because the group coordinator {} is {}. Will attempt to find the coordinator again and retry",
                 &[&coordinator, &if error == ErrorCode::NOT_COORDINATOR { "incorrect" } else { "not available" }],
@@ -234,7 +234,7 @@ impl Consumer {
             }
             _ => return,
         };
-        log!(ctx, Info, logger, "{} failed {} in {}ms: {}", request, why, backoff.as_millis(), message);
+        log!(ctx, Info, logger, "{} failed {} in {}ms: {}", request, reason, backoff.as_millis(), message);
     }
 
     /// Logs the first error in an OffsetCommit response.
@@ -243,7 +243,7 @@ impl Consumer {
         tp: &TopicPartition,
         offsets: &Offsets,
         error: ErrorCode,
-        sent: &Generation,
+        sent_generation: &Generation,
         ctx: &mut Ctx<'_>,
     ) {
         let (logger, offset) = (self.commit_logger(), offsets.get(tp).map(|(offset, _)| *offset));
@@ -259,22 +259,22 @@ impl Consumer {
             _ => log!(ctx, Warn, logger, pattern, tp, offset, error.message()),
         }
         if matches!(error, ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION) {
-            log!(ctx, Info, logger, "OffsetCommit failed with {}: {}", sent, error.message());
+            log!(ctx, Info, logger, "OffsetCommit failed with {}: {}", sent_generation, error.message());
         }
     }
 
     /// Logs a commit that won't be retried. The application only finds out about its own commits.
     pub(super) fn log_commit_failure(
         &self,
-        why: Commit,
+        kind: CommitKind,
         failure: &CommitFailure,
         offsets: &Offsets,
         ctx: &mut Ctx<'_>,
     ) {
         let (logger, exception) = (self.commit_logger(), &failure.exception);
-        let is_on_close = why == Commit::Sync && self.is_closing() && self.config.commits_by_itself();
-        match why {
-            Commit::Async if failure.may_pass => log!(
+        let is_on_close = kind == CommitKind::Sync && self.is_closing() && self.config.is_auto_commit_enabled();
+        match kind {
+            CommitKind::Async if failure.is_retriable => log!(
                 ctx,
                 Error,
                 APPLICATION,
@@ -283,7 +283,7 @@ impl Consumer {
                 exceptions::RETRIABLE_COMMIT,
                 exception
             ),
-            Commit::Sync | Commit::Async if !is_on_close => {
+            CommitKind::Sync | CommitKind::Async if !is_on_close => {
                 log!(ctx, Error, APPLICATION, "Could not commit offsets: {}", exception)
             }
             _ if !self.is_classic() => {

@@ -1,6 +1,6 @@
 //! Group membership: the state that both group protocols share, and the dispatch between them.
 //!
-//! | | Classic (`classic_member`, `joining`, `heartbeat`) | Consumer, KIP-848 (`consumer_member`, `group_heartbeat`) |
+//! | | Classic (`classic_member`, `joining`, `drive_classic_heartbeat`) | Consumer, KIP-848 (`consumer_member`, `drive_group_heartbeat`) |
 //! |---|---|---|
 //! | Assignor | the group leader | the coordinator |
 //! | Rebalance | all members rejoin | each heartbeat advances one member |
@@ -100,15 +100,15 @@ impl Membership {
     }
 
     /// Returns the member ID and epoch to send in OffsetFetch. Only the consumer protocol sends them.
-    pub(super) fn epoch_to_show(&self) -> Option<(StrBytes, i32)> {
+    pub(super) fn member_id_and_epoch(&self) -> Option<(StrBytes, i32)> {
         let Protocol::Consumer(member) = &self.protocol else { return None };
-        let shown = Some(member.generation()).filter(|generation| !generation.is_none())?;
-        Some((StrBytes::from_string(shown.member_id.to_string()), shown.id))
+        let generation = Some(member.generation()).filter(|generation| !generation.is_none())?;
+        Some((StrBytes::from_string(generation.member_id.to_string()), generation.id))
     }
 
     /// Returns the name under which the member owns partitions. A static member uses its instance ID, which outlives
     /// the process.
-    pub(super) fn owner(&self) -> Arc<str> {
+    pub(super) fn owner_name(&self) -> Arc<str> {
         self.instance.clone().unwrap_or_else(|| match &self.protocol {
             Protocol::Classic(member) => member.generation.member_id.clone(),
             Protocol::Consumer(member) => member.name().clone(),
@@ -132,17 +132,17 @@ impl Membership {
 
     /// Returns whether responses are read while the application is busy. A classic member's heartbeat thread reads
     /// them, as does the consumer protocol's network thread.
-    pub(super) fn reads_beside_its_application(&self) -> bool {
+    pub(super) fn reads_responses_in_background(&self) -> bool {
         match &self.protocol {
-            Protocol::Classic(member) => member.heartbeats(),
+            Protocol::Classic(member) => member.is_heartbeating(),
             Protocol::Consumer(_) => true,
         }
     }
 
     /// Returns whether the member will leave the group if the application stops polling.
-    fn watches_its_application(&self) -> bool {
+    fn enforces_poll_timeout(&self) -> bool {
         match &self.protocol {
-            Protocol::Classic(member) => member.heartbeats(),
+            Protocol::Classic(member) => member.is_heartbeating(),
             Protocol::Consumer(member) => member.is_in_group(),
         }
     }
@@ -154,25 +154,25 @@ impl Consumer {
     }
 
     /// Returns the membership while the session timeout and `max.poll.interval.ms` are being enforced.
-    pub(super) fn watchful_member(&self) -> Option<&Membership> {
-        self.membership.as_ref().filter(|member| member.watches_its_application())
+    pub(super) fn member_enforcing_timeouts(&self) -> Option<&Membership> {
+        self.membership.as_ref().filter(|member| member.enforces_poll_timeout())
     }
 
-    /// See [`Membership::reads_beside_its_application`].
-    pub(super) fn reads_beside_its_application(&self) -> bool {
-        self.membership.as_ref().is_some_and(Membership::reads_beside_its_application)
+    /// See [`Membership::reads_responses_in_background`].
+    pub(super) fn reads_responses_in_background(&self) -> bool {
+        self.membership.as_ref().is_some_and(Membership::reads_responses_in_background)
     }
 
     /// Sends heartbeats in the background, whatever the application is doing.
-    pub(super) fn stay_in_group(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn drive_heartbeats(&mut self, ctx: &mut Ctx<'_>) {
         match self.membership.as_ref().map(|member| &member.protocol) {
-            Some(Protocol::Classic(_)) => self.heartbeat(ctx),
+            Some(Protocol::Classic(_)) => self.drive_classic_heartbeat(ctx),
             Some(Protocol::Consumer(member)) => {
                 // A share consumer has no rebalance listener to wait for.
                 if self.is_share() && matches!(member.state, MemberState::Reconciling | MemberState::Fenced) {
                     self.reconcile(ctx);
                 }
-                self.group_heartbeat(ctx);
+                self.drive_group_heartbeat(ctx);
             }
             None => {}
         }
@@ -182,9 +182,9 @@ impl Consumer {
     /// its current assignment.
     pub(super) fn rebalance(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.membership.as_ref().map(|member| &member.protocol) {
-            _ if !self.subscription.is_by_group() => true,
+            _ if !self.subscription.has_auto_assigned_partitions() => true,
             Some(Protocol::Classic(_)) => {
-                self.check_strategy(ctx);
+                self.check_assignment_strategy(ctx);
                 self.join_if_needed(ctx)
             }
             Some(Protocol::Consumer(_)) => {
@@ -204,7 +204,7 @@ impl Consumer {
     }
 
     /// Returns Kafka's message for a fatal error.
-    pub(super) fn fatal_exception(&self, error: ErrorCode, unexpected: &str) -> Throwable {
+    pub(super) fn fatal_exception(&self, error: ErrorCode, unexpected_prefix: &str) -> Throwable {
         let group = self.membership.as_ref().map_or("", |member| &*member.group);
         let message = match error {
             ErrorCode::GROUP_AUTHORIZATION_FAILED => format!("Not authorized to access group: {group}"),
@@ -216,46 +216,46 @@ impl Consumer {
             | ErrorCode::INVALID_SESSION_TIMEOUT
             | ErrorCode::INVALID_GROUP_ID
             | ErrorCode::UNSUPPORTED_VERSION => error.message().into(),
-            error => return Throwable::new(exceptions::KAFKA, format!("{unexpected}{}", error.message())),
+            error => return Throwable::new(exceptions::KAFKA, format!("{unexpected_prefix}{}", error.message())),
         };
         Throwable::of(error, Some(&message))
     }
 
     /// Notifies the application's rebalance listener of an assignment that the coordinator made in `generation`.
-    pub(super) fn tell_assigned(&mut self, added: Vec<TopicPartition>, generation: i32, ctx: &mut Ctx<'_>) {
+    pub(super) fn notify_partitions_assigned(&mut self, added: Vec<TopicPartition>, generation: i32, ctx: &mut Ctx<'_>) {
         self.call_listener(self.config.application.assign_cost * added.len() as u64, ctx);
         let owned = self.subscription.assigned().into_iter().collect();
         if self.is_share() {
-            return self.tell_share_assignment(owned, ctx);
+            return self.report_share_assignment(owned, ctx);
         }
         log!(ctx, Info, REBALANCE_LISTENER, "Adding newly assigned partitions: [{}]", added);
         let member = self.member();
         let group = member.group.clone();
-        ctx.fact(Fact::PartitionsAssigned { group, member: member.owner(), generation, added, owned });
+        ctx.fact(Fact::PartitionsAssigned { group, member: member.owner_name(), generation, added, owned });
     }
 
-    pub(super) fn tell_revoked(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+    pub(super) fn notify_partitions_revoked(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         self.call_listener(self.config.application.revoke_cost * partitions.len() as u64, ctx);
         let member = self.member();
         log!(ctx, Info, REBALANCE_LISTENER, "Revoke previously assigned partitions [{}]", partitions);
-        ctx.fact(Fact::PartitionsRevoked { group: member.group.clone(), member: member.owner(), partitions });
+        ctx.fact(Fact::PartitionsRevoked { group: member.group.clone(), member: member.owner_name(), partitions });
     }
 
-    pub(super) fn tell_lost(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+    pub(super) fn notify_partitions_lost(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         if self.is_share() {
-            return self.tell_share_assignment(Vec::new(), ctx);
+            return self.report_share_assignment(Vec::new(), ctx);
         }
         self.call_listener(self.config.application.revoke_cost * partitions.len() as u64, ctx);
         let member = self.member();
         log!(ctx, Info, REBALANCE_LISTENER, "Lost previously assigned partitions [{}]", partitions);
-        ctx.fact(Fact::PartitionsLost { group: member.group.clone(), member: member.owner(), partitions });
-        self.hand_over_step(RebalanceStep::Lost);
+        ctx.fact(Fact::PartitionsLost { group: member.group.clone(), member: member.owner_name(), partitions });
+        self.queue_rebalance_step(RebalanceStep::Lost);
     }
 
     /// Drops the assignment before leaving the group (`onLeavePrepare`).
     pub(super) fn drop_assignment(&mut self, ctx: &mut Ctx<'_>) {
         let dropped: Vec<_> = self.subscription.assigned().into_iter().collect();
-        if !self.subscription.is_by_group() || dropped.is_empty() {
+        if !self.subscription.has_auto_assigned_partitions() || dropped.is_empty() {
             return;
         }
         let is_lost = match &self.member().protocol {
@@ -263,8 +263,8 @@ impl Consumer {
             Protocol::Consumer(member) => member.generation().is_none(),
         };
         match is_lost || self.is_share() {
-            true => self.tell_lost(dropped, ctx),
-            false => self.tell_revoked(dropped, ctx),
+            true => self.notify_partitions_lost(dropped, ctx),
+            false => self.notify_partitions_revoked(dropped, ctx),
         }
         self.subscription.assign(&SortedSet::new());
     }
@@ -275,6 +275,6 @@ impl Consumer {
             self.leave("the consumer unsubscribed from all topics", ctx);
         }
         self.subscription.clear();
-        self.refresh_wanted();
+        self.update_metadata_topics();
     }
 }

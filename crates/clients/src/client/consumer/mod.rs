@@ -11,7 +11,7 @@
 //! processed its records. A simulated application polls in an endless loop, so `poll` is modeled as a state rather than
 //! a duration: anything that arrives while the application is in that state is handled immediately.
 
-mod aborted;
+mod aborted_transactions;
 mod application;
 mod changes;
 mod classic_member;
@@ -20,17 +20,17 @@ mod commits;
 mod config;
 mod consumer_member;
 mod coordinator;
-mod driven;
+mod low_level;
 mod failures;
 mod fetcher;
 mod group_heartbeat;
-mod hand_off;
+mod worker_thread;
 mod heartbeat;
 mod in_transaction;
 mod joining;
 mod logging;
 mod membership;
-mod refused_commits;
+mod commit_failure;
 mod resets;
 mod sequence;
 mod share;
@@ -41,7 +41,7 @@ mod validation;
 pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, OnClose, PlannedCrash, SeekTo};
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
-pub use driven::RebalanceStep;
+pub use low_level::RebalanceStep;
 pub use failures::OnFailure;
 pub use fetcher::{consumer_memory, has_paused_all};
 pub use share::ShareConfig;
@@ -61,13 +61,13 @@ use crate::network::{FetchSession, NodeId};
 use crate::wire::{ErrorCode, ErrorHandling, MAX_STRING_BYTES, Response, ResponseKind, StrBytes, TopicName};
 use application::Application;
 use classic_member::Generation;
-use commits::{Commit, Offsets};
-use fetcher::Fetching;
+use commits::{CommitKind, Offsets};
+use fetcher::NodeFetchState;
 use membership::Membership;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use subscription::{Position, Subscription};
-use unsent::Unsent;
+use unsent::UnsentRequest;
 use uuid::Uuid;
 use validation::PositionToValidate;
 
@@ -88,46 +88,44 @@ pub struct Consumer {
     reads: Reads,
     net: NetworkClient<ConsumerRequestContext>,
     subscription: Subscription,
-    /// The fetch state of each broker.
-    fetching_from: SortedMap<i32, Fetching>,
-    plan: fetcher::FetchPlan,
+    node_fetch_states: SortedMap<i32, NodeFetchState>,
+    fetch_plan: fetcher::FetchPlan,
     /// Requests that are waiting for a connection.
-    unsent: Vec<(NodeId, Unsent)>,
-    sessions: SortedMap<i32, FetchSession<TopicPartition, FetchFrom>>,
+    unsent: Vec<(NodeId, UnsentRequest)>,
+    fetch_sessions: SortedMap<i32, FetchSession<TopicPartition, FetchFrom>>,
     membership: Option<Membership>,
-    commits: commits::Commits,
+    commits: commits::CommitState,
     share: share::Share,
     application: Application,
     failures: failures::Failures,
     /// `None` unless it reads Avro.
     deserializer: Option<Box<Codec>>,
-    own_assignor: Option<driven::OwnAssignor>,
+    custom_assignor: Option<low_level::CustomAssignor>,
     /// Whether the last `commitSync` succeeded. Cleared when the application takes the result.
     commit_outcome: Option<bool>,
     /// The records that the application has read, if it reads their contents.
-    taken: Option<application::RecordCollector>,
+    collector: Option<application::RecordCollector>,
     /// Responses that won't be read until the next poll.
-    unread: VecDeque<(ConsumerRequestContext, Arc<Response>)>,
+    unread_responses: VecDeque<(ConsumerRequestContext, Arc<Response>)>,
     delivered: u64,
     sequence: sequence::Sequence,
     closing: Option<closing::Closing>,
     /// The number of requests to leave the group that are in flight.
-    leaving: u32,
+    leaves_in_flight: u32,
     /// `poll` threw an exception, so the application will close the consumer.
-    failed: bool,
+    has_failed: bool,
     /// The last exception that the application saw.
     last_error: Option<String>,
-    /// The process has exited.
-    dead: bool,
+    has_exited: bool,
     /// The state has changed, so `drive` should run another round at this instant.
-    again: bool,
+    needs_another_round: bool,
     wake_at: Option<SimTime>,
 }
 
 /// The context for handling a request's response.
 #[derive(Clone, Debug)]
 enum ConsumerRequestContext {
-    Offsets {
+    ListOffsets {
         partitions: SortedMap<TopicPartition, i32>,
         reset: OffsetReset,
     },
@@ -137,10 +135,10 @@ enum ConsumerRequestContext {
     },
     Fetch {
         node: i32,
-        wanted: OrdMap<TopicPartition, FetchFrom>,
+        partitions: OrdMap<TopicPartition, FetchFrom>,
     },
     CloseSession,
-    Coordinator,
+    FindCoordinator,
     Join {
         generation: Generation,
     },
@@ -158,13 +156,12 @@ enum ConsumerRequestContext {
     },
     Leave,
     Commit {
-        why: Commit,
+        kind: CommitKind,
         generation: Generation,
         offsets: Offsets,
     },
-    /// OffsetFetch.
-    Committed {
-        of: SortedSet<TopicPartition>,
+    OffsetFetch {
+        partitions: SortedSet<TopicPartition>,
     },
 }
 
@@ -179,34 +176,34 @@ impl Consumer {
         };
         let subscription = Subscription::new(reads.clone());
         let mut net = NetworkClient::new(network, RequestedTopics::new()).with_logger(CONSUMER_NETWORK);
-        net.metadata_mut().want_only(subscription.topics.clone(), subscription.is_pattern());
+        net.metadata_mut().set_wanted_topics(subscription.topics.clone(), subscription.is_pattern());
         Self {
             name: name.into(),
             reads,
             net,
             subscription,
-            fetching_from: SortedMap::new(),
-            plan: fetcher::FetchPlan::default(),
+            node_fetch_states: SortedMap::new(),
+            fetch_plan: fetcher::FetchPlan::default(),
             unsent: Vec::new(),
-            sessions: SortedMap::new(),
+            fetch_sessions: SortedMap::new(),
             membership: Membership::new(&config),
-            commits: commits::Commits::default(),
+            commits: commits::CommitState::default(),
             share: share::Share::default(),
             application: Application::new(&config.application),
             failures,
-            own_assignor: None,
+            custom_assignor: None,
             commit_outcome: None,
-            deserializer: Codec::of(&config.common.avro),
-            taken: None,
-            unread: VecDeque::new(),
+            deserializer: Codec::from_config(&config.common.avro),
+            collector: None,
+            unread_responses: VecDeque::new(),
             delivered: 0,
             sequence: sequence::Sequence::default(),
             closing: None,
-            leaving: 0,
-            failed: false,
+            leaves_in_flight: 0,
+            has_failed: false,
             last_error: None,
-            dead: false,
-            again: false,
+            has_exited: false,
+            needs_another_round: false,
             wake_at: None,
             config,
         }
@@ -233,7 +230,7 @@ impl Consumer {
     }
 
     /// Returns whether it reads every partition of a topic without a group.
-    pub fn reads_alone(&self, topic: &str) -> bool {
+    pub fn reads_without_group(&self, topic: &str) -> bool {
         matches!(self.subscription.reads, Some(Reads::All(_))) && self.subscription.topics.contains(topic)
     }
 
@@ -254,11 +251,11 @@ impl Consumer {
 
     /// Returns the countdown to `max.poll.interval.ms` if the application won't finish its records in time. The member
     /// leaves the group when the countdown ends.
-    pub fn overworked(&self) -> Option<Countdown> {
-        let since = self.watchful_member()?.polled_at;
+    pub fn poll_timeout_countdown(&self) -> Option<Countdown> {
+        let since = self.member_enforcing_timeouts()?.polled_at;
         let until = since + self.config.max_poll_interval;
-        let done = self.application.done_at(self.config.application.work)?;
-        (done > until && self.config.share.renew.is_none()).then_some(Countdown { since, until })
+        let done_at = self.application.done_at(self.config.application.work)?;
+        (done_at > until && self.config.share.renew.is_none()).then_some(Countdown { since, until })
     }
 
     /// Returns whether its group is rebalancing, as far as it knows.
@@ -286,8 +283,8 @@ impl Consumer {
     }
 
     /// Returns the number of records that the application has processed.
-    pub fn worked(&self) -> u64 {
-        self.application.worked()
+    pub fn processed(&self) -> u64 {
+        self.application.processed_count()
     }
 
     /// Returns the number of polled records that the application has yet to process.
@@ -345,19 +342,19 @@ impl Consumer {
 
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         if matches!(input, Input::Started) {
-            self.commits.auto_due = self.next_auto_commit(ctx.now());
-            self.name_member(ctx);
+            self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
+            self.generate_member_id(ctx);
             if self.subscription.topics.iter().any(|topic| topic.len() > MAX_STRING_BYTES) {
                 self.throw(Throwable::new(exceptions::RUNTIME, "'name' field is too long to be serialized"), ctx);
             }
         }
         if let Some(producer) = &mut self.failures.producer {
-            let is_producers = match &input {
+            let is_for_producer = match &input {
                 Input::Connected(conn) | Input::Disconnected(conn) | Input::Received(conn, _) => producer.owns(*conn),
                 _ => false,
             };
-            process::give(&mut [&mut **producer], &input, ctx);
-            if is_producers {
+            process::route_input(&mut [&mut **producer], &input, ctx);
+            if is_for_producer {
                 return self.drive(ctx);
             }
         }
@@ -366,22 +363,22 @@ impl Consumer {
         }
         for event in self.net.handle(input, ctx) {
             match event {
-                NetEvent::Metadata => self.learn(ctx),
+                NetEvent::Metadata => self.on_metadata_update(ctx),
                 NetEvent::LoginFailed(failure) => self.throw(Throwable::of(failure.error, Some(&failure.message)), ctx),
                 // Without a heartbeat thread, nothing reads responses while the application is busy.
-                NetEvent::Response(asked @ ConsumerRequestContext::Join { .. }, response)
-                    if !self.application.is_polling() && !self.reads_beside_its_application() && !self.is_closing() =>
+                NetEvent::Response(context @ ConsumerRequestContext::Join { .. }, response)
+                    if !self.application.is_polling() && !self.reads_responses_in_background() && !self.is_closing() =>
                 {
-                    self.unread.push_back((asked, response));
+                    self.unread_responses.push_back((context, response));
                 }
-                NetEvent::Response(asked, response) => self.answered(asked, &response.body, ctx),
-                NetEvent::Failed(asked, error) => self.request_failed(asked, error, ctx),
+                NetEvent::Response(context, response) => self.handle_response(context, &response.body, ctx),
+                NetEvent::Failed(context, error) => self.handle_request_failure(context, error, ctx),
             }
         }
         self.drive(ctx);
     }
 
-    fn learn(&mut self, ctx: &mut Ctx<'_>) {
+    fn on_metadata_update(&mut self, ctx: &mut Ctx<'_>) {
         let topics = self.subscription.topics.clone();
         let is_invalid =
             |topic: &&Arc<str>| self.net.metadata().error(topic) == Some(ErrorCode::INVALID_TOPIC_EXCEPTION);
@@ -392,118 +389,118 @@ impl Consumer {
             );
         }
         let error = |topic: &&Arc<str>| self.net.metadata().error(topic);
-        let denied = |topic: &&Arc<str>| error(topic) == Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
-        let denied: Vec<&str> = topics.iter().filter(denied).map(|topic| &**topic).collect();
+        let is_denied = |topic: &&Arc<str>| error(topic) == Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+        let denied: Vec<&str> = topics.iter().filter(is_denied).map(|topic| &**topic).collect();
         if !denied.is_empty() {
-            return self.throw(exceptions::unauthorized(&denied.join(", ")), ctx);
+            return self.throw(exceptions::topic_authorization_exception(&denied.join(", ")), ctx);
         }
-        self.subscription.learn(self.net.metadata(), &self.config);
+        self.subscription.update_from_metadata(self.net.metadata(), &self.config);
         if topics != self.subscription.topics {
-            self.refresh_wanted();
+            self.update_metadata_topics();
         }
-        self.assign(ctx);
-        self.compare_metadata();
-        self.follow_leaders();
+        self.perform_assignment(ctx);
+        self.check_metadata_changed();
+        self.update_position_leaders();
     }
 
-    fn answered(&mut self, asked: ConsumerRequestContext, body: &ResponseKind, ctx: &mut Ctx<'_>) {
-        match (asked, body) {
-            (ConsumerRequestContext::Offsets { partitions, reset }, ResponseKind::ListOffsets(body)) => {
-                self.looked_up(&partitions, reset, body, ctx);
+    fn handle_response(&mut self, context: ConsumerRequestContext, body: &ResponseKind, ctx: &mut Ctx<'_>) {
+        match (context, body) {
+            (ConsumerRequestContext::ListOffsets { partitions, reset }, ResponseKind::ListOffsets(body)) => {
+                self.handle_list_offsets_response(&partitions, reset, body, ctx);
             }
-            (ConsumerRequestContext::Fetch { node, wanted }, ResponseKind::Fetch(body)) => {
-                self.fetched(node, &wanted, body, ctx)
+            (ConsumerRequestContext::Fetch { node, partitions }, ResponseKind::Fetch(body)) => {
+                self.handle_fetch_response(node, &partitions, body, ctx)
             }
             (ConsumerRequestContext::Validation { positions }, ResponseKind::OffsetForLeaderEpoch(body)) => {
-                self.validated(&positions, body, ctx);
+                self.handle_validation_response(&positions, body, ctx);
             }
-            (ConsumerRequestContext::CloseSession, _) => self.session_closed(),
-            (ConsumerRequestContext::Coordinator, ResponseKind::FindCoordinator(body)) => {
-                self.coordinator_found(body, ctx)
+            (ConsumerRequestContext::CloseSession, _) => self.on_fetch_session_closed(),
+            (ConsumerRequestContext::FindCoordinator, ResponseKind::FindCoordinator(body)) => {
+                self.handle_find_coordinator_response(body, ctx)
             }
             (ConsumerRequestContext::Join { generation }, ResponseKind::JoinGroup(body)) => {
-                self.join_answered(&generation, body, ctx)
+                self.handle_join_response(&generation, body, ctx)
             }
             (ConsumerRequestContext::Sync { generation }, ResponseKind::SyncGroup(body)) => {
-                self.sync_answered(&generation, body, ctx)
+                self.handle_sync_response(&generation, body, ctx)
             }
             (ConsumerRequestContext::Heartbeat { generation }, ResponseKind::Heartbeat(body)) => {
-                self.heartbeat_answered(&generation, body, ctx);
+                self.handle_heartbeat_response(&generation, body, ctx);
             }
             (ConsumerRequestContext::GroupHeartbeat, ResponseKind::ConsumerGroupHeartbeat(body)) => {
-                self.group_heartbeat_answered(body, ctx);
+                self.handle_group_heartbeat_response(body, ctx);
             }
             (ConsumerRequestContext::GroupHeartbeat, ResponseKind::ShareGroupHeartbeat(body)) => {
-                self.share_heartbeat_answered(body, ctx);
+                self.handle_share_heartbeat_response(body, ctx);
             }
             (
                 ConsumerRequestContext::Share { session },
                 ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body),
-            ) => self.share_answered(session, body, ctx),
-            (ConsumerRequestContext::Leave, _) => self.leaving = self.leaving.saturating_sub(1),
-            (ConsumerRequestContext::Commit { why, generation, offsets }, ResponseKind::OffsetCommit(body)) => {
-                self.commit_answered((why, &generation, &offsets), body, ctx);
+            ) => self.handle_share_response(session, body, ctx),
+            (ConsumerRequestContext::Leave, _) => self.leaves_in_flight = self.leaves_in_flight.saturating_sub(1),
+            (ConsumerRequestContext::Commit { kind, generation, offsets }, ResponseKind::OffsetCommit(body)) => {
+                self.handle_commit_response((kind, &generation, &offsets), body, ctx);
             }
-            (ConsumerRequestContext::Committed { of }, ResponseKind::OffsetFetch(body)) => {
-                self.committed_answered(&of, body, ctx)
+            (ConsumerRequestContext::OffsetFetch { partitions }, ResponseKind::OffsetFetch(body)) => {
+                self.handle_offset_fetch_response(&partitions, body, ctx)
             }
             (_, other) => panic!("expected a response that matches the request, found {other:?}"),
         }
     }
 
-    fn request_failed(&mut self, asked: ConsumerRequestContext, error: ErrorCode, ctx: &mut Ctx<'_>) {
-        match asked {
-            ConsumerRequestContext::Offsets { partitions, .. } => {
-                partitions.keys().for_each(|tp| self.ask_again(tp, error, ctx))
+    fn handle_request_failure(&mut self, context: ConsumerRequestContext, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        match context {
+            ConsumerRequestContext::ListOffsets { partitions, .. } => {
+                partitions.keys().for_each(|tp| self.retry_position_request(tp, error, ctx))
             }
             ConsumerRequestContext::Validation { positions } => {
-                positions.keys().for_each(|tp| self.ask_again(tp, error, ctx))
+                positions.keys().for_each(|tp| self.retry_position_request(tp, error, ctx))
             }
-            ConsumerRequestContext::Fetch { node, wanted } => self.fetch_failed(node, &wanted),
-            ConsumerRequestContext::CloseSession => self.session_closed(),
-            ConsumerRequestContext::Coordinator => self.coordinator_lookup_failed(error, ctx),
+            ConsumerRequestContext::Fetch { node, partitions } => self.handle_fetch_failure(node, &partitions),
+            ConsumerRequestContext::CloseSession => self.on_fetch_session_closed(),
+            ConsumerRequestContext::FindCoordinator => self.handle_find_coordinator_failure(error, ctx),
             // There's no need to mark the coordinator unknown here, because the failed connection already reveals that.
-            ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => self.join_unanswered(error),
-            ConsumerRequestContext::Heartbeat { .. } => self.heartbeat_failed(ctx),
-            ConsumerRequestContext::GroupHeartbeat => self.group_heartbeat_unanswered(ctx),
-            ConsumerRequestContext::Share { session } => self.share_request_failed(session, error, ctx),
-            ConsumerRequestContext::Leave => self.leaving = self.leaving.saturating_sub(1),
-            ConsumerRequestContext::Commit { why, offsets, .. } => self.commit_unanswered(why, &offsets, error, ctx),
-            ConsumerRequestContext::Committed { .. } => self.committed_unanswered(ctx),
+            ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => self.handle_join_request_failure(error),
+            ConsumerRequestContext::Heartbeat { .. } => self.on_heartbeat_failure(ctx),
+            ConsumerRequestContext::GroupHeartbeat => self.handle_group_heartbeat_disconnect(ctx),
+            ConsumerRequestContext::Share { session } => self.handle_share_request_failure(session, error, ctx),
+            ConsumerRequestContext::Leave => self.leaves_in_flight = self.leaves_in_flight.saturating_sub(1),
+            ConsumerRequestContext::Commit { kind, offsets, .. } => self.handle_commit_request_failure(kind, &offsets, error, ctx),
+            ConsumerRequestContext::OffsetFetch { .. } => self.handle_offset_fetch_failure(ctx),
         }
     }
 
     /// Retries a failed lookup or validation after `retry.backoff.ms`.
-    fn ask_again(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    fn retry_position_request(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
         let Some(position) = self.subscription.get_mut(tp) else { return };
-        position.asking = false;
+        position.is_request_in_flight = false;
         if error.treatment() == ErrorHandling::Fatal {
-            return self.give_up_partition(tp, error, ctx);
+            return self.fail_partition(tp, error, ctx);
         }
         position.not_before = ctx.now() + self.config.common.retry_backoff;
         self.net.metadata_mut().request_refresh();
     }
 
     /// Stops fetching a partition after a non-retriable error.
-    fn give_up_partition(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
-        self.subscription.get_mut(tp).into_iter().for_each(|position| position.stuck = true);
+    fn fail_partition(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        self.subscription.get_mut(tp).into_iter().for_each(|position| position.has_failed = true);
         match error {
             ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
-                self.throw(exceptions::unauthorized(&tp.topic), ctx);
+                self.throw(exceptions::topic_authorization_exception(&tp.topic), ctx);
             }
             _ => self
-                .partition_exception(Throwable::of(error, Some(&format!("{tp}: {error}: {}", error.message()))), ctx),
+                .throw_for_partition(Throwable::of(error, Some(&format!("{tp}: {error}: {}", error.message()))), ctx),
         }
     }
 
     /// Returns when it next needs to be woken.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        if self.dead {
+        if self.has_exited {
             return None;
         }
-        let of_registry = self.deserializer.as_ref().and_then(|deserializer| deserializer.deadline());
-        let of_producer = self.failures.producer.as_ref().and_then(|producer| producer.next_deadline());
-        earlier(earlier(self.net.next_deadline(), self.wake_at), earlier(of_registry, of_producer))
+        let registry_deadline = self.deserializer.as_ref().and_then(|deserializer| deserializer.deadline());
+        let producer_deadline = self.failures.producer.as_ref().and_then(|producer| producer.next_deadline());
+        earlier(earlier(self.net.next_deadline(), self.wake_at), earlier(registry_deadline, producer_deadline))
     }
 
     /// Schedules a wakeup no later than `at`.
@@ -512,7 +509,7 @@ impl Consumer {
     }
 
     /// Returns whether a node can take a request now. If it's in a backoff, schedules a wakeup for when that ends.
-    fn reach(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> bool {
+    fn ensure_node_ready(&mut self, node: NodeId, ctx: &mut Ctx<'_>) -> bool {
         let ready = self.net.ready(node, ctx);
         if !ready && let Some(at) = self.net.retry_at(node) {
             self.wake(at);
@@ -524,37 +521,37 @@ impl Consumer {
         let mut idle_rounds = 0;
         loop {
             assert!(idle_rounds < MAX_IDLE_ROUNDS, "consumer {} is stuck in a loop at {}", self.name, ctx.now());
-            if self.dead {
+            if self.has_exited {
                 return;
             }
-            (self.again, self.wake_at) = (false, None);
+            (self.needs_another_round, self.wake_at) = (false, None);
             let delivered = self.delivered;
-            self.turn(ctx);
+            self.run_round(ctx);
             // With a small `max.poll.records` and no processing time, an application can legitimately poll thousands of
             // times in one instant.
             idle_rounds = if self.delivered == delivered { idle_rounds + 1 } else { 0 };
-            if !self.again {
+            if !self.needs_another_round {
                 break;
             }
         }
-        if !self.dead {
+        if !self.has_exited {
             self.net.poll(ctx);
         }
     }
 
     /// Runs one iteration of both threads.
-    fn turn(&mut self, ctx: &mut Ctx<'_>) {
-        if self.failed && self.closing.is_none() {
-            self.begin_closing(ctx);
+    fn run_round(&mut self, ctx: &mut Ctx<'_>) {
+        if self.has_failed && self.closing.is_none() {
+            self.start_closing(ctx);
         }
         if self.closing.is_some() {
-            return self.go_on_closing(ctx);
+            return self.continue_closing(ctx);
         }
         if let Some(member) = self.membership.as_mut().filter(|_| self.application.is_polling()) {
             member.polled_at = ctx.now();
         }
-        self.stay_in_group(ctx);
-        if self.application.is_polling() || self.reads_beside_its_application() {
+        self.drive_heartbeats(ctx);
+        if self.application.is_polling() || self.reads_responses_in_background() {
             self.send_unsent(ctx);
         }
         if self.is_share() {
@@ -562,7 +559,7 @@ impl Consumer {
         } else if self.membership.is_some() {
             self.drive_commits(ctx);
         }
-        if self.work(ctx) {
+        if self.run_application(ctx) {
             self.poll(ctx);
         }
     }
@@ -573,12 +570,12 @@ impl Consumer {
         if let Some(member) = &mut self.membership {
             member.polled_at = ctx.now();
         }
-        while let Some((asked, response)) = self.unread.pop_front() {
-            self.answered(asked, &response.body, ctx);
+        while let Some((context, response)) = self.unread_responses.pop_front() {
+            self.handle_response(context, &response.body, ctx);
         }
         let is_member = self.rebalance(ctx);
         if self.is_closing() {
-            self.again = true;
+            self.needs_another_round = true;
             return;
         }
         if self.is_share() {
@@ -590,12 +587,12 @@ impl Consumer {
         if self.has_rebalance_step() {
             return self.wake_up();
         }
-        if self.waits_for_coordinator() {
+        if self.is_waiting_for_coordinator() {
             return;
         }
         if is_member {
             if self.membership.is_some() {
-                self.auto_commit(ctx);
+                self.maybe_auto_commit(ctx);
             }
             self.update_positions(ctx);
         }
@@ -607,61 +604,70 @@ impl Consumer {
     ///
     /// Only a subscribed member of a classic group blocks. A loop of short polls times out often enough to keep
     /// reading.
-    fn waits_for_coordinator(&self) -> bool {
+    fn is_waiting_for_coordinator(&self) -> bool {
         self.config.application.long_polls
-            && self.subscription.is_by_group()
+            && self.subscription.has_auto_assigned_partitions()
             && self.membership.as_ref().and_then(Membership::classic).is_some()
-            && self.named_coordinator().is_none()
+            && self.last_known_coordinator().is_none()
     }
 
     /// Returns buffered records to the application and sends the next fetches (`pollForFetches`).
     fn poll_for_fetches(&mut self, ctx: &mut Ctx<'_>) {
-        let records = self.collect(ctx);
-        self.fetch(ctx);
+        let records = self.collect_fetch(ctx);
+        self.send_fetches(ctx);
         if !records.is_empty() {
-            self.hand_over(records, ctx);
-            self.again = true;
+            self.deliver_records(records, ctx);
+            self.needs_another_round = true;
         }
     }
 
     /// Makes sure that every partition has a position (`updateFetchPositions`).
     fn update_positions(&mut self, ctx: &mut Ctx<'_>) {
-        let committed_came = std::mem::take(&mut self.commits.have_come);
+        let has_fetched_offsets = std::mem::take(&mut self.commits.has_fetched_offsets);
         if self.subscription.has_all_positions() {
             return;
         }
         // Java waits for the committed offsets between validation and lookup. So when they arrive, lookups run first,
         // and validation waits until the next round.
-        match committed_came {
-            true => self.again = true,
-            false => self.validate(ctx),
+        match has_fetched_offsets {
+            true => self.needs_another_round = true,
+            false => self.validate_positions(ctx),
         }
-        if self.fetch_committed(ctx) {
-            self.reset_initializing(ctx);
-            self.look_up(ctx);
+        if self.fetch_committed_offsets(ctx) {
+            self.reset_initializing_positions(ctx);
+            self.reset_positions_if_needed(ctx);
         }
     }
 
     /// Returns whether the process has exited.
     pub fn has_ended(&self) -> bool {
-        self.dead
+        self.has_exited
     }
 
     /// Returns whether it's closing, about to close, or has exited.
     pub fn is_closing(&self) -> bool {
-        self.closing.is_some() || self.failed || self.dead
+        self.closing.is_some() || self.has_failed || self.has_exited
     }
 
     /// Updates the set of topics to request metadata for.
-    fn refresh_wanted(&mut self) {
+    fn update_metadata_topics(&mut self) {
         let mut topics = self.subscription.topics.clone();
         let member = self.membership.as_ref();
         topics
             .extend(member.and_then(Membership::classic).iter().flat_map(|member| member.group_topics.iter().cloned()));
         let by_id = member.filter(|_| self.subscription.is_broker_pattern()).map(Membership::assigned_topics);
-        self.net.metadata_mut().want_only(topics, self.subscription.is_pattern());
-        self.net.metadata_mut().want_ids(by_id);
+        self.net.metadata_mut().set_wanted_topics(topics, self.subscription.is_pattern());
+        self.net.metadata_mut().set_wanted_ids(by_id);
     }
+
+    #[deprecated(note = "renamed to `reads_without_group`")]
+    pub fn reads_alone(&self, topic: &str) -> bool { self.reads_without_group(topic) }
+
+    #[deprecated(note = "renamed to `poll_timeout_countdown`")]
+    pub fn overworked(&self) -> Option<Countdown> { self.poll_timeout_countdown() }
+
+    #[deprecated(note = "renamed to `processed`")]
+    pub fn worked(&self) -> u64 { self.processed() }
 }
 
 fn topic_name(topic: &str) -> TopicName {

@@ -4,7 +4,7 @@ use super::application::SeekTo;
 use super::fetcher::by_topic;
 use super::logging::fetch_position;
 use super::subscription::FetchState;
-use super::unsent::Unsent;
+use super::unsent::UnsentRequest;
 use super::{Consumer, ConsumerRequestContext, OffsetReset, Position, topic_name};
 use crate::base::{SimDuration, SortedMap, TopicPartition};
 use crate::client::admin::Throwable;
@@ -20,36 +20,36 @@ use std::sync::Arc;
 impl Consumer {
     /// Resets the partitions that have no committed offset, or raises an exception if there's no reset policy
     /// (`resetInitializingPositions`).
-    pub(super) fn reset_initializing(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn reset_initializing_positions(&mut self, ctx: &mut Ctx<'_>) {
         let reset = self.config.auto_offset_reset;
-        let initializing = |position: &Position| position.state == FetchState::Initializing && !position.stuck;
-        let mut without = Vec::new();
+        let initializing = |position: &Position| position.state == FetchState::Initializing && !position.has_failed;
+        let mut without_policy = Vec::new();
         for (tp, position) in self.subscription.iter_mut().filter(|(_, position)| initializing(position)) {
             match reset {
                 OffsetReset::None => {
-                    position.stuck = true;
-                    without.push(tp.to_string());
+                    position.has_failed = true;
+                    without_policy.push(tp.to_string());
                 }
                 reset => position.reset(reset),
             }
         }
-        for tp in without {
+        for tp in without_policy {
             let message = format!("Undefined offset with no reset policy for partitions: [{tp}]");
-            self.partition_exception(Throwable::new(exceptions::NO_OFFSET, message), ctx);
+            self.throw_for_partition(Throwable::new(exceptions::NO_OFFSET, message), ctx);
         }
     }
 
     /// Looks up the starting offsets of the partitions that are waiting for a reset.
-    pub(super) fn look_up(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn reset_positions_if_needed(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        let awaits = |p: &Position| matches!(p.state, FetchState::AwaitReset(_)) && !p.asking && !p.stuck;
+        let awaits_reset = |position: &Position| matches!(position.state, FetchState::AwaitReset(_)) && !position.is_request_in_flight && !position.has_failed;
         let leader = |tp: &TopicPartition, _: &Position| self.net.metadata().leader(&tp.topic, tp.partition);
-        let is_due = |p: &Position| awaits(p) && p.not_before <= now;
-        let due = self.by_node(is_due, leader);
+        let is_due = |position: &Position| awaits_reset(position) && position.not_before <= now;
+        let due = self.group_by_node(is_due, leader);
         if self.subscription.iter().any(|(tp, position)| is_due(position) && leader(tp, position).is_none()) {
-            self.net.request_missed();
+            self.net.request_refresh_and_reset_backoff();
         }
-        self.wake_for_backoffs(awaits, now);
+        self.wake_for_backoffs(awaits_reset, now);
         for (leader, partitions) in due {
             if self.is_unavailable(leader, ctx) {
                 continue;
@@ -59,18 +59,18 @@ impl Consumer {
             for (tp, epoch) in partitions {
                 let Some(FetchState::AwaitReset(reset)) = self.subscription.get(&tp).map(|p| p.state) else { continue };
                 match by_reset.iter_mut().find(|(known, _)| *known == reset) {
-                    Some((_, all)) => drop(all.insert(tp, epoch)),
+                    Some((_, same_reset)) => drop(same_reset.insert(tp, epoch)),
                     None => by_reset.push((reset, SortedMap::from([(tp, epoch)]))),
                 }
             }
-            let patience = now + self.config.common.request_timeout;
+            let request_deadline = now + self.config.common.request_timeout;
             for (reset, partitions) in by_reset {
                 for tp in partitions.keys() {
                     let position =
                         self.subscription.get_mut(tp).expect("a partition that is due for a lookup is assigned");
-                    (position.asking, position.not_before) = (true, patience);
+                    (position.is_request_in_flight, position.not_before) = (true, request_deadline);
                 }
-                self.ask(leader, Unsent::Offsets { partitions, reset }, ctx);
+                self.send_or_queue(leader, UnsentRequest::Offsets { partitions, reset }, ctx);
             }
         }
     }
@@ -87,7 +87,7 @@ impl Consumer {
             OffsetReset::Latest | OffsetReset::None => -1,
             OffsetReset::ByDuration(SimDuration(us)) => ctx.wall_clock_ms() - (us / 1_000) as i64,
         };
-        let asked = |(tp, epoch): (&TopicPartition, &i32)| {
+        let to_request_partition = |(tp, epoch): (&TopicPartition, &i32)| {
             let partition = ListOffsetsPartition::default()
                 .with_partition_index(tp.partition)
                 .with_current_leader_epoch(*epoch)
@@ -97,18 +97,18 @@ impl Consumer {
         let topic = |(name, partitions): (Arc<str>, Vec<ListOffsetsPartition>)| {
             ListOffsetsTopic::default().with_name(topic_name(&name)).with_partitions(partitions)
         };
-        let topics = by_topic(partitions.iter().map(asked)).into_iter().map(topic).collect();
+        let topics = by_topic(partitions.iter().map(to_request_partition)).into_iter().map(topic).collect();
         let timeout_ms = self.config.common.request_timeout.as_millis() as i32;
         let isolation = i8::from(self.config.read_committed);
-        let tied = ConsumerRequestContext::Offsets { partitions, reset };
-        self.net.send(leader, ApiKey::ListOffsets, Some(tied), ctx, |version| {
+        let context = ConsumerRequestContext::ListOffsets { partitions, reset };
+        self.net.send(leader, ApiKey::ListOffsets, Some(context), ctx, |version| {
             let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(topics);
             let request = if version >= 2 { request.with_isolation_level(isolation) } else { request };
             RequestKind::ListOffsets(if version >= 10 { request.with_timeout_ms(timeout_ms) } else { request })
         });
     }
 
-    pub(super) fn looked_up(
+    pub(super) fn handle_list_offsets_response(
         &mut self,
         partitions: &SortedMap<TopicPartition, i32>,
         reset: OffsetReset,
@@ -121,24 +121,24 @@ impl Consumer {
             if position.state != FetchState::AwaitReset(reset) {
                 continue;
             }
-            position.asking = false;
+            position.is_request_in_flight = false;
             let topic = response.topics.iter().find(|topic| **topic.name == *tp.topic);
-            let answer = topic.and_then(|topic| topic.partitions.iter().find(|a| a.partition_index == tp.partition));
-            let answer = answer.expect("a response includes every requested partition");
-            match ErrorCode(answer.error_code) {
+            let result = topic.and_then(|topic| topic.partitions.iter().find(|a| a.partition_index == tp.partition));
+            let result = result.expect("a response includes every requested partition");
+            match ErrorCode(result.error_code) {
                 // No record is that recent. The lookup is repeated after `request.timeout.ms`.
-                ErrorCode::NONE if answer.offset < 0 => {}
+                ErrorCode::NONE if result.offset < 0 => {}
                 ErrorCode::NONE => {
-                    let from = if position.sought { PositionFrom::Seek } else { PositionFrom::Policy };
-                    self.position_set(tp, answer.offset, from, ctx);
+                    let from = if position.is_seek { PositionFrom::Seek } else { PositionFrom::Policy };
+                    self.set_position(tp, result.offset, from, ctx);
                 }
-                error => self.ask_again(tp, error, ctx),
+                error => self.retry_position_request(tp, error, ctx),
             }
         }
     }
 
     /// Sets a position that needs no validation, because the leader just returned it or the application chose it.
-    fn position_set(&mut self, tp: &TopicPartition, offset: i64, from: PositionFrom, ctx: &mut Ctx<'_>) {
+    fn set_position(&mut self, tp: &TopicPartition, offset: i64, from: PositionFrom, ctx: &mut Ctx<'_>) {
         let leader = self.net.metadata().leader(&tp.topic, tp.partition);
         if let Some(position) = self.subscription.get_mut(tp) {
             let is_reset = matches!(position.state, FetchState::AwaitReset(_));
@@ -160,7 +160,7 @@ impl Consumer {
     /// Seeks, discarding any buffered records.
     pub(super) fn seek(&mut self, tp: &TopicPartition, to: SeekTo, ctx: &mut Ctx<'_>) {
         match to {
-            SeekTo::Offset(offset) => self.position_set(tp, offset, PositionFrom::Seek, ctx),
+            SeekTo::Offset(offset) => self.set_position(tp, offset, PositionFrom::Seek, ctx),
             SeekTo::Beginning => self.subscription.get_mut(tp).into_iter().for_each(|p| p.seek(OffsetReset::Earliest)),
             SeekTo::End => self.subscription.get_mut(tp).into_iter().for_each(|p| p.seek(OffsetReset::Latest)),
         }

@@ -8,9 +8,9 @@ use crate::wire::records::Record;
 use std::sync::Arc;
 
 /// The maximum size of a sequence, in bytes.
-const ROOM: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 /// The overhead per value, in bytes.
-const EACH: usize = 32;
+const BYTES_PER_VALUE: usize = 32;
 
 /// Record values in delivery order, or `None` once there are too many.
 #[derive(Clone, Debug)]
@@ -26,8 +26,7 @@ impl Default for Sequence {
 }
 
 impl Sequence {
-    /// Returns whether it's still recording values.
-    pub(super) fn is_kept(&self) -> bool {
+    pub(super) fn is_recording(&self) -> bool {
         self.values.is_some()
     }
 
@@ -37,16 +36,16 @@ impl Sequence {
     }
 
     /// Appends the records that were delivered to the application.
-    pub(super) fn take(&mut self, records: &[PolledRecord]) {
+    pub(super) fn append(&mut self, records: &[PolledRecord]) {
         let Some(values) = &mut self.values else { return };
         for PolledRecord { record, .. } in records {
             let text =
                 |record: &Arc<Record>| record.value.as_ref().map(|it| String::from_utf8_lossy(it).as_ref().into());
             let value: Option<Arc<str>> = record.as_ref().and_then(text);
-            self.size += EACH + value.as_ref().map_or(0, |text| text.len());
+            self.size += BYTES_PER_VALUE + value.as_ref().map_or(0, |text| text.len());
             values.push_back(value);
         }
-        if self.size > ROOM {
+        if self.size > MAX_BYTES {
             self.values = None;
         }
     }

@@ -41,7 +41,7 @@ pub(super) enum FetchState {
 
 /// A fetched record that `poll` hasn't returned yet.
 #[derive(Clone, Debug)]
-pub(super) struct Buffered {
+pub(super) struct BufferedRecord {
     pub(super) offset: i64,
     pub(super) epoch: i32,
     pub(super) timestamp_ms: i64,
@@ -53,15 +53,15 @@ pub(super) struct Buffered {
 /// The most bytes that repetitions such as `a{1000}` can add to a compiled pattern. Every consumer has its own copy.
 const MAX_PATTERN_GROWTH: usize = 128 << 10;
 
-impl Buffered {
+impl BufferedRecord {
     /// Returns the estimated bytes of memory that it takes.
     pub(super) fn memory(&self) -> u64 {
         40 + self.record.as_deref().map_or(0, |record| 120 + crate::wire::records::size_upper_bound(record) as u64)
     }
 
-    pub(super) fn polled(self, partition: TopicPartition, topic_id: Uuid) -> PolledRecord {
+    pub(super) fn into_polled(self, partition: TopicPartition, topic_id: Uuid) -> PolledRecord {
         let Self { offset, epoch, timestamp_ms, poison, record } = self;
-        PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, poison, record, lock: None }
+        PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, is_poison: poison, record, lock: None }
     }
 }
 
@@ -78,25 +78,25 @@ pub(super) struct Position {
     /// from the metadata.
     pub(super) leader: Option<(i32, i32)>,
     /// The lookup comes from a seek rather than from `auto.offset.reset`.
-    pub(super) sought: bool,
+    pub(super) is_seek: bool,
     /// A lookup or validation is in flight.
-    pub(super) asking: bool,
+    pub(super) is_request_in_flight: bool,
     /// The preferred read replica, and when it expires (KIP-392).
     pub(super) read_replica: Option<(i32, SimTime)>,
-    pub(super) buffered: VecDeque<Buffered>,
+    pub(super) buffered: VecDeque<BufferedRecord>,
     /// The ID of the topic that the buffered records came from.
     pub(super) topic_id: Uuid,
     /// The next fetch offset, which is just after the buffered records.
-    pub(super) fetched_to: i64,
+    pub(super) next_fetch_offset: i64,
     /// The end offset that was visible to this consumer at the last fetch.
-    pub(super) end: Option<i64>,
+    pub(super) end_offset: Option<i64>,
     /// The earliest time for the next lookup or validation.
     pub(super) not_before: SimTime,
     pub(super) paused: bool,
     /// The partition will be revoked once its offset is committed, so `poll` returns no more of its records.
     pub(super) pending_revocation: bool,
     /// The application got an error for this partition, and fetching has stopped.
-    pub(super) stuck: bool,
+    pub(super) has_failed: bool,
 }
 
 impl Default for Position {
@@ -106,17 +106,17 @@ impl Default for Position {
             offset: None,
             offset_epoch: None,
             leader: None,
-            sought: false,
-            asking: false,
+            is_seek: false,
+            is_request_in_flight: false,
             read_replica: None,
             buffered: VecDeque::new(),
             topic_id: Uuid::nil(),
-            fetched_to: 0,
-            end: None,
+            next_fetch_offset: 0,
+            end_offset: None,
             not_before: SimTime::ZERO,
             paused: false,
             pending_revocation: false,
-            stuck: false,
+            has_failed: false,
         }
     }
 }
@@ -127,47 +127,47 @@ impl Position {
         self.offset = Some(offset);
         self.offset_epoch = epoch;
         self.leader = leader;
-        self.fetched_to = offset;
+        self.next_fetch_offset = offset;
         self.buffered.clear();
         self.not_before = SimTime::ZERO;
-        self.asking = false;
-        self.stuck = false;
-        let in_doubt = epoch.is_some() && leader.is_some_and(|(_, epoch)| epoch >= 0);
-        self.state = if in_doubt { FetchState::AwaitValidation } else { FetchState::Fetching };
+        self.is_request_in_flight = false;
+        self.has_failed = false;
+        let needs_validation = epoch.is_some() && leader.is_some_and(|(_, epoch)| epoch >= 0);
+        self.state = if needs_validation { FetchState::AwaitValidation } else { FetchState::Fetching };
     }
 
     /// Clears the position so that it will be looked up again.
-    pub(super) fn reset(&mut self, to: OffsetReset) {
-        self.state = FetchState::AwaitReset(to);
+    pub(super) fn reset(&mut self, strategy: OffsetReset) {
+        self.state = FetchState::AwaitReset(strategy);
         self.offset = None;
         self.offset_epoch = None;
-        self.sought = false;
+        self.is_seek = false;
         self.buffered.clear();
-        self.asking = false;
-        self.stuck = false;
+        self.is_request_in_flight = false;
+        self.has_failed = false;
         self.not_before = SimTime::ZERO;
     }
 
     /// Seeks to the beginning or the end.
-    pub(super) fn seek(&mut self, to: OffsetReset) {
-        self.reset(to);
-        self.sought = true;
+    pub(super) fn seek(&mut self, strategy: OffsetReset) {
+        self.reset(strategy);
+        self.is_seek = true;
     }
 
     /// Sets the preferred read replica. The expiration time only resets if the replica changes.
-    pub(super) fn prefer(&mut self, replica: i32, until: SimTime) {
+    pub(super) fn set_read_replica(&mut self, replica: i32, expires_at: SimTime) {
         if self.read_replica.is_none_or(|(known, _)| known != replica) {
-            self.read_replica = Some((replica, until));
+            self.read_replica = Some((replica, expires_at));
         }
     }
 
     /// Returns whether records can be fetched and returned.
     pub(super) fn is_fetchable(&self) -> bool {
-        self.state == FetchState::Fetching && !self.paused && !self.pending_revocation && !self.stuck
+        self.state == FetchState::Fetching && !self.paused && !self.pending_revocation && !self.has_failed
     }
 
     /// Returns the broker to fetch from and the leader epoch, if the partition can be fetched.
-    pub(super) fn source(&self) -> Option<(i32, i32)> {
+    pub(super) fn fetch_source(&self) -> Option<(i32, i32)> {
         let (leader, epoch) = self.leader.filter(|_| self.is_fetchable())?;
         Some((self.read_replica.map_or(leader, |(replica, _)| replica), epoch))
     }
@@ -186,7 +186,7 @@ pub(super) struct Subscription {
     pub(super) topics: SortedSet<Arc<str>>,
     partitions: SortedMap<TopicPartition, Position>,
     /// The partitions that a poll has to check, or `None` for all. The others are idle, and haven't changed since
-    /// [`Subscription::settle`].
+    /// [`Subscription::deactivate_idle`].
     active: Option<SortedSet<TopicPartition>>,
 }
 
@@ -212,16 +212,16 @@ impl Subscription {
                 pattern = Some(compile_pattern(text).expect("the pattern was validated during parsing"))
             }
             Reads::BrokerPattern(_) => {}
-            Reads::Partitions(all) => {
-                topics = all.iter().map(|tp| tp.topic.clone()).collect();
-                partitions = all.iter().map(|tp| (tp.clone(), Position::default())).collect();
+            Reads::Partitions(assigned) => {
+                topics = assigned.iter().map(|tp| tp.topic.clone()).collect();
+                partitions = assigned.iter().map(|tp| (tp.clone(), Position::default())).collect();
             }
         }
         Self { reads: Some(reads), pattern, topics, partitions, active: None }
     }
 
     /// Returns whether a group assigns the partitions (`hasAutoAssignedPartitions`).
-    pub(super) fn is_by_group(&self) -> bool {
+    pub(super) fn has_auto_assigned_partitions(&self) -> bool {
         matches!(self.reads, Some(Reads::Topics(_) | Reads::Pattern(_) | Reads::BrokerPattern(_)))
     }
 
@@ -235,13 +235,13 @@ impl Subscription {
     }
 
     /// Picks up matching topics and added partitions from new metadata.
-    pub(super) fn learn(&mut self, metadata: &Metadata, config: &ConsumerConfig) {
+    pub(super) fn update_from_metadata(&mut self, metadata: &Metadata, config: &ConsumerConfig) {
         self.activate_all();
         if let Some(pattern) = &self.pattern {
-            let shown = |(name, internal): (&Arc<str>, bool)| {
+            let matching_name = |(name, internal): (&Arc<str>, bool)| {
                 (!(internal && config.exclude_internal_topics) && pattern.is_match(name)).then(|| name.clone())
             };
-            self.topics = metadata.topic_names().filter_map(shown).collect();
+            self.topics = metadata.topic_names().filter_map(matching_name).collect();
         }
         if matches!(self.reads, Some(Reads::All(_))) {
             for topic in &self.topics {
@@ -323,7 +323,7 @@ impl Subscription {
     }
 
     /// Lets polls skip the idle partitions until they change.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn deactivate_idle(&mut self) {
         match &mut self.active {
             Some(active) => active.retain(|tp| !self.partitions[tp].is_idle()),
             None => self.active = Some(self.iter().filter(|(_, it)| !it.is_idle()).map(|(tp, _)| tp.clone()).collect()),

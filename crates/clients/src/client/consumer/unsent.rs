@@ -11,7 +11,7 @@ use crate::wire::ErrorCode;
 
 /// A request that is waiting for a connection.
 #[derive(Clone, Debug)]
-pub(super) enum Unsent {
+pub(super) enum UnsentRequest {
     Fetch(OrdMap<TopicPartition, FetchFrom>),
     /// ListOffsets for these partitions, each with its leader epoch.
     Offsets {
@@ -30,34 +30,34 @@ impl Consumer {
     }
 
     /// Sends a request, or queues it until the broker is connected.
-    pub(super) fn ask(&mut self, node: NodeId, what: Unsent, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_or_queue(&mut self, node: NodeId, request: UnsentRequest, ctx: &mut Ctx<'_>) {
         match self.net.ready(node, ctx) {
-            true => self.send(node, what, ctx),
-            false => self.unsent.push((node, what)),
+            true => self.send_ready_request(node, request, ctx),
+            false => self.unsent.push((node, request)),
         }
     }
 
     /// Sends the queued requests whose connections are ready, and fails those whose connections failed.
     pub(super) fn send_unsent(&mut self, ctx: &mut Ctx<'_>) {
-        for (node, what) in std::mem::take(&mut self.unsent) {
+        for (node, request) in std::mem::take(&mut self.unsent) {
             if self.net.can_send(node) {
-                self.send(node, what, ctx);
+                self.send_ready_request(node, request, ctx);
             } else if self.net.is_waiting(node) {
-                self.unsent.push((node, what));
+                self.unsent.push((node, request));
             } else {
-                let asked = match what {
-                    Unsent::Fetch(wanted) => ConsumerRequestContext::Fetch { node, wanted },
-                    Unsent::Offsets { partitions, reset } => ConsumerRequestContext::Offsets { partitions, reset },
+                let context = match request {
+                    UnsentRequest::Fetch(wanted) => ConsumerRequestContext::Fetch { node, partitions: wanted },
+                    UnsentRequest::Offsets { partitions, reset } => ConsumerRequestContext::ListOffsets { partitions, reset },
                 };
-                self.request_failed(asked, ErrorCode::NETWORK_EXCEPTION, ctx);
+                self.handle_request_failure(context, ErrorCode::NETWORK_EXCEPTION, ctx);
             }
         }
     }
 
-    fn send(&mut self, node: NodeId, what: Unsent, ctx: &mut Ctx<'_>) {
-        match what {
-            Unsent::Fetch(wanted) => self.send_fetch(node, wanted, ctx),
-            Unsent::Offsets { partitions, reset } => self.send_list_offsets(node, reset, partitions, ctx),
+    fn send_ready_request(&mut self, node: NodeId, request: UnsentRequest, ctx: &mut Ctx<'_>) {
+        match request {
+            UnsentRequest::Fetch(wanted) => self.send_fetch(node, wanted, ctx),
+            UnsentRequest::Offsets { partitions, reset } => self.send_list_offsets(node, reset, partitions, ctx),
         }
     }
 }

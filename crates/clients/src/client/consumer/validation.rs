@@ -5,7 +5,7 @@
 //! leader where that epoch ends. An end offset before its position means that the log was truncated. The consumer then
 //! rewinds to that offset, or raises an exception if `auto.offset.reset` is `none`.
 
-use super::fetcher::{by_topic, name_of};
+use super::fetcher::{by_topic, response_topic_name};
 use super::logging::fetch_position;
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext, FetchFrom, OffsetReset, Position, topic_name};
@@ -32,7 +32,7 @@ pub(super) struct PositionToValidate {
 
 impl Position {
     /// Returns a snapshot of the position if it needs validation.
-    fn doubt(&self) -> Option<PositionToValidate> {
+    fn pending_validation(&self) -> Option<PositionToValidate> {
         let (offset, epoch, leader) = (self.offset?, self.offset_epoch?, self.leader?);
         (self.state == FetchState::AwaitValidation).then_some(PositionToValidate { offset, epoch, leader })
     }
@@ -40,35 +40,35 @@ impl Position {
 
 impl Consumer {
     /// Checks each position's leader against the current metadata (`maybeValidatePositionForCurrentLeader`).
-    pub(super) fn follow_leaders(&mut self) {
+    pub(super) fn update_position_leaders(&mut self) {
         for (tp, position) in self.subscription.iter_mut() {
             let Some(leader) = self.net.metadata().leader(&tp.topic, tp.partition) else { continue };
             let Some(offset) = position.offset.filter(|_| position.leader != Some(leader)) else { continue };
             position.leader = Some(leader);
             position.read_replica = None;
-            let in_doubt = position.offset_epoch.is_some() && leader.1 >= 0;
-            position.state = if in_doubt { FetchState::AwaitValidation } else { FetchState::Fetching };
-            if in_doubt {
+            let needs_validation = position.offset_epoch.is_some() && leader.1 >= 0;
+            position.state = if needs_validation { FetchState::AwaitValidation } else { FetchState::Fetching };
+            if needs_validation {
                 position.buffered.clear();
-                position.fetched_to = offset;
+                position.next_fetch_offset = offset;
             }
         }
     }
 
     /// Applies the leader hints that came with partition errors (KIP-951).
-    pub(super) fn follow_hints(&mut self, response: &FetchResponse, wanted: &OrdMap<TopicPartition, FetchFrom>) {
+    pub(super) fn apply_leader_hints(&mut self, response: &FetchResponse, wanted: &OrdMap<TopicPartition, FetchFrom>) {
         let mut hints = Vec::new();
         for topic in &response.responses {
-            for answer in &topic.partitions {
-                let error = ErrorCode(answer.error_code);
-                let told = matches!(error, ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
-                let (leader, epoch) = (answer.current_leader.leader_id.0, answer.current_leader.leader_epoch);
-                if told
+            for partition in &topic.partitions {
+                let error = ErrorCode(partition.error_code);
+                let has_hint = matches!(error, ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
+                let (leader, epoch) = (partition.current_leader.leader_id.0, partition.current_leader.leader_epoch);
+                if has_hint
                     && leader != -1
                     && epoch != -1
-                    && let Some(topic) = name_of(topic, wanted)
+                    && let Some(topic) = response_topic_name(topic, wanted)
                 {
-                    hints.push(LeaderHint { topic, partition: answer.partition_index, leader, epoch });
+                    hints.push(LeaderHint { topic, partition: partition.partition_index, leader, epoch });
                 }
             }
         }
@@ -76,69 +76,69 @@ impl Consumer {
             let node = |node: &fetch_response::NodeEndpoint| {
                 (node.node_id.0, Endpoint { host: (*node.host).into(), port: node.port as u16 })
             };
-            self.net.follow(hints, response.node_endpoints.iter().map(node).collect());
-            self.follow_leaders();
+            self.net.apply_leader_hints(hints, response.node_endpoints.iter().map(node).collect());
+            self.update_position_leaders();
         }
     }
 
     /// Asks the leaders for the epoch end offsets of the positions that need validation.
-    pub(super) fn validate(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn validate_positions(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        let waits = |p: &Position| p.doubt().is_some() && !p.asking && !p.stuck;
-        let due = self.by_node(|p| waits(p) && p.not_before <= now, |_, position| position.leader);
-        self.wake_for_backoffs(waits, now);
+        let needs_request = |position: &Position| position.pending_validation().is_some() && !position.is_request_in_flight && !position.has_failed;
+        let due = self.group_by_node(|p| needs_request(p) && p.not_before <= now, |_, position| position.leader);
+        self.wake_for_backoffs(needs_request, now);
         for (leader, partitions) in due {
-            if !self.reach(leader, ctx) {
+            if !self.ensure_node_ready(leader, ctx) {
                 continue;
             }
-            let doubt = |(tp, _): (TopicPartition, i32)| {
-                let doubtful = self.subscription.get(&tp).and_then(Position::doubt)?;
-                Some((tp, doubtful))
+            let to_validate = |(tp, _): (TopicPartition, i32)| {
+                let snapshot = self.subscription.get(&tp).and_then(Position::pending_validation)?;
+                Some((tp, snapshot))
             };
             let positions: SortedMap<TopicPartition, PositionToValidate> =
-                partitions.into_iter().filter_map(doubt).collect();
-            let asked = |(tp, doubtful): (&TopicPartition, &PositionToValidate)| {
+                partitions.into_iter().filter_map(to_validate).collect();
+            let request_partition = |(tp, snapshot): (&TopicPartition, &PositionToValidate)| {
                 let partition = OffsetForLeaderPartition::default()
                     .with_partition(tp.partition)
-                    .with_current_leader_epoch(doubtful.leader.1)
-                    .with_leader_epoch(doubtful.epoch);
+                    .with_current_leader_epoch(snapshot.leader.1)
+                    .with_leader_epoch(snapshot.epoch);
                 (tp.topic.clone(), partition)
             };
             let topic = |(name, partitions): (Arc<str>, Vec<OffsetForLeaderPartition>)| {
                 OffsetForLeaderTopic::default().with_topic(topic_name(&name)).with_partitions(partitions)
             };
-            let topics = by_topic(positions.iter().map(asked)).into_iter().map(topic).collect();
-            let tied = ConsumerRequestContext::Validation { positions: positions.clone() };
-            self.net.send(leader, ApiKey::OffsetForLeaderEpoch, Some(tied), ctx, |version| {
+            let topics = by_topic(positions.iter().map(request_partition)).into_iter().map(topic).collect();
+            let context = ConsumerRequestContext::Validation { positions: positions.clone() };
+            self.net.send(leader, ApiKey::OffsetForLeaderEpoch, Some(context), ctx, |version| {
                 let request = OffsetForLeaderEpochRequest::default().with_topics(topics);
                 let request = if version >= 3 { request.with_replica_id(BrokerId(-1)) } else { request };
                 RequestKind::OffsetForLeaderEpoch(request)
             });
             for tp in positions.keys() {
-                self.subscription.get_mut(tp).into_iter().for_each(|position| position.asking = true);
+                self.subscription.get_mut(tp).into_iter().for_each(|position| position.is_request_in_flight = true);
             }
         }
     }
 
-    pub(super) fn validated(
+    pub(super) fn handle_validation_response(
         &mut self,
         positions: &SortedMap<TopicPartition, PositionToValidate>,
         response: &OffsetForLeaderEpochResponse,
         ctx: &mut Ctx<'_>,
     ) {
-        for (tp, doubtful) in positions {
+        for (tp, snapshot) in positions {
             let Some(position) = self.subscription.get_mut(tp) else { continue };
-            position.asking = false;
+            position.is_request_in_flight = false;
             // The leader changed in the meantime, so this response says nothing about the new leader's log.
-            if position.doubt() != Some(*doubtful) {
+            if position.pending_validation() != Some(*snapshot) {
                 continue;
             }
             let topic = response.topics.iter().find(|topic| **topic.topic == *tp.topic);
-            let answer = topic.and_then(|topic| topic.partitions.iter().find(|a| a.partition == tp.partition));
-            let answer = answer.expect("a response includes every requested partition");
-            match ErrorCode(answer.error_code) {
-                ErrorCode::NONE => self.complete_validation(tp, doubtful.offset, answer, ctx),
-                error => self.ask_again(tp, error, ctx),
+            let epoch_end = topic.and_then(|topic| topic.partitions.iter().find(|a| a.partition == tp.partition));
+            let epoch_end = epoch_end.expect("a response includes every requested partition");
+            match ErrorCode(epoch_end.error_code) {
+                ErrorCode::NONE => self.complete_validation(tp, snapshot.offset, epoch_end, ctx),
+                error => self.retry_position_request(tp, error, ctx),
             }
         }
     }
@@ -146,20 +146,20 @@ impl Consumer {
     /// Resumes at the old position, or where the logs diverge (`maybeCompleteValidation`).
     fn complete_validation(&mut self, tp: &TopicPartition, offset: i64, end: &EpochEndOffset, ctx: &mut Ctx<'_>) {
         let reset = self.config.auto_offset_reset;
-        let unknown = end.end_offset < 0 || end.leader_epoch < 0;
+        let is_unknown = end.end_offset < 0 || end.leader_epoch < 0;
         let Some(position) = self.subscription.get_mut(tp) else { return };
-        if !unknown && end.end_offset >= offset {
+        if !is_unknown && end.end_offset >= offset {
             position.state = FetchState::Fetching;
         } else if reset == OffsetReset::None {
-            position.stuck = true;
+            position.has_failed = true;
             let (epoch, offset) = (end.leader_epoch, end.end_offset);
-            let divergent = match unknown {
+            let divergent = match is_unknown {
                 true => String::new(),
                 false => format!("{tp}=OffsetAndMetadata{{offset={offset}, leaderEpoch={epoch}, metadata=''}}"),
             };
             let message = format!("Truncated partitions detected with divergent offsets {{{divergent}}}");
-            self.partition_exception(Throwable::new(exceptions::LOG_TRUNCATION, message), ctx);
-        } else if unknown {
+            self.throw_for_partition(Throwable::new(exceptions::LOG_TRUNCATION, message), ctx);
+        } else if is_unknown {
             log!(
                 ctx,
                 Info,

@@ -32,23 +32,23 @@ impl CopierChanges {
     /// Applies the changes to `before`, or to the defaults. Fails if Kafka would reject the result or if it would break
     /// exactly-once processing.
     pub fn config(&self, before: Option<&CopierConfig>) -> Result<CopierConfig, ConfigError> {
-        let refuse = |text: &str| Err(ConfigError(text.into()));
+        let reject = |text: &str| Err(ConfigError(text.into()));
         let (consumer, producer) = match before {
             Some(before) => (before.consumer.clone(), before.producer.clone()),
-            None => (consumer(), ProducerConfig::default()),
+            None => (default_consumer_config(), ProducerConfig::default()),
         };
         let consumer = self.consumer.config(&consumer)?;
         if !consumer.read_committed {
-            return refuse("invalid isolation.level: a copier needs read_committed, or it would copy aborted records");
+            return reject("invalid isolation.level: a copier needs read_committed, or it would copy aborted records");
         }
-        if consumer.commits_by_itself() {
-            return refuse("cannot use enable.auto.commit=true: a copier commits its offsets in its transactions");
+        if consumer.is_auto_commit_enabled() {
+            return reject("cannot use enable.auto.commit=true: a copier commits its offsets in its transactions");
         }
         let Some(from) = self.consumer.reads(before.map(|before| &before.from), &consumer)? else {
-            return refuse("missing `--from`: a copier needs a topic to read");
+            return reject("missing `--from`: a copier needs a topic to read");
         };
         let Some(to) = self.producer.topic.clone().or_else(|| Some(before?.to.clone())) else {
-            return refuse("missing `--to`: a copier needs a topic to write to");
+            return reject("missing `--to`: a copier needs a topic to write to");
         };
         let producer = self.producer.config(&producer)?;
         Ok(CopierConfig { from, to, consumer, producer })
@@ -56,7 +56,7 @@ impl CopierChanges {
 }
 
 /// Returns the consumer config that `TransactionalMessageCopier` uses.
-fn consumer() -> ConsumerConfig {
+fn default_consumer_config() -> ConsumerConfig {
     let mut config = ConsumerConfig {
         read_committed: true,
         enable_auto_commit: Some(false),

@@ -15,19 +15,19 @@ use crate::wire::records::{HEADER_LEN, Record, size_upper_bound};
 use std::sync::Arc;
 
 /// The step sizes for adjusting the estimated compression ratio (`CompressionRatioEstimator`).
-const RATIO_IMPROVES_BY: f32 = 0.005;
-const RATIO_DETERIORATES_BY: f32 = 0.05;
+const RATIO_IMPROVING_STEP: f32 = 0.005;
+const RATIO_DETERIORATE_STEP: f32 = 0.05;
 
 /// One topic's queued batches.
 #[derive(Clone, Debug, Default)]
-struct Topic {
+struct TopicInfo {
     partitioner: Partitioner,
     /// Only the non-empty queues, so that idle partitions cost the sender nothing.
     queues: SortedMap<i32, Vector<BatchId>>,
     /// The partitions that have ever had a queue. Adaptive partitioning only starts once every partition has.
-    used: OrdSet<i32>,
+    used_partitions: OrdSet<i32>,
     /// The estimated compression ratio, or `None` before the first batch.
-    ratio: Option<f32>,
+    compression_ratio: Option<f32>,
 }
 
 /// When a broker last had data ready, and when it last accepted any (`NodeLatencyStats`).
@@ -41,7 +41,7 @@ struct NodeLatency {
 pub(super) struct Accumulator {
     config: Arc<ProducerConfig>,
     pub(super) batches: Batches,
-    topics: SortedMap<Arc<str>, Topic>,
+    topics: SortedMap<Arc<str>, TopicInfo>,
     available_memory: u64,
     /// Partitions that have a batch in flight and can't have another (`max.in.flight.requests.per.connection=1`).
     muted: SortedSet<TopicPartition>,
@@ -65,18 +65,16 @@ pub fn retry_queue(producer: &super::Producer) -> impl Iterator<Item = &bytes::B
 
 /// The result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Appended {
-    /// The record joined an existing batch.
-    Joined { partition: i32, full: bool },
-    /// The record started a new batch.
-    Began { partition: i32, full: bool },
+pub(super) enum AppendResult {
+    ExistingBatch { partition: i32, full: bool },
+    NewBatch { partition: i32, full: bool },
     /// There is no memory for a new batch.
     NoMemory,
 }
 
 /// The brokers that have data ready to send (`ReadyCheckResult`).
 #[derive(Debug, Default)]
-pub(super) struct Ready {
+pub(super) struct ReadyCheckResult {
     pub(super) nodes: SortedSet<i32>,
     /// When the next batch will become ready just by waiting.
     pub(super) next_check: Option<SimTime>,
@@ -115,49 +113,49 @@ impl Accumulator {
     }
 
     /// Appends a record to a batch, using the partitioner if no partition is given. Returns `NoMemory` if the record
-    /// needs a new batch and either memory is short or other records are ahead of it (`may_begin` is false).
+    /// needs a new batch and either memory is short or other records are ahead of it (`may_start_batch` is false).
     pub(super) fn append(
         &mut self,
         topic_name: &Arc<str>,
         (partition, record, sent_at): (Option<i32>, &Record, SimTime),
-        may_begin: bool,
+        may_start_batch: bool,
         metadata: &Metadata,
         now: SimTime,
         rng: &mut Rng,
-    ) -> Appended {
+    ) -> AppendResult {
         let (batch_size, size) = (self.batch_size(), self.size_for(record));
         let topic = self.topics.entry(topic_name.clone()).or_default();
-        let mut index = partition.unwrap_or_else(|| topic.partitioner.current(topic_name, metadata, rng));
+        let mut index = partition.unwrap_or_else(|| topic.partitioner.current_partition(topic_name, metadata, rng));
         if partition.is_none() && all_full(topic.queues.get(&index), &self.batches) {
             // Complete a partition switch that was waiting for the batch to fill.
-            topic.partitioner.appended(0, true, batch_size, topic_name, metadata, rng);
-            index = topic.partitioner.current(topic_name, metadata, rng);
+            topic.partitioner.count_appended_bytes(0, true, batch_size, topic_name, metadata, rng);
+            index = topic.partitioner.current_partition(topic_name, metadata, rng);
         }
-        if !topic.used.contains(&index) {
-            topic.used.insert(index);
+        if !topic.used_partitions.contains(&index) {
+            topic.used_partitions.insert(index);
         }
         let last = topic.queues.get(&index).and_then(Vector::last).copied();
-        let before = last.map_or(0, |last| self.batches.get(last).estimated_size());
+        let size_before = last.map_or(0, |last| self.batches.get(last).estimated_size());
         let joined = last.filter(|last| self.batches.get_mut(*last).try_append(record, sent_at));
-        let (batch, before) = match joined {
-            Some(last) => (last, before),
-            None if may_begin && self.available_memory >= size as u64 => {
-                (self.begin_batch(TopicPartition::new(topic_name.clone(), index), record, sent_at, size, now), 0)
+        let (batch, size_before) = match joined {
+            Some(last) => (last, size_before),
+            None if may_start_batch && self.available_memory >= size as u64 => {
+                (self.start_batch(TopicPartition::new(topic_name.clone(), index), record, sent_at, size, now), 0)
             }
-            None => return Appended::NoMemory,
+            None => return AppendResult::NoMemory,
         };
         let topic = self.topics.get_mut(topic_name).expect("the topic was added above");
-        let (after, full) = (self.batches.get(batch).estimated_size(), self.batches.get(batch).is_full());
+        let (size_after, full) = (self.batches.get(batch).estimated_size(), self.batches.get(batch).is_full());
         if partition.is_none() {
-            topic.partitioner.appended(after - before, full, batch_size, topic_name, metadata, rng);
+            topic.partitioner.count_appended_bytes(size_after - size_before, full, batch_size, topic_name, metadata, rng);
         }
         let full = full || topic.queues[&index].len() > 1;
         let partition = index;
-        if joined.is_some() { Appended::Joined { partition, full } } else { Appended::Began { partition, full } }
+        if joined.is_some() { AppendResult::ExistingBatch { partition, full } } else { AppendResult::NewBatch { partition, full } }
     }
 
     /// Starts a batch of `size` bytes with a record.
-    fn begin_batch(
+    fn start_batch(
         &mut self,
         tp: TopicPartition,
         record: &Record,
@@ -165,7 +163,7 @@ impl Accumulator {
         size: usize,
         now: SimTime,
     ) -> BatchId {
-        let ratio = self.topics.get(&tp.topic).and_then(|topic| topic.ratio).unwrap_or(1.0);
+        let ratio = self.topics.get(&tp.topic).and_then(|topic| topic.compression_ratio).unwrap_or(1.0);
         let codec = Codec { compression: self.config.compression, level: self.config.compression_level() };
         let mut batch = Batch::new(tp.clone(), codec, ratio, size, now);
         batch.memory = size as u64;
@@ -178,8 +176,8 @@ impl Accumulator {
 
     /// Finds the brokers that have data ready. `exhausted` means that a `send` is waiting for memory. Also updates the
     /// queue sizes for the partitioner.
-    pub(super) fn ready(&mut self, metadata: &Metadata, exhausted: bool, now: SimTime) -> Ready {
-        let mut ready = Ready::default();
+    pub(super) fn ready(&mut self, metadata: &Metadata, exhausted: bool, now: SimTime) -> ReadyCheckResult {
+        let mut ready = ReadyCheckResult::default();
         for (name, topic) in &self.topics {
             let known = metadata.topic(name);
             for (index, queue) in &topic.queues {
@@ -188,16 +186,16 @@ impl Accumulator {
                     ready.unknown_leader_topics.insert(name.clone());
                     continue;
                 };
-                self.batches.note_leader_epoch(first, (epoch >= 0).then_some(epoch));
+                self.batches.update_leader_epoch(first, (epoch >= 0).then_some(epoch));
                 let batch = self.batches.get(first);
                 if ready.nodes.contains(&leader) || self.muted.contains(&batch.partition) {
                     continue;
                 }
-                let at_once = queue.len() > 1 || batch.is_full() || exhausted || self.sends_at_once();
-                let at = match batch.backs_off_until().filter(|until| *until > now) {
+                let is_sendable = queue.len() > 1 || batch.is_full() || exhausted || self.skips_linger();
+                let at = match batch.backoff_deadline().filter(|until| *until > now) {
                     Some(until) => until,
-                    None if at_once => now,
-                    None => batch.lingers_until(self.config.linger),
+                    None if is_sendable => now,
+                    None => batch.linger_deadline(self.config.linger),
                 };
                 if at <= now {
                     ready.nodes.insert(leader);
@@ -207,29 +205,29 @@ impl Accumulator {
             }
         }
         if self.config.adaptive_partitioning {
-            self.measure_queues(metadata);
+            self.update_queue_sizes(metadata);
         }
         ready
     }
 
     /// Reports queue sizes to the partitioners, once every partition has a queue. Leaves out partitions that have no
     /// leader or a stalled one.
-    fn measure_queues(&mut self, metadata: &Metadata) {
+    fn update_queue_sizes(&mut self, metadata: &Metadata) {
         for (name, topic) in self.topics.iter_mut() {
-            let known = metadata.topic(name).filter(|known| topic.used.len() >= known.partitions.len());
-            topic.partitioner.set_queues(known.map(|known| {
+            let known = metadata.topic(name).filter(|known| topic.used_partitions.len() >= known.partitions.len());
+            topic.partitioner.set_queue_sizes(known.map(|known| {
                 let size = |(index, queue): (&i32, &Vector<BatchId>)| {
                     let latency = || self.latencies.get(&metadata.leader_in(known, *index)?.0);
                     (*index, (!is_slow(latency, &self.config)).then_some(queue.len() as u32))
                 };
                 let sizes = topic.queues.iter().map(size).collect();
-                QueueSizes { used: topic.used.clone(), available: known.available.clone(), sizes }
+                QueueSizes { used: topic.used_partitions.clone(), available: known.available.clone(), sizes }
             }));
         }
     }
 
     /// Records whether a broker with ready data can accept it.
-    pub(super) fn note_latency(&mut self, node: i32, can_drain: bool, now: SimTime) {
+    pub(super) fn update_node_latency(&mut self, node: i32, can_drain: bool, now: SimTime) {
         let latency = self.latencies.entry(node).or_insert(NodeLatency { ready_at: now, drained_at: now });
         latency.ready_at = now;
         if can_drain {
@@ -255,7 +253,7 @@ impl Accumulator {
         let start = self.drain_index.get(&node).map_or(0, |start| start % partitions.len());
         // A complete drain ends at the partition before its first.
         self.drain_index.insert(node, start.checked_sub(1).unwrap_or(partitions.len() - 1));
-        let queued = self.queued_places(node, metadata);
+        let queued = self.queued_positions(node, metadata);
         let (earlier, later) = queued.split_at(queued.partition_point(|at| *at < start));
         for &at in later.iter().chain(earlier) {
             let tp = &partitions[at];
@@ -263,19 +261,19 @@ impl Accumulator {
             if self.muted.contains(tp) {
                 continue;
             }
-            self.batches.note_leader_epoch(first, metadata.leader_epoch(&tp.topic, tp.partition));
+            self.batches.update_leader_epoch(first, metadata.leader_epoch(&tp.topic, tp.partition));
             let batch = self.batches.get(first);
-            if batch.backs_off_until().is_some_and(|until| until > now) {
+            if batch.backoff_deadline().is_some_and(|until| until > now) {
                 continue;
             }
-            let is_too_much = size + batch.estimated_size() > self.config.max_request_size && !drained.is_empty();
+            let exceeds_limit = size + batch.estimated_size() > self.config.max_request_size && !drained.is_empty();
             // Kafka ends the drain here, and starts the next one at this partition.
-            if is_too_much || manager.as_ref().is_some_and(|manager| manager.stops(tp, batch)) {
+            if exceeds_limit || manager.as_ref().is_some_and(|manager| manager.should_stop_drain(tp, batch)) {
                 self.drain_index.insert(node, at);
                 break;
             }
             if let Some(manager) = manager.as_mut().filter(|_| !batch.has_sequence()) {
-                manager.number(tp, first, &mut self.batches);
+                manager.assign_sequence(tp, first, &mut self.batches);
             }
             self.dequeue(tp);
             self.close_batch(first);
@@ -286,20 +284,20 @@ impl Accumulator {
     }
 
     /// Returns where the partitions with queued batches are in the list of a node's partitions, in order.
-    fn queued_places(&self, node: i32, metadata: &Metadata) -> Vec<usize> {
-        let (led, mut places) = (metadata.led_by(node), Vec::new());
+    fn queued_positions(&self, node: i32, metadata: &Metadata) -> Vec<usize> {
+        let (led, mut positions) = (metadata.led_by(node), Vec::new());
         for (name, topic) in &self.topics {
             let Some(known) = metadata.topic(name) else { continue };
             let first = led.partition_point(|tp| tp.topic < *name);
-            let mut of_topic = &led[first..];
-            if of_topic.last().is_some_and(|last| last.topic != *name) {
-                of_topic = &of_topic[..of_topic.partition_point(|tp| tp.topic == *name)];
+            let mut topic_partitions = &led[first..];
+            if topic_partitions.last().is_some_and(|last| last.topic != *name) {
+                topic_partitions = &topic_partitions[..topic_partitions.partition_point(|tp| tp.topic == *name)];
             }
             let is_led = |index: &&i32| known.partitions.get(**index as usize).is_some_and(|it| it.0 == node);
-            let place = |index: &i32| first + of_topic.partition_point(|tp| tp.partition < *index);
-            places.extend(topic.queues.keys().filter(is_led).map(place));
+            let position = |index: &i32| first + topic_partitions.partition_point(|tp| tp.partition < *index);
+            positions.extend(topic.queues.keys().filter(is_led).map(position));
         }
-        places
+        positions
     }
 
     /// Removes a partition's first queued batch.
@@ -314,12 +312,12 @@ impl Accumulator {
     fn close_batch(&mut self, id: BatchId) {
         let batch = self.batches.get_mut(id);
         let topic = batch.partition.topic.clone();
-        if let (Some(seen), true) = (batch.close(), self.config.compression != Compression::None) {
-            let ratio = self.topics.entry(topic).or_default().ratio.get_or_insert(1.0);
-            *ratio = if seen > *ratio {
-                seen.max(*ratio + RATIO_DETERIORATES_BY)
+        if let (Some(observed), true) = (batch.close(), self.config.compression != Compression::None) {
+            let ratio = self.topics.entry(topic).or_default().compression_ratio.get_or_insert(1.0);
+            *ratio = if observed > *ratio {
+                observed.max(*ratio + RATIO_DETERIORATE_STEP)
             } else {
-                seen.max(*ratio - RATIO_IMPROVES_BY)
+                observed.max(*ratio - RATIO_IMPROVING_STEP)
             };
         }
     }
@@ -337,16 +335,16 @@ impl Accumulator {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
         let batch = self.batches.get_mut(id);
         let wait = exponential_backoff(batch.attempts + 1, backoff, max, rng);
-        batch.reenqueued(now, wait);
+        batch.mark_reenqueued(now, wait);
         self.insert_in_sequence_order(id);
     }
 
     fn insert_in_sequence_order(&mut self, id: BatchId) {
         let batch = self.batches.get(id);
-        let (tp, sequence, numbered) = (batch.partition.clone(), batch.stamp().base_sequence, batch.has_sequence());
+        let (tp, sequence, has_sequence) = (batch.partition.clone(), batch.stamp().base_sequence, batch.has_sequence());
         let comes_before = |other: &BatchId| {
             let other = self.batches.get(*other);
-            numbered && other.has_sequence() && other.stamp().base_sequence < sequence
+            has_sequence && other.has_sequence() && other.stamp().base_sequence < sequence
         };
         let at = self.queue(&tp).map_or(0, |queue| queue.iter().take_while(|other| comes_before(other)).count());
         self.queue_mut(&tp).insert(at, id);
@@ -356,27 +354,27 @@ impl Accumulator {
     /// Splits and requeues a batch that the broker rejected as too large (`splitAndReenqueue`). The new batches have no
     /// attempts and reserve no memory. Returns their IDs in order.
     pub(super) fn split(&mut self, id: BatchId) -> Vec<BatchId> {
-        let whole = self.batches.remove(id).expect("the batch to split exists");
-        self.available_memory += whole.memory;
-        let ratio = whole.compression_ratio().max(1.0);
-        self.topics.entry(whole.partition.topic.clone()).or_default().ratio = Some(ratio);
-        let parts = whole.split(self.batch_size(), ratio);
+        let original = self.batches.remove(id).expect("the batch to split exists");
+        self.available_memory += original.memory;
+        let ratio = original.compression_ratio().max(1.0);
+        self.topics.entry(original.partition.topic.clone()).or_default().compression_ratio = Some(ratio);
+        let parts = original.split(self.batch_size(), ratio);
         let ids: Vec<BatchId> = parts.into_iter().map(|part| self.batches.add(part)).collect();
         if self.flushing.is_some() {
-            self.flushing = Some(self.batches.next());
+            self.flushing = Some(self.batches.next_id());
         }
         ids.iter().rev().for_each(|id| self.insert_in_sequence_order(*id));
         ids
     }
 
     /// Returns whether batches should be sent without lingering.
-    pub(super) fn sends_at_once(&self) -> bool {
+    pub(super) fn skips_linger(&self) -> bool {
         self.closed || self.flushing.is_some()
     }
 
     /// Makes all the current batches ready, full or not.
     pub(super) fn flush(&mut self) {
-        self.flushing = Some(self.batches.next()).filter(|_| !self.batches.is_empty());
+        self.flushing = Some(self.batches.next_id()).filter(|_| !self.batches.is_empty());
     }
 
     /// Removes a batch and frees its memory.
@@ -393,19 +391,19 @@ impl Accumulator {
     /// Dequeues and returns the expired batches, along with the next expiration time.
     pub(super) fn expire(&mut self, now: SimTime) -> (Vec<BatchId>, Option<SimTime>) {
         let timeout = self.config.delivery_timeout();
-        let (mut expired, mut next, mut touched) = (Vec::new(), None, Vec::new());
+        let (mut expired, mut next, mut expired_counts) = (Vec::new(), None, Vec::new());
         for (name, topic) in &self.topics {
             for (index, queue) in &topic.queues {
                 let deadline = |id: &BatchId| self.batches.get(*id).created_at + timeout;
-                let late = queue.iter().take_while(|id| deadline(id) <= now).count();
-                next = earlier(next, queue.get(late).map(deadline));
-                if late > 0 {
-                    touched.push((TopicPartition::new(name.clone(), *index), late));
+                let expired_count = queue.iter().take_while(|id| deadline(id) <= now).count();
+                next = earlier(next, queue.get(expired_count).map(deadline));
+                if expired_count > 0 {
+                    expired_counts.push((TopicPartition::new(name.clone(), *index), expired_count));
                 }
             }
         }
-        for (tp, late) in touched {
-            expired.extend((0..late).map(|_| self.dequeue(&tp).expect("the expired batches were counted above")));
+        for (tp, expired_count) in expired_counts {
+            expired.extend((0..expired_count).map(|_| self.dequeue(&tp).expect("the expired batches were counted above")));
         }
         (expired, next)
     }
@@ -442,7 +440,7 @@ impl Accumulator {
     pub(super) fn queues(&self) -> impl Iterator<Item = (TopicPartition, usize)> {
         self.topics.iter().flat_map(|(name, topic)| {
             let len = |index: &i32| topic.queues.get(index).map_or(0, Vector::len);
-            topic.used.iter().map(move |index| (TopicPartition::new(name.clone(), *index), len(index)))
+            topic.used_partitions.iter().map(move |index| (TopicPartition::new(name.clone(), *index), len(index)))
         })
     }
 

@@ -43,8 +43,7 @@ pub(super) struct Batch {
     codec: Codec,
     /// The expected compressed size per byte of records.
     estimated_ratio: f32,
-    /// The encoded batch.
-    packed: Option<Bytes>,
+    encoded: Option<Bytes>,
     stamp: ProducerStamp,
     is_transactional: bool,
     /// Its sequence number has changed since it was last sent.
@@ -76,7 +75,7 @@ impl Batch {
             closed: false,
             codec,
             estimated_ratio,
-            packed: None,
+            encoded: None,
             stamp: ProducerStamp::NONE,
             is_transactional: false,
             reopened: false,
@@ -87,10 +86,10 @@ impl Batch {
 
     /// Appends a record. If there's no room, closes the batch to further appends and returns `false`.
     pub(super) fn try_append(&mut self, record: &Record, sent_at: SimTime) -> bool {
-        let first = self.records.front().unwrap_or(record).timestamp_ms;
-        let size = records::record_size(record, record.timestamp_ms.wrapping_sub(first), self.records.len() as i64);
-        let room = self.records.is_empty() || self.estimated_size() + size <= self.write_limit;
-        if self.is_full() || !room {
+        let base_timestamp = self.records.front().unwrap_or(record).timestamp_ms;
+        let size = records::record_size(record, record.timestamp_ms.wrapping_sub(base_timestamp), self.records.len() as i64);
+        let has_room = self.records.is_empty() || self.estimated_size() + size <= self.write_limit;
+        if self.is_full() || !has_room {
             self.closed = true;
             return false;
         }
@@ -102,7 +101,7 @@ impl Batch {
 
     /// Returns the size in bytes, which is an estimate until a compressed batch is encoded.
     pub(super) fn estimated_size(&self) -> usize {
-        match (&self.packed, self.codec.compression) {
+        match (&self.encoded, self.codec.compression) {
             (Some(bytes), _) => bytes.len(),
             (None, Compression::None) => HEADER_LEN + self.records_size,
             (None, _) => HEADER_LEN + (self.records_size as f32 * self.estimated_ratio * ESTIMATION_FACTOR) as usize,
@@ -111,7 +110,7 @@ impl Batch {
 
     /// Returns the size of the records plus the size of the encoded batch, because it keeps both.
     pub(super) fn held_bytes(&self) -> usize {
-        self.records_size + self.packed.as_ref().map_or(0, Bytes::len)
+        self.records_size + self.encoded.as_ref().map_or(0, Bytes::len)
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -134,13 +133,13 @@ impl Batch {
     pub(super) fn close(&mut self) -> Option<f32> {
         self.closed = true;
         self.reopened = false;
-        if self.packed.is_some() {
+        if self.encoded.is_some() {
             return None;
         }
         let Codec { compression, level } = self.codec;
         let bytes = records::build_with(self.records.iter(), compression, level, self.stamp);
         let ratio = (bytes.len() - HEADER_LEN) as f32 / self.records_size as f32;
-        self.packed = Some(if self.is_transactional { records::in_transaction(&bytes) } else { bytes });
+        self.encoded = Some(if self.is_transactional { records::in_transaction(&bytes) } else { bytes });
         Some(ratio)
     }
 
@@ -148,15 +147,15 @@ impl Batch {
     ///
     /// # Panics
     /// Panics if the batch isn't closed.
-    pub(super) fn packed(&self) -> (Bytes, u32) {
-        let bytes = self.packed.clone().expect("a batch is closed before it is sent");
+    pub(super) fn encoded(&self) -> (Bytes, u32) {
+        let bytes = self.encoded.clone().expect("a batch is closed before it is sent");
         let crc = records::header(&bytes).expect("it was just built").crc;
         (bytes, crc)
     }
 
     /// Returns the ratio of compressed to uncompressed size, or 1 if the batch isn't closed.
     pub(super) fn compression_ratio(&self) -> f32 {
-        self.packed.as_ref().map_or(1.0, |bytes| (bytes.len() - HEADER_LEN) as f32 / self.records_size as f32)
+        self.encoded.as_ref().map_or(1.0, |bytes| (bytes.len() - HEADER_LEN) as f32 / self.records_size as f32)
     }
 
     pub(super) fn stamp(&self) -> ProducerStamp {
@@ -175,7 +174,7 @@ impl Batch {
     /// Sets the producer ID, epoch, and base sequence.
     pub(super) fn set_stamp(&mut self, stamp: ProducerStamp) {
         self.stamp = stamp;
-        self.packed = self.packed.as_ref().map(|bytes| records::restamp(bytes, stamp));
+        self.encoded = self.encoded.as_ref().map(|bytes| records::restamp(bytes, stamp));
     }
 
     /// Marks the batch as transactional. Call this before closing it.
@@ -195,14 +194,14 @@ impl Batch {
     }
 
     /// Counts a failed attempt and starts the backoff.
-    pub(super) fn reenqueued(&mut self, now: SimTime, backoff: SimDuration) {
+    pub(super) fn mark_reenqueued(&mut self, now: SimTime, backoff: SimDuration) {
         self.attempts += 1;
         self.last_attempt_at = now;
         self.backoff = backoff;
     }
 
     /// Records the current leader epoch (KIP-951).
-    pub(super) fn note_leader_epoch(&mut self, latest: Option<i32>) {
+    pub(super) fn update_leader_epoch(&mut self, latest: Option<i32>) {
         if latest.is_some() && self.leader_epoch < latest {
             self.attempts_at_leader_change = self.attempts;
             self.leader_epoch = latest;
@@ -210,24 +209,24 @@ impl Batch {
     }
 
     /// Returns when the retry backoff ends. There's no backoff if the leader has changed since the last attempt.
-    pub(super) fn backs_off_until(&self) -> Option<SimTime> {
-        let to_a_new_leader = self.attempts == self.attempts_at_leader_change;
-        (self.attempts > 0 && !to_a_new_leader).then(|| self.last_attempt_at + self.backoff)
+    pub(super) fn backoff_deadline(&self) -> Option<SimTime> {
+        let has_leader_changed = self.attempts == self.attempts_at_leader_change;
+        (self.attempts > 0 && !has_leader_changed).then(|| self.last_attempt_at + self.backoff)
     }
 
-    pub(super) fn lingers_until(&self, linger: SimDuration) -> SimTime {
+    pub(super) fn linger_deadline(&self, linger: SimDuration) -> SimTime {
         self.last_attempt_at + linger
     }
 
     /// Splits the records into batches of `size` bytes, in order (`ProducerBatch.split`).
     pub(super) fn split(&self, size: usize, estimated_ratio: f32) -> Vec<Self> {
-        let room = |record: &Record| size.max(HEADER_LEN + records::size_upper_bound(record));
-        let begin =
-            |record| Self::new(self.partition.clone(), self.codec, estimated_ratio, room(record), self.created_at);
+        let capacity = |record: &Record| size.max(HEADER_LEN + records::size_upper_bound(record));
+        let new_part =
+            |record| Self::new(self.partition.clone(), self.codec, estimated_ratio, capacity(record), self.created_at);
         let mut parts: Vec<Self> = Vec::new();
         for (record, sent_at) in self.records.iter().zip(self.send_times()) {
             if !parts.last_mut().is_some_and(|part| part.try_append(record, sent_at)) {
-                let mut part = begin(record);
+                let mut part = new_part(record);
                 assert!(part.try_append(record, sent_at), "an empty batch accepts any record");
                 parts.push(part);
             }
@@ -250,13 +249,13 @@ impl Batch {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Batches {
     batches: OrdMap<BatchId, Arc<Batch>>,
-    next: u64,
+    next_id: u64,
 }
 
 impl Batches {
     pub(super) fn add(&mut self, batch: Batch) -> BatchId {
-        let id = BatchId(self.next);
-        self.next += 1;
+        let id = BatchId(self.next_id);
+        self.next_id += 1;
         self.batches.insert(id, Arc::new(batch));
         id
     }
@@ -275,9 +274,9 @@ impl Batches {
     }
 
     /// Records a batch's current leader epoch.
-    pub(super) fn note_leader_epoch(&mut self, id: BatchId, latest: Option<i32>) {
+    pub(super) fn update_leader_epoch(&mut self, id: BatchId, latest: Option<i32>) {
         if self.get(id).leader_epoch < latest {
-            self.get_mut(id).note_leader_epoch(latest);
+            self.get_mut(id).update_leader_epoch(latest);
         }
     }
 
@@ -286,8 +285,8 @@ impl Batches {
     }
 
     /// Returns the ID that the next batch will get.
-    pub(super) fn next(&self) -> BatchId {
-        BatchId(self.next)
+    pub(super) fn next_id(&self) -> BatchId {
+        BatchId(self.next_id)
     }
 
     pub(super) fn remove(&mut self, id: BatchId) -> Option<Arc<Batch>> {
@@ -330,7 +329,7 @@ mod tests {
         }
         let expected = batch.estimated_size();
         batch.close();
-        assert_eq!(batch.packed().0.len(), expected);
+        assert_eq!(batch.encoded().0.len(), expected);
         assert!(!batch.try_append(&record(1), SimTime::ZERO), "a closed batch rejects records");
     }
 
@@ -344,31 +343,31 @@ mod tests {
         );
         // The header takes 61 bytes, and each of these records takes 9, including its length.
         let mut small = super::tests::batch(PLAIN, 61 + 9 * 3);
-        let taken = (0..10).filter(|_| small.try_append(&record(2), SimTime::ZERO)).count();
-        assert_eq!(taken, 3);
+        let appended = (0..10).filter(|_| small.try_append(&record(2), SimTime::ZERO)).count();
+        assert_eq!(appended, 3);
     }
 
     #[test]
     fn estimated_compression_makes_room_for_more_records() {
         let gzip = Codec { compression: Compression::Gzip, level: -1 };
         let mut batch = Batch { estimated_ratio: 0.1, ..batch(gzip, 1_000) };
-        let taken = (0..1_000).take_while(|_| batch.try_append(&record(50), SimTime::ZERO)).count();
-        assert!(taken > 100, "{taken} records of 50 bytes in a batch of 1000");
+        let appended = (0..1_000).take_while(|_| batch.try_append(&record(50), SimTime::ZERO)).count();
+        assert!(appended > 100, "{appended} records of 50 bytes in a batch of 1000");
         let ratio = batch.close().expect("it was not closed before");
         assert!(ratio < 0.1 && batch.close().is_none() && batch.compression_ratio() == ratio);
     }
 
     #[test]
     fn split_preserves_order_and_sequence_numbers() {
-        let mut whole = batch(PLAIN, 10_000);
-        (0..20).for_each(|n| assert!(whole.try_append(&record(n), SimTime::ZERO)));
-        whole.set_stamp(ProducerStamp { producer_id: 4, epoch: 1, base_sequence: 100 });
-        let parts = whole.split(160, 1.0);
+        let mut original = batch(PLAIN, 10_000);
+        (0..20).for_each(|n| assert!(original.try_append(&record(n), SimTime::ZERO)));
+        original.set_stamp(ProducerStamp { producer_id: 4, epoch: 1, base_sequence: 100 });
+        let parts = original.split(160, 1.0);
         assert!(parts.len() > 2 && parts.iter().all(Batch::is_full));
         let mut sequence = 100;
         let mut lengths = Vec::new();
         for part in &parts {
-            assert_eq!((part.stamp.base_sequence, part.created_at), (sequence, whole.created_at));
+            assert_eq!((part.stamp.base_sequence, part.created_at), (sequence, original.created_at));
             sequence = part.last_sequence() + 1;
             lengths.extend(part.records.iter().map(|record| record.value.as_ref().map_or(0, Bytes::len)));
         }
@@ -378,15 +377,15 @@ mod tests {
     #[test]
     fn retry_backs_off_unless_the_leader_changed() {
         let mut batch = batch(PLAIN, 100);
-        batch.note_leader_epoch(Some(3));
-        assert_eq!(batch.backs_off_until(), None);
-        batch.reenqueued(SimTime(1_000), SimDuration(50));
-        batch.note_leader_epoch(Some(3));
-        assert_eq!(batch.backs_off_until(), Some(SimTime(1_050)));
-        batch.note_leader_epoch(Some(4));
-        assert_eq!(batch.backs_off_until(), None);
-        batch.reenqueued(SimTime(2_000), SimDuration(50));
-        batch.note_leader_epoch(Some(4));
-        assert_eq!(batch.backs_off_until(), Some(SimTime(2_050)));
+        batch.update_leader_epoch(Some(3));
+        assert_eq!(batch.backoff_deadline(), None);
+        batch.mark_reenqueued(SimTime(1_000), SimDuration(50));
+        batch.update_leader_epoch(Some(3));
+        assert_eq!(batch.backoff_deadline(), Some(SimTime(1_050)));
+        batch.update_leader_epoch(Some(4));
+        assert_eq!(batch.backoff_deadline(), None);
+        batch.mark_reenqueued(SimTime(2_000), SimDuration(50));
+        batch.update_leader_epoch(Some(4));
+        assert_eq!(batch.backoff_deadline(), Some(SimTime(2_050)));
     }
 }

@@ -43,15 +43,15 @@ enum Call {
 pub(super) struct Calls {
     queue: VecDeque<Call>,
     /// The call in progress, and when it started.
-    waits: Option<(TransactionCall, CallNumber, SimTime)>,
+    in_progress: Option<(TransactionCall, CallNumber, SimTime)>,
     /// The result of the last call.
-    last: TransactionStatus,
+    last_status: TransactionStatus,
 }
 
 impl Calls {
     /// Returns whether the application is blocked in a call.
     pub(super) fn is_blocked(&self) -> bool {
-        self.waits.is_some() || !self.queue.is_empty()
+        self.in_progress.is_some() || !self.queue.is_empty()
     }
 
     /// Returns whether a transaction will be open once all the pending calls succeed, or `None` if they don't change
@@ -66,7 +66,7 @@ impl Calls {
             Call::Transaction(call) => opens(*call),
             _ => None,
         });
-        queued.or_else(|| self.waits.and_then(|(call, ..)| opens(call)))
+        queued.or_else(|| self.in_progress.and_then(|(call, ..)| opens(call)))
     }
 }
 
@@ -77,9 +77,9 @@ impl Producer {
             Call::SendOffsets(..) => Some(TransactionCall::SendOffsets),
             Call::Send(_) => None,
         });
-        match self.calls.waits.map(|(call, ..)| call).or(queued) {
+        match self.calls.in_progress.map(|(call, ..)| call).or(queued) {
             Some(call) => TransactionStatus::Waits(call),
-            None => self.calls.last.clone(),
+            None => self.calls.last_status.clone(),
         }
     }
 
@@ -87,7 +87,7 @@ impl Producer {
     pub fn transaction_calls(&self) -> &'static [TransactionCall] {
         let manager = self.manager.as_ref().filter(|manager| manager.is_transactional());
         let Some(manager) = manager.filter(|_| !self.closing && !self.calls.is_blocked()) else { return &[] };
-        match (manager.given_up_waiting_for(), manager.state()) {
+        match (manager.pending_call(), manager.state()) {
             (Some(TransactionCall::Begin), _) | (None, ProducerState::Uninitialized | ProducerState::Ready) => {
                 &[TransactionCall::Begin]
             }
@@ -104,7 +104,7 @@ impl Producer {
     /// # Errors
     /// Fails if there's no transactional ID, a transaction is already open, or the producer is in an error state.
     pub fn begin_transaction(&mut self, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
-        self.make(Call::Transaction(TransactionCall::Begin), ctx)
+        self.submit_call(Call::Transaction(TransactionCall::Begin), ctx)
     }
 
     /// Adds a consumer group's offsets to the transaction.
@@ -117,7 +117,7 @@ impl Producer {
         group: GroupMetadata,
         ctx: &mut Ctx<'_>,
     ) -> Result<(), TransactionError> {
-        self.make(Call::SendOffsets(offsets, group), ctx)
+        self.submit_call(Call::SendOffsets(offsets, group), ctx)
     }
 
     /// Commits the transaction once all its records are acknowledged.
@@ -125,7 +125,7 @@ impl Producer {
     /// # Errors
     /// Fails if no transaction is open, or the producer is in an error state.
     pub fn commit_transaction(&mut self, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
-        self.make(Call::Transaction(TransactionCall::Commit), ctx)
+        self.submit_call(Call::Transaction(TransactionCall::Commit), ctx)
     }
 
     /// Aborts the transaction.
@@ -133,7 +133,7 @@ impl Producer {
     /// # Errors
     /// Fails if no transaction is open, or the producer has had a fatal error.
     pub fn abort_transaction(&mut self, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
-        self.make(Call::Transaction(TransactionCall::Abort), ctx)
+        self.submit_call(Call::Transaction(TransactionCall::Abort), ctx)
     }
 
     /// Returns whether the application can send now. A transactional producer needs an open transaction.
@@ -146,7 +146,7 @@ impl Producer {
     ///
     /// # Errors
     /// Fails if the record would be outside a transaction.
-    pub(super) fn in_turn(&mut self, record: ProducerRecord) -> Result<Option<ProducerRecord>, TransactionError> {
+    pub(super) fn queue_if_blocked(&mut self, record: ProducerRecord) -> Result<Option<ProducerRecord>, TransactionError> {
         if self.manager.as_ref().is_none_or(|manager| !manager.is_transactional()) {
             return Ok(Some(record));
         }
@@ -161,103 +161,102 @@ impl Producer {
         }
     }
 
-    fn make(&mut self, call: Call, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
+    fn submit_call(&mut self, call: Call, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
         self.check_call(&call)?;
         self.calls.queue.push_back(call);
         // If no other call is pending, start this one now so the caller gets any error immediately.
-        let is_first = !self.is_waiting_for_a_call() && self.calls.queue.len() == 1;
-        let mut refusal = None;
+        let is_first = !self.is_waiting_for_call() && self.calls.queue.len() == 1;
+        let mut rejection = None;
         if is_first {
             let call = self.calls.queue.pop_front().expect("the call was just queued");
-            refusal = self.begin_call(call, ctx).err();
+            rejection = self.start_call(call, ctx).err();
         }
-        self.act(true, ctx);
-        refusal.map_or(Ok(()), Err)
+        self.run_until_blocked(true, ctx);
+        rejection.map_or(Ok(()), Err)
     }
 
-    fn is_waiting_for_a_call(&self) -> bool {
-        self.calls.waits.is_some() || !self.sends.is_empty()
+    fn is_waiting_for_call(&self) -> bool {
+        self.calls.in_progress.is_some() || !self.blocked_sends.is_empty()
     }
 
     /// Rejects a call that can never succeed, with a plainer message than Kafka's.
     fn check_call(&self, call: &Call) -> Result<(), TransactionError> {
-        let refuse = |text: String| Err(TransactionError::illegal_state(text));
+        let reject = |text: String| Err(TransactionError::illegal_state(text));
         if self.closing {
-            return refuse("Cannot perform operation after producer has been closed".into());
+            return reject("Cannot perform operation after producer has been closed".into());
         }
         let name = &self.name;
         let Some(manager) = self.manager.as_ref().filter(|manager| manager.is_transactional()) else {
-            return refuse(format!(
+            return reject(format!(
                 "producer {name} has no transactional.id: `--command-property transactional.id=ID` gives it one"
             ));
         };
-        let begins = matches!(call, Call::Transaction(TransactionCall::Begin));
+        let is_begin = matches!(call, Call::Transaction(TransactionCall::Begin));
         let is_open = match manager.state() {
             // In an error state, let the transaction manager return Kafka's own message.
             ProducerState::AbortableError(_) | ProducerState::FatalError(_) => return Ok(()),
-            _ if manager.given_up_waiting_for().is_some() && !self.calls.is_blocked() => return Ok(()),
+            _ if manager.pending_call().is_some() && !self.calls.is_blocked() => return Ok(()),
             state => self.calls.leaves_open().unwrap_or(state == ProducerState::InTransaction),
         };
-        match (begins, is_open) {
+        match (is_begin, is_open) {
             (true, true) => {
-                refuse(format!("producer {name} has a transaction open: `commit {name}` or `abort {name}` ends it"))
+                reject(format!("producer {name} has a transaction open: `commit {name}` or `abort {name}` ends it"))
             }
-            (false, false) => refuse(format!("producer {name} has no transaction open: `begin {name}` begins one")),
+            (false, false) => reject(format!("producer {name} has no transaction open: `begin {name}` begins one")),
             _ => Ok(()),
         }
     }
 
     /// Runs the queued calls that can start. Returns whether the sender has work to do.
-    pub(super) fn make_calls(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    pub(super) fn run_queued_calls(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let mut wake = false;
         loop {
-            if !self.hear(ctx) || !self.sends.is_empty() {
+            if !self.poll_call_result(ctx) || !self.blocked_sends.is_empty() {
                 return wake;
             }
             let Some(call) = self.calls.queue.pop_front() else { return wake };
             wake = true;
             // The caller has already returned, so errors only appear in the trace.
-            self.begin_call(call, ctx).ok();
+            self.start_call(call, ctx).ok();
         }
     }
 
-    /// Returns whether the call in progress has a result.
-    pub(super) fn has_answer(&self) -> bool {
+    pub(super) fn has_call_result(&self) -> bool {
         let manager = self.manager.as_ref();
-        self.calls.waits.zip(manager).is_some_and(|((_, number, _), manager)| manager.has_outcome(number))
+        self.calls.in_progress.zip(manager).is_some_and(|((_, number, _), manager)| manager.has_outcome(number))
     }
 
     /// Returns when the call in progress will reach `max.block.ms`.
     pub(super) fn calls_deadline(&self) -> Option<SimTime> {
-        self.calls.waits.map(|(_, _, since)| since + self.config.max_block)
+        self.calls.in_progress.map(|(_, _, since)| since + self.config.max_block)
     }
 
     /// Takes the result of the call in progress. Returns `true` if no call is still waiting.
-    fn hear(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let Some((call, number, since)) = self.calls.waits else { return true };
+    fn poll_call_result(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let Some((call, number, since)) = self.calls.in_progress else { return true };
         let manager = self.manager.as_mut().expect("only a transactional producer has pending calls");
         let outcome = match manager.take_outcome(number) {
             Some(outcome) => outcome,
-            None if since + self.config.max_block <= ctx.now() => Err(manager.timed_out(number, self.config.max_block)),
+            None if since + self.config.max_block <= ctx.now() => Err(manager.timeout_error(number, self.config.max_block)),
             None => return false,
         };
-        self.calls.waits = None;
+        self.calls.in_progress = None;
         let outcome = match (call, outcome) {
             (TransactionCall::Begin, Ok(())) => {
-                manager.brokers_say(self.net.transaction_version());
+                manager.set_reported_version(self.net.transaction_version());
                 manager.learn_version(true);
                 manager.begin()
             }
             (_, outcome) => outcome,
         };
-        self.returned(call, &outcome, ctx);
+        self.record_call_result(call, &outcome, ctx);
         true
     }
 
-    fn begin_call(&mut self, call: Call, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
+    fn start_call(&mut self, call: Call, ctx: &mut Ctx<'_>) -> Result<(), TransactionError> {
         let manager = self.manager.as_mut().expect("`check_call` found a transaction manager");
-        manager.brokers_say(self.net.transaction_version());
-        let (call, begun) = match call {
+        manager.set_reported_version(self.net.transaction_version());
+        let (call, started) = match call {
             Call::Send(record) => {
                 self.send_now(record, ctx);
                 return Ok(());
@@ -276,37 +275,37 @@ impl Producer {
                 },
             ),
         };
-        if let Ok(Some(number)) = begun {
-            self.calls.waits = Some((call, number, ctx.now()));
+        if let Ok(Some(number)) = started {
+            self.calls.in_progress = Some((call, number, ctx.now()));
             return Ok(());
         }
-        let outcome = begun.map(drop);
-        self.returned(call, &outcome, ctx);
+        let outcome = started.map(drop);
+        self.record_call_result(call, &outcome, ctx);
         outcome
     }
 
     /// Records a call's result and adds it to the trace.
-    fn returned(&mut self, call: TransactionCall, outcome: &Result<(), TransactionError>, ctx: &mut Ctx<'_>) {
+    fn record_call_result(&mut self, call: TransactionCall, outcome: &Result<(), TransactionError>, ctx: &mut Ctx<'_>) {
         let manager = self.manager.as_ref().expect("only a transactional producer makes these calls");
-        let id: Arc<str> = manager.names().0.expect("the producer is transactional");
+        let id: Arc<str> = manager.id_and_timeout().0.expect("the producer is transactional");
         let (producer_id, epoch) = (manager.producer_id(), manager.epoch());
         match outcome {
             Ok(()) => {
                 ctx.fact(Fact::TransactionCalled { id, call, producer_id, epoch });
-                self.calls.last = TransactionStatus::Done(call);
+                self.calls.last_status = TransactionStatus::Done(call);
             }
             Err(error) => {
                 let (code, message) = (error.error, error.message.to_string());
-                log!(ctx, Error, APPLICATION, "Transaction error: {}", exceptions::of_producer(code, &message));
+                log!(ctx, Error, APPLICATION, "Transaction error: {}", exceptions::producer_exception(code, &message));
                 ctx.fact(Fact::TransactionCallFailed { id, call, error: code, message });
                 self.last_error = Some(error.message.to_string());
-                self.calls.last = TransactionStatus::Failed(call, error.clone());
+                self.calls.last_status = TransactionStatus::Failed(call, error.clone());
             }
         }
     }
 
     /// Aborts any open transaction before the producer closes. Returns whether a transaction is still ending.
-    pub(super) fn is_ending_transaction(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    pub(super) fn abort_before_close(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional()) else { return false };
         if self.calls.is_blocked() {
             return true;

@@ -67,9 +67,12 @@ impl Producer {
     ///
     /// # Errors
     /// Fails if the new settings are invalid.
-    pub fn again(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+    pub fn with_changes(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
         let (config, workload) = (changes.config(&self.config)?, changes.workload(self.workload())?);
         let topic = changes.topic.as_deref().unwrap_or(&self.topic);
         Ok(Self::new(&self.name, topic, config, workload, bootstrap))
     }
+
+    #[deprecated(note = "renamed to `with_changes`")]
+    pub fn again(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
 }

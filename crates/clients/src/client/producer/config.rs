@@ -2,7 +2,7 @@
 
 use crate::base::SimDuration;
 use crate::client::config::{
-    CommonClientConfigs, ConfigError, OwnConfigs, boolean, check_length, int, int_millis, invalid, long, millis, one_of,
+    CommonClientConfigs, ConfigError, ClientSpecificConfigs, parse_boolean, check_length, parse_int, parse_int_millis, invalid, parse_long, parse_millis, check_one_of,
 };
 use crate::wire::{CODECS, Compression};
 use serde::{Deserialize, Serialize};
@@ -103,40 +103,40 @@ impl ProducerConfig {
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         let value = value.trim();
         match name {
-            "acks" => self.acks = acks(name, value)?,
-            "enable.idempotence" => self.enable_idempotence = Some(boolean(name, value)?),
-            "linger.ms" => self.linger = millis(name, value)?,
-            "batch.size" => self.batch_size = int(name, value, 0, i32::MAX)? as usize,
-            "buffer.memory" => self.buffer_memory = long(name, value, 0)? as u64,
-            "max.block.ms" => self.max_block = millis(name, value)?,
-            "max.request.size" => self.max_request_size = int(name, value, 0, i32::MAX)? as usize,
-            "delivery.timeout.ms" => self.given_delivery_timeout = Some(int_millis(name, value)?),
-            "max.in.flight.requests.per.connection" => self.max_in_flight = int(name, value, 1, i32::MAX)? as usize,
-            "retries" => self.retries = int(name, value, 0, i32::MAX)? as u32,
-            _ => return self.set_further(name, value),
+            "acks" => self.acks = parse_acks(name, value)?,
+            "enable.idempotence" => self.enable_idempotence = Some(parse_boolean(name, value)?),
+            "linger.ms" => self.linger = parse_millis(name, value)?,
+            "batch.size" => self.batch_size = parse_int(name, value, 0, i32::MAX)? as usize,
+            "buffer.memory" => self.buffer_memory = parse_long(name, value, 0)? as u64,
+            "max.block.ms" => self.max_block = parse_millis(name, value)?,
+            "max.request.size" => self.max_request_size = parse_int(name, value, 0, i32::MAX)? as usize,
+            "delivery.timeout.ms" => self.given_delivery_timeout = Some(parse_int_millis(name, value)?),
+            "max.in.flight.requests.per.connection" => self.max_in_flight = parse_int(name, value, 1, i32::MAX)? as usize,
+            "retries" => self.retries = parse_int(name, value, 0, i32::MAX)? as u32,
+            _ => return self.set_advanced(name, value),
         }
         Ok(())
     }
 
     /// Sets a compression, partitioning, or recovery config.
-    fn set_further(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+    fn set_advanced(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         match name {
-            "compression.type" => self.compression = compression(name, value)?,
-            "compression.gzip.level" => self.gzip_level = gzip_level(name, value)?,
-            "compression.lz4.level" => self.lz4_level = int(name, value, 1, 17)?,
-            "compression.zstd.level" => self.zstd_level = int(name, value, -131_072, 22)?,
-            "partitioner.adaptive.partitioning.enable" => self.adaptive_partitioning = boolean(name, value)?,
-            "partitioner.availability.timeout.ms" => self.availability_timeout = millis(name, value)?,
-            "partitioner.ignore.keys" => self.ignore_keys = boolean(name, value)?,
-            "partitioner.class" => self.round_robin_partitioner = is_round_robin(name, value)?,
+            "compression.type" => self.compression = parse_compression(name, value)?,
+            "compression.gzip.level" => self.gzip_level = parse_gzip_level(name, value)?,
+            "compression.lz4.level" => self.lz4_level = parse_int(name, value, 1, 17)?,
+            "compression.zstd.level" => self.zstd_level = parse_int(name, value, -131_072, 22)?,
+            "partitioner.adaptive.partitioning.enable" => self.adaptive_partitioning = parse_boolean(name, value)?,
+            "partitioner.availability.timeout.ms" => self.availability_timeout = parse_millis(name, value)?,
+            "partitioner.ignore.keys" => self.ignore_keys = parse_boolean(name, value)?,
+            "partitioner.class" => self.round_robin_partitioner = parse_partitioner_class(name, value)?,
             "partitioner" => {
-                one_of(name, value, &LIBRDKAFKA_PARTITIONERS)?;
+                check_one_of(name, value, &LIBRDKAFKA_PARTITIONERS)?;
                 self.librdkafka_partitioner = Some(value.to_owned());
             }
-            "metadata.max.idle.ms" => self.metadata_max_idle = metadata_max_idle(name, value)?,
-            "transactional.id" => self.transactional_id = Some(non_empty(name, value)?),
-            "transaction.timeout.ms" => self.transaction_timeout_ms = int(name, value, i32::MIN, i32::MAX)?,
-            _ => self.common.set(name, value, &OWN)?,
+            "metadata.max.idle.ms" => self.metadata_max_idle = parse_metadata_max_idle(name, value)?,
+            "transactional.id" => self.transactional_id = Some(parse_non_empty(name, value)?),
+            "transaction.timeout.ms" => self.transaction_timeout_ms = parse_int(name, value, i32::MIN, i32::MAX)?,
+            _ => self.common.set(name, value, &PRODUCER_CONFIGS)?,
         }
         Ok(())
     }
@@ -149,8 +149,8 @@ impl ProducerConfig {
     /// Returns `delivery.timeout.ms`: how long after `send` a record can still be retried. If it isn't set, it's raised
     /// to at least `linger.ms` plus `request.timeout.ms`.
     pub fn delivery_timeout(&self) -> SimDuration {
-        let least = self.linger + self.common.request_timeout;
-        self.given_delivery_timeout.unwrap_or(SimDuration::from_secs(120).max(least))
+        let min = self.linger + self.common.request_timeout;
+        self.given_delivery_timeout.unwrap_or(SimDuration::from_secs(120).max(min))
     }
 
     /// Returns the compression level for the selected codec.
@@ -171,36 +171,36 @@ impl ProducerConfig {
         self.common.login()?;
         check_length("transactional.id", self.transactional_id.as_deref())?;
         self.common.avro.validate_for_producer()?;
-        let refuse = |text: String| Err(ConfigError(text));
-        let (asked_for, enabled) = (self.enable_idempotence == Some(true), self.enable_idempotence.unwrap_or(true));
-        if asked_for && self.retries == 0 {
-            return refuse("Must set retries to non-zero when using the idempotent producer.".into());
+        let reject = |text: String| Err(ConfigError(text));
+        let (is_explicit, enabled) = (self.enable_idempotence == Some(true), self.enable_idempotence.unwrap_or(true));
+        if is_explicit && self.retries == 0 {
+            return reject("Must set retries to non-zero when using the idempotent producer.".into());
         }
-        if asked_for && self.acks != -1 {
+        if is_explicit && self.acks != -1 {
             let text = "Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee \
                         idempotence.";
-            return refuse(text.into());
+            return reject(text.into());
         }
         if enabled && self.max_in_flight > MAX_IN_FLIGHT_FOR_IDEMPOTENCE {
-            return refuse(format!(
+            return reject(format!(
                 "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
                  Current value is {}.",
                 self.max_in_flight
             ));
         }
         if self.transactional_id.is_some() && !self.is_idempotent() {
-            return refuse("Cannot set a transactional.id without also enabling idempotence.".into());
+            return reject("Cannot set a transactional.id without also enabling idempotence.".into());
         }
         if self.delivery_timeout() < self.linger + self.common.request_timeout {
             let text = "delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms";
-            return refuse(text.into());
+            return reject(text.into());
         }
         Ok(())
     }
 }
 
 /// The configs that are specific to producers.
-const OWN: OwnConfigs = OwnConfigs {
+const PRODUCER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {
     names: &[
         "acks",
         "batch.size",
@@ -228,32 +228,32 @@ const OWN: OwnConfigs = OwnConfigs {
         "transactional.id",
         "value.serializer",
     ],
-    defaults: &[("receive.buffer.bytes", "32768")],
+    unsimulated_defaults: &[("receive.buffer.bytes", "32768")],
     codec: "Serializer",
 };
 
 /// Parses `partitioner.class`. Kafka ships only one such class.
-fn is_round_robin(name: &str, value: &str) -> Result<bool, ConfigError> {
+fn parse_partitioner_class(name: &str, value: &str) -> Result<bool, ConfigError> {
     match value {
         "org.apache.kafka.clients.producer.RoundRobinPartitioner" => Ok(true),
         _ => Err(invalid(name, value, &format!("Class {value} could not be found."))),
     }
 }
 
-fn metadata_max_idle(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
-    long(name, value, 5_000)?;
-    millis(name, value)
+fn parse_metadata_max_idle(name: &str, value: &str) -> Result<SimDuration, ConfigError> {
+    parse_long(name, value, 5_000)?;
+    parse_millis(name, value)
 }
 
-fn non_empty(name: &str, value: &str) -> Result<String, ConfigError> {
+fn parse_non_empty(name: &str, value: &str) -> Result<String, ConfigError> {
     match value.is_empty() {
         true => Err(invalid(name, value, "String must be non-empty")),
         false => Ok(value.to_owned()),
     }
 }
 
-fn acks(name: &str, value: &str) -> Result<i16, ConfigError> {
-    one_of(name, value, &["all", "-1", "0", "1"])?;
+fn parse_acks(name: &str, value: &str) -> Result<i16, ConfigError> {
+    check_one_of(name, value, &["all", "-1", "0", "1"])?;
     Ok(match value {
         "0" => 0,
         "1" => 1,
@@ -261,13 +261,13 @@ fn acks(name: &str, value: &str) -> Result<i16, ConfigError> {
     })
 }
 
-fn compression(name: &str, value: &str) -> Result<Compression, ConfigError> {
-    one_of(name, value, &CODECS.map(Compression::name))?;
+fn parse_compression(name: &str, value: &str) -> Result<Compression, ConfigError> {
+    check_one_of(name, value, &CODECS.map(Compression::name))?;
     Ok(CODECS.into_iter().find(|codec| codec.name() == value).expect("`one_of` checked the codec name"))
 }
 
-fn gzip_level(name: &str, value: &str) -> Result<i32, ConfigError> {
-    match int(name, value, i32::MIN, i32::MAX)? {
+fn parse_gzip_level(name: &str, value: &str) -> Result<i32, ConfigError> {
+    match parse_int(name, value, i32::MIN, i32::MAX)? {
         level @ (-1 | 1..=9) => Ok(level),
         _ => Err(invalid(name, value, "Value must be between 1 and 9 or equal to -1")),
     }

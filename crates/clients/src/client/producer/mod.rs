@@ -10,7 +10,7 @@
 //! and `transaction_manager` have the state, and `asking` sends the requests.
 
 mod accumulator;
-mod asking;
+mod txn_sender;
 mod batch;
 mod calls;
 mod changes;
@@ -48,7 +48,7 @@ use crate::machine::{Ctx, Input};
 use crate::wire::records::Record;
 use crate::wire::{ErrorCode, ResponseKind};
 use accumulator::Accumulator;
-use asking::TxnRequestState;
+use txn_sender::TxnRequestState;
 use batch::BatchId;
 use bytes::Bytes;
 use calls::Calls;
@@ -66,28 +66,28 @@ pub struct Producer {
     name: Arc<str>,
     topic: Arc<str>,
     config: Arc<ProducerConfig>,
-    work: Option<RunningWorkload>,
+    running_workload: Option<RunningWorkload>,
     net: NetworkClient<ProducerRequestContext>,
     accumulator: Accumulator,
     /// `None` unless `RoundRobinPartitioner` replaces the built-in partitioner.
     round_robin: Option<RoundRobin>,
     /// `None` without idempotence.
     manager: Option<TransactionManager>,
-    asking: TxnRequestState,
+    txn_request: TxnRequestState,
     /// `None` unless it writes Avro.
     serializer: Option<Box<Codec>>,
     calls: Calls,
     /// Blocked `send` calls, in order.
-    sends: Vector<sends::Send>,
+    blocked_sends: Vector<sends::SendCall>,
     /// Each partition's in-flight batches, in the order they were sent.
     in_flight: SortedMap<TopicPartition, Vector<BatchId>>,
     /// The number of Produce requests that are waiting for a response.
-    requests: usize,
+    requests_in_flight: usize,
     /// When the sender next runs, unless something wakes it sooner.
-    sender_at: Option<SimTime>,
-    taken: u64,
+    sender_wakeup_at: Option<SimTime>,
+    accepted: u64,
     /// The total size of those records' values.
-    taken_bytes: u64,
+    accepted_bytes: u64,
     acked: u64,
     /// The keys of the last few acknowledged records, oldest first, and when each acknowledgment arrived.
     recently_acked: Vec<(Option<Bytes>, SimTime)>,
@@ -163,22 +163,22 @@ impl Producer {
         Self {
             name: name.into(),
             topic: topic.into(),
-            work: workload.map(RunningWorkload::new),
+            running_workload: workload.map(RunningWorkload::new),
             net: NetworkClient::new(network, RequestedTopics::default()).with_logger(PRODUCER_NETWORK),
             accumulator: Accumulator::new(config.clone()),
             round_robin: config.round_robin_partitioner.then(RoundRobin::default),
             manager: config
                 .is_idempotent()
                 .then(|| TransactionManager::new(config.transactional_id.as_deref(), config.transaction_timeout_ms)),
-            asking: TxnRequestState::default(),
-            serializer: Codec::of(&config.common.avro),
+            txn_request: TxnRequestState::default(),
+            serializer: Codec::from_config(&config.common.avro),
             calls: Calls::default(),
-            sends: Vector::new(),
+            blocked_sends: Vector::new(),
             in_flight: SortedMap::new(),
-            requests: 0,
-            sender_at: None,
-            taken: 0,
-            taken_bytes: 0,
+            requests_in_flight: 0,
+            sender_wakeup_at: None,
+            accepted: 0,
+            accepted_bytes: 0,
             acked: 0,
             recently_acked: Vec::new(),
             slowest_ack: SimDuration::ZERO,
@@ -202,7 +202,7 @@ impl Producer {
         self.outcomes.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    fn report(&mut self, outcome: impl FnOnce() -> Outcome) {
+    fn report_outcome(&mut self, outcome: impl FnOnce() -> Outcome) {
         if let Some(outcomes) = &mut self.outcomes {
             outcomes.push(outcome());
         }
@@ -227,7 +227,7 @@ impl Producer {
     }
 
     pub fn workload(&self) -> Option<&Workload> {
-        self.work.as_ref().map(|work| &work.workload)
+        self.running_workload.as_ref().map(|work| &work.workload)
     }
 
     /// Returns the number of records acknowledged or, with `acks=0`, sent.
@@ -247,7 +247,7 @@ impl Producer {
 
     /// Returns the number of records that are blocked, batched, or in flight.
     pub fn pending(&self) -> u64 {
-        self.taken - self.acked - self.failed
+        self.accepted - self.acked - self.failed
     }
 
     /// Returns the oldest unacknowledged batch's partition, and the countdown from its creation to
@@ -260,7 +260,7 @@ impl Producer {
 
     /// Returns the number of `send` calls that are waiting for metadata or memory.
     pub fn blocked(&self) -> usize {
-        self.sends.len()
+        self.blocked_sends.len()
     }
 
     /// Returns the transaction manager, or `None` without idempotence.
@@ -307,7 +307,7 @@ impl Producer {
     /// Returns the keys of the unacknowledged records, newest first, followed by the keys of the last three
     /// acknowledged records with the time of each acknowledgment. With `acks=0`, no record is ever acknowledged.
     pub fn recent_keys(&self) -> impl Iterator<Item = (Option<&Bytes>, Option<SimTime>)> {
-        let blocked = self.sends.iter().rev().map(sends::Send::record);
+        let blocked = self.blocked_sends.iter().rev().map(sends::SendCall::record);
         let batched = self.accumulator.batches.newest_first().flat_map(|batch| batch.records().iter().rev());
         let acked = self.recently_acked.iter().rev().map(|(key, at)| (key.as_ref(), Some(*at)));
         blocked.chain(batched).map(|record| (record.key.as_ref(), None)).chain(acked)
@@ -337,42 +337,42 @@ impl Producer {
     }
 
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
-        if let (Input::Started, Some(work)) = (&input, &mut self.work) {
-            work.start(ctx.now());
+        if let (Input::Started, Some(workload)) = (&input, &mut self.running_workload) {
+            workload.start(ctx.now());
         }
         if self.serializer.as_mut().is_some_and(|serializer| serializer.handle(&input, ctx)) {
-            return self.act(true, ctx);
+            return self.run_until_blocked(true, ctx);
         }
         let woken = matches!(input, Input::Woken);
-        let mut wake = !woken || self.net.is_throttled() || self.sender_at.is_some_and(|at| at <= ctx.now());
+        let mut wake = !woken || self.net.is_throttled() || self.sender_wakeup_at.is_some_and(|at| at <= ctx.now());
         for event in self.net.handle(input, ctx) {
             wake = true;
             self.handle_event(event, ctx);
         }
-        self.act(wake, ctx);
+        self.run_until_blocked(wake, ctx);
     }
 
     fn handle_event(&mut self, event: NetEvent<ProducerRequestContext>, ctx: &mut Ctx<'_>) {
         match event {
             NetEvent::Metadata => {}
-            NetEvent::LoginFailed(failure) => self.login_failed(&failure, ctx),
-            NetEvent::Response(tied, response) => match (tied, &response.body) {
-                (ProducerRequestContext::Produce(sent), ResponseKind::Produce(body)) => self.answered(&sent, body, ctx),
-                (ProducerRequestContext::Transactional(request), body) => self.transaction_answered(request, body, ctx),
+            NetEvent::LoginFailed(failure) => self.handle_login_failure(&failure, ctx),
+            NetEvent::Response(context, response) => match (context, &response.body) {
+                (ProducerRequestContext::Produce(sent), ResponseKind::Produce(body)) => self.handle_produce_response(&sent, body, ctx),
+                (ProducerRequestContext::Transactional(request), body) => self.handle_transactional_response(request, body, ctx),
                 (_, other) => panic!("expected a response that matches the request, found {other:?}"),
             },
-            NetEvent::Failed(ProducerRequestContext::Produce(sent), error) => self.unanswered(&sent, error, ctx),
-            NetEvent::Failed(ProducerRequestContext::Transactional(request), _) => self.transaction_unanswered(request),
+            NetEvent::Failed(ProducerRequestContext::Produce(sent), error) => self.handle_produce_failure(&sent, error, ctx),
+            NetEvent::Failed(ProducerRequestContext::Transactional(request), _) => self.handle_transactional_disconnect(request),
         }
     }
 
     /// Runs the application, and runs the sender if it has work to do.
-    fn act(&mut self, mut wake: bool, ctx: &mut Ctx<'_>) {
+    fn run_until_blocked(&mut self, mut wake: bool, ctx: &mut Ctx<'_>) {
         let before = Produced::by(self);
         loop {
-            wake |= self.unblock(ctx);
-            wake |= self.make_calls(ctx);
-            wake |= self.do_work(before, ctx);
+            wake |= self.retry_blocked_sends(ctx);
+            wake |= self.run_queued_calls(ctx);
+            wake |= self.run_workload(before, ctx);
             if !std::mem::take(&mut wake) {
                 break;
             }
@@ -382,14 +382,14 @@ impl Producer {
             }
             self.run_sender(ctx);
             // Failed batches may have freed memory for blocked sends.
-            wake = !self.sends.is_empty() && self.accumulator.available_memory() > available || self.has_answer();
+            wake = !self.blocked_sends.is_empty() && self.accumulator.available_memory() > available || self.has_call_result();
         }
         self.net.poll(ctx);
         if self.closing
-            && self.sends.is_empty()
-            && self.requests == 0
+            && self.blocked_sends.is_empty()
+            && self.requests_in_flight == 0
             && !self.accumulator.has_undrained()
-            && !self.is_ending_transaction(ctx)
+            && !self.abort_before_close(ctx)
         {
             self.net.close(ctx);
             self.ended = true;
@@ -399,17 +399,17 @@ impl Producer {
 
     /// Returns when it next needs to be woken.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let works = !self.closing && !self.is_application_blocked() && self.can_write();
-        let work = self.work.as_ref().filter(|_| works);
-        let deadline = earlier(self.net.next_deadline(), work.and_then(RunningWorkload::next_at));
+        let can_generate = !self.closing && !self.is_application_blocked() && self.can_write();
+        let workload = self.running_workload.as_ref().filter(|_| can_generate);
+        let deadline = earlier(self.net.next_deadline(), workload.and_then(RunningWorkload::next_at));
         let application = earlier(self.sends_deadline(), self.calls_deadline());
-        earlier(earlier(deadline, application), self.sender_at)
+        earlier(earlier(deadline, application), self.sender_wakeup_at)
     }
 
     /// Sends all batches immediately, full or not.
     pub fn flush(&mut self, ctx: &mut Ctx<'_>) {
         self.accumulator.flush();
-        self.act(true, ctx);
+        self.run_until_blocked(true, ctx);
     }
 
     /// Closes the connections immediately, abandoning any pending records (`close(Duration.ZERO)`).
@@ -421,6 +421,6 @@ impl Producer {
     /// Sends the pending records and then exits.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         self.closing = true;
-        self.act(true, ctx);
+        self.run_until_blocked(true, ctx);
     }
 }

@@ -16,7 +16,7 @@ use crate::client::metadata::Metadata;
 use std::sync::Arc;
 
 /// Returns the partition for a key, or `None` if the record can go anywhere.
-pub(super) fn by_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
+pub(super) fn partition_for_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
     key_hash(librdkafka, key).map(|(_, hash)| (hash % partitions) as i32)
 }
 
@@ -41,7 +41,7 @@ fn crc32(key: &[u8]) -> u32 {
 
 /// The current partition for a topic's records that have no key.
 #[derive(Clone, Debug)]
-pub(super) struct Sticky {
+pub(super) struct StickyPartition {
     partition: i32,
     produced_bytes: usize,
 }
@@ -55,27 +55,27 @@ pub struct LoadStats {
 }
 
 impl LoadStats {
-    /// Weights each partition by the longest queue's size plus one, minus its own queue's size. `all` is the total
+    /// Weights each partition by the longest queue's size plus one, minus its own queue's size. `partition_count` is the total
     /// number of partitions, including those on slow brokers, which the lists leave out.
     ///
     /// Returns `None` if all partitions should be equally likely.
-    pub fn of_queues(queue_sizes: &[u32], partitions: Vec<i32>, all: usize) -> Option<Self> {
+    pub fn of_queues(queue_sizes: &[u32], partitions: Vec<i32>, partition_count: usize) -> Option<Self> {
         let longest = queue_sizes.iter().max()?;
         let all_equal = queue_sizes.iter().all(|size| size == longest);
-        if all < 2 || (all_equal && queue_sizes.len() == all) {
+        if partition_count < 2 || (all_equal && queue_sizes.len() == partition_count) {
             return None;
         }
-        let share = |sum: &mut u32, size: &u32| {
+        let add_weight = |sum: &mut u32, size: &u32| {
             *sum += longest + 1 - size;
             Some(*sum)
         };
-        Some(Self { cumulative: queue_sizes.iter().scan(0, share).collect(), partitions })
+        Some(Self { cumulative: queue_sizes.iter().scan(0, add_weight).collect(), partitions })
     }
 
     /// Maps a random number to a partition.
     pub fn pick(&self, random: u32) -> i32 {
-        let end = self.cumulative.last().expect("there is at least one partition");
-        let at = self.cumulative.partition_point(|sum| *sum <= random % end);
+        let total = self.cumulative.last().expect("there is at least one partition");
+        let at = self.cumulative.partition_point(|sum| *sum <= random % total);
         self.partitions[at]
     }
 }
@@ -92,7 +92,7 @@ pub(super) struct QueueSizes {
 }
 
 impl QueueSizes {
-    fn load(&self) -> Option<LoadStats> {
+    fn load_stats(&self) -> Option<LoadStats> {
         let (mut sizes, mut partitions) = (Vec::new(), Vec::new());
         for index in self.available.iter().filter(|index| self.used.contains(*index)) {
             let queued = self.sizes.binary_search_by_key(index, |(index, _)| *index);
@@ -108,22 +108,22 @@ impl QueueSizes {
 /// One topic's partitioner.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Partitioner {
-    sticky: Option<Sticky>,
+    sticky: Option<StickyPartition>,
     queues: Option<QueueSizes>,
 }
 
 impl Partitioner {
     /// Returns the current partition for records without a key.
-    pub(super) fn current(&mut self, topic: &str, metadata: &Metadata, rng: &mut Rng) -> i32 {
+    pub(super) fn current_partition(&mut self, topic: &str, metadata: &Metadata, rng: &mut Rng) -> i32 {
         if self.sticky.is_none() {
-            self.switch(topic, metadata, rng);
+            self.switch_partition(topic, metadata, rng);
         }
         self.sticky.as_ref().expect("`switch` picked a partition").partition
     }
 
     /// Counts the bytes appended to the current partition, and switches at `batch_size`. While the last batch isn't
     /// full (`may_switch` is false), the switch is delayed, up to twice that size.
-    pub(super) fn appended(
+    pub(super) fn count_appended_bytes(
         &mut self,
         bytes: usize,
         may_switch: bool,
@@ -136,18 +136,18 @@ impl Partitioner {
         sticky.produced_bytes += bytes;
         let produced = sticky.produced_bytes;
         if (produced >= batch_size && may_switch) || produced >= batch_size * 2 {
-            self.switch(topic, metadata, rng);
+            self.switch_partition(topic, metadata, rng);
         }
     }
 
-    pub(super) fn set_queues(&mut self, queues: Option<QueueSizes>) {
+    pub(super) fn set_queue_sizes(&mut self, queues: Option<QueueSizes>) {
         self.queues = queues;
     }
 
-    fn switch(&mut self, topic: &str, metadata: &Metadata, rng: &mut Rng) {
+    fn switch_partition(&mut self, topic: &str, metadata: &Metadata, rng: &mut Rng) {
         let random = rng.below(1 << 31) as u32;
         let count = metadata.topic(topic).map_or(1, |topic| topic.partitions.len()) as i32;
-        let partition = match self.queues.as_ref().and_then(QueueSizes::load) {
+        let partition = match self.queues.as_ref().and_then(QueueSizes::load_stats) {
             Some(load) => load.pick(random),
             None => {
                 let available: Vec<i32> = (0..count).filter(|p| metadata.leader(topic, *p).is_some()).collect();
@@ -155,7 +155,7 @@ impl Partitioner {
                 partitions[random as usize % partitions.len()]
             }
         };
-        self.sticky = Some(Sticky { partition, produced_bytes: 0 });
+        self.sticky = Some(StickyPartition { partition, produced_bytes: 0 });
     }
 }
 
@@ -169,23 +169,23 @@ impl RoundRobin {
     /// Returns the partition for a topic's next record. The topic must be in the metadata.
     pub(super) fn next(&mut self, topic: &Arc<str>, metadata: &Metadata) -> i32 {
         let counter = self.counters.entry(topic.clone()).or_default();
-        let turn = (*counter & i32::MAX as u32) as usize;
+        let next_value = (*counter & i32::MAX as u32) as usize;
         *counter = counter.wrapping_add(1);
         let count = metadata.topic(topic).map_or(1, |topic| topic.partitions.len()) as i32;
-        let mut turns: Vec<i32> = (0..count).filter(|p| metadata.leader(topic, *p).is_some()).collect();
-        if turns.is_empty() {
-            return (turn % count as usize) as i32;
+        let mut available: Vec<i32> = (0..count).filter(|p| metadata.leader(topic, *p).is_some()).collect();
+        if available.is_empty() {
+            return (next_value % count as usize) as i32;
         }
-        turns.order_by_key(|partition| java_bucket(topic, *partition, metadata.partition_count()));
-        turns[turn % turns.len()]
+        available.order_by_key(|partition| java_bucket(topic, *partition, metadata.partition_count()));
+        available[next_value % available.len()]
     }
 }
 
 /// Returns a partition's bucket in a Java `HashMap<TopicPartition, _>` of size `entries`. The map iterates in bucket
 /// order, and `Cluster.availablePartitionsForTopic` keeps that order.
 fn java_bucket(topic: &str, partition: i32, entries: usize) -> u32 {
-    let of_topic = topic.encode_utf16().fold(0u32, |hash, unit| hash.wrapping_mul(31).wrapping_add(u32::from(unit)));
-    let hash = (31 + partition as u32).wrapping_mul(31).wrapping_add(of_topic);
+    let topic_hash = topic.encode_utf16().fold(0u32, |hash, unit| hash.wrapping_mul(31).wrapping_add(u32::from(unit)));
+    let hash = (31 + partition as u32).wrapping_mul(31).wrapping_add(topic_hash);
     let capacity = entries.next_power_of_two();
     let capacity = if entries * 4 > capacity * 3 { capacity * 2 } else { capacity };
     (hash ^ (hash >> 16)) & (capacity as u32 - 1)
@@ -204,7 +204,7 @@ mod tests {
 
     /// Returns the first few partitions picked for the last of `topics`, which are pairs of a name and a partition
     /// count.
-    fn turns(topics: &[(&str, i32)], leaderless: &[i32]) -> Vec<i32> {
+    fn picked_partitions(topics: &[(&str, i32)], leaderless: &[i32]) -> Vec<i32> {
         let partition = |index: i32| {
             let leader = if leaderless.contains(&index) { -1 } else { 1 };
             MetadataResponsePartition::default().with_partition_index(index).with_leader_id(BrokerId(leader))
@@ -214,8 +214,8 @@ mod tests {
             MetadataResponseTopic::default().with_name(name).with_partitions((0..*count).map(partition).collect())
         };
         let broker = MetadataResponseBroker::default().with_node_id(BrokerId(1)).with_port(9092);
-        let topics_told = topics.iter().map(topic).collect();
-        let response = MetadataResponse::default().with_brokers(vec![broker]).with_topics(topics_told);
+        let response_topics = topics.iter().map(topic).collect();
+        let response = MetadataResponse::default().with_brokers(vec![broker]).with_topics(response_topics);
         let mut metadata = Metadata::default();
         metadata.update(&response, MetadataRequestTag::default(), SimTime::ZERO);
         let (name, count) = topics[topics.len() - 1];
@@ -226,17 +226,17 @@ mod tests {
     /// The expected values come from `RoundRobinPartitioner` in kafka-clients 4.1.1, given the same `Metadata`.
     #[test]
     fn round_robin_matches_javas_order() {
-        assert_eq!(turns(&[("orders", 3)], &[]), [0, 1, 2, 0, 1]);
-        assert_eq!(turns(&[("orders", 6)], &[]), [0, 1, 2, 3, 4, 5, 0, 1]);
-        assert_eq!(turns(&[("orders", 6)], &[1, 4]), [0, 2, 3, 5, 0, 2, 3, 5]);
-        assert_eq!(turns(&[("orders", 2)], &[0, 1]), [0, 1, 0, 1]);
-        assert_eq!(turns(&[("t", 5)], &[]), [4, 3, 2, 1, 0, 4, 3]);
-        assert_eq!(turns(&[("t", 12)], &[]), [5, 4, 3, 2, 1, 0, 11, 10, 9, 8, 7, 6, 5, 4]);
-        assert_eq!(turns(&[("clicks", 7)], &[]), [6, 5, 2, 1, 4, 3, 0, 6, 5]);
-        assert_eq!(turns(&[("clicks", 20), ("orders", 3)], &[]), [0, 1, 2, 0, 1]);
-        assert_eq!(turns(&[("clicks", 60), ("orders", 3)], &[]), [1, 2, 0, 1, 2]);
+        assert_eq!(picked_partitions(&[("orders", 3)], &[]), [0, 1, 2, 0, 1]);
+        assert_eq!(picked_partitions(&[("orders", 6)], &[]), [0, 1, 2, 3, 4, 5, 0, 1]);
+        assert_eq!(picked_partitions(&[("orders", 6)], &[1, 4]), [0, 2, 3, 5, 0, 2, 3, 5]);
+        assert_eq!(picked_partitions(&[("orders", 2)], &[0, 1]), [0, 1, 0, 1]);
+        assert_eq!(picked_partitions(&[("t", 5)], &[]), [4, 3, 2, 1, 0, 4, 3]);
+        assert_eq!(picked_partitions(&[("t", 12)], &[]), [5, 4, 3, 2, 1, 0, 11, 10, 9, 8, 7, 6, 5, 4]);
+        assert_eq!(picked_partitions(&[("clicks", 7)], &[]), [6, 5, 2, 1, 4, 3, 0, 6, 5]);
+        assert_eq!(picked_partitions(&[("clicks", 20), ("orders", 3)], &[]), [0, 1, 2, 0, 1]);
+        assert_eq!(picked_partitions(&[("clicks", 60), ("orders", 3)], &[]), [1, 2, 0, 1, 2]);
         let long = "a-rather-long-topic-name.with_dots";
-        assert_eq!(turns(&[(long, 9)], &[]), [3, 2, 1, 0, 7, 6, 5, 4, 8, 3, 2]);
+        assert_eq!(picked_partitions(&[(long, 9)], &[]), [3, 2, 1, 0, 7, 6, 5, 4, 8, 3, 2]);
     }
 
     #[test]

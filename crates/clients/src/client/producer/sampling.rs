@@ -10,7 +10,7 @@ use bytes::Bytes;
 use std::sync::Arc;
 
 /// How many keys have their partitions cached.
-const CACHED: u64 = 10_000;
+const CACHED_KEYS: u64 = 10_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct KeySampler {
@@ -29,13 +29,13 @@ impl KeySampler {
 
     pub(super) fn draw(&mut self, keys: &Keys, partitions: usize, rng: &mut Rng) -> Option<Bytes> {
         let partition_of = |index: u64| {
-            let partition = partitioner::by_key(self.partitioner.as_deref(), Some(&key_name(index)), partitions as u32);
+            let partition = partitioner::partition_for_key(self.partitioner.as_deref(), Some(&key_name(index)), partitions as u32);
             partition.expect("every partitioner hashes a key that isn't empty") as usize
         };
         if self.counts.len() != partitions {
             // Steps of the golden ratio keep the partitions from all getting their first record together.
             self.counts = (0..partitions).map(|n| (n * 618 % 1_000) as u32 * self.factor / 1_000).collect();
-            self.partitions = (0..CACHED).map(partition_of).collect();
+            self.partitions = (0..CACHED_KEYS).map(partition_of).collect();
         }
         loop {
             let index = keys.draw_index(rng)?;

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 /// The last Produce version for transaction version 1.
-const PRODUCE_V1: i16 = 11;
+const MAX_TXN_V1_PRODUCE_VERSION: i16 = 11;
 
 /// A snapshot of a batch as it was sent. The batch may be renumbered or failed before the response arrives.
 #[derive(Clone, Debug)]
@@ -68,9 +68,9 @@ impl BatchResponse {
 impl Producer {
     /// Repeats Kafka's `runOnce` until it makes no more progress.
     pub(super) fn run_sender(&mut self, ctx: &mut Ctx<'_>) {
-        self.sender_at = None;
+        self.sender_wakeup_at = None;
         let is_completing = self.manager.as_ref().is_some_and(TransactionManager::is_completing);
-        self.accumulator.closed = (self.closing && self.sends.is_empty()) || is_completing;
+        self.accumulator.closed = (self.closing && self.blocked_sends.is_empty()) || is_completing;
         while self.prepare_transaction(ctx) && self.send_producer_data(ctx) {}
     }
 
@@ -87,7 +87,7 @@ impl Producer {
         let mut requests = Vec::new();
         for node in ready.nodes {
             let can_drain = self.net.ready(node, ctx);
-            self.accumulator.note_latency(node, can_drain, ctx.now());
+            self.accumulator.update_node_latency(node, can_drain, ctx.now());
             if can_drain {
                 let manager = self.manager.as_mut();
                 requests.push((node, self.accumulator.drain(node, self.net.metadata(), ctx.now(), manager)));
@@ -105,11 +105,11 @@ impl Producer {
             self.in_flight.entry(partition).or_default().push_back(*id);
         }
         // A drained batch is sent even if it has just expired.
-        let prepared: Vec<_> = requests.iter().map(|(node, batches)| (*node, self.prepare(batches))).collect();
-        let (expired, next_expiry) = self.expire(ctx);
+        let prepared: Vec<_> = requests.iter().map(|(node, batches)| (*node, self.build_request_data(batches))).collect();
+        let (expired, next_expiry) = self.expire_batches(ctx);
         let sent = !prepared.is_empty();
         prepared.into_iter().for_each(|(node, (sent, data))| self.send_request(node, sent, data, ctx));
-        self.sender_at = earlier(next, next_expiry);
+        self.sender_wakeup_at = earlier(next, next_expiry);
         // While any node is ready, Java's sender polls with a timeout of zero.
         if !has_ready_node && !expired {
             self.net.block(ctx.now());
@@ -119,18 +119,18 @@ impl Producer {
 
     /// Fails the queued and in-flight batches that have reached `delivery.timeout.ms`. Returns whether there were any,
     /// and the next expiration time.
-    fn expire(&mut self, ctx: &mut Ctx<'_>) -> (bool, Option<SimTime>) {
+    fn expire_batches(&mut self, ctx: &mut Ctx<'_>) -> (bool, Option<SimTime>) {
         let timeout = self.config.delivery_timeout();
-        let first = self.accumulator.batches.oldest().map(|batch| batch.created_at + timeout);
-        if !self.accumulator.is_reordered && first.is_none_or(|at| at > ctx.now()) {
-            return (false, first);
+        let first_deadline = self.accumulator.batches.oldest().map(|batch| batch.created_at + timeout);
+        if !self.accumulator.is_reordered && first_deadline.is_none_or(|at| at > ctx.now()) {
+            return (false, first_deadline);
         }
         let (mut expired, mut next) = self.accumulator.expire(ctx.now());
         for batches in self.in_flight.values() {
             let deadline = |id: &BatchId| self.accumulator.batches.get(*id).created_at + timeout;
-            let late = batches.iter().take_while(|id| deadline(id) <= ctx.now()).count();
-            expired.extend(batches.iter().take(late));
-            next = earlier(next, batches.get(late).map(deadline));
+            let expired_count = batches.iter().take_while(|id| deadline(id) <= ctx.now()).count();
+            expired.extend(batches.iter().take(expired_count));
+            next = earlier(next, batches.get(expired_count).map(deadline));
         }
         for id in &expired {
             let batch = self.accumulator.batches.get(*id);
@@ -140,7 +140,7 @@ impl Producer {
                 batch.partition,
                 ctx.now().since(batch.created_at).as_millis()
             );
-            let batch = self.fail(*id, ErrorCode::REQUEST_TIMED_OUT, message, false, ctx);
+            let batch = self.fail_batch(*id, ErrorCode::REQUEST_TIMED_OUT, message, false, ctx);
             if let (Some(manager), Some(batch)) = (&mut self.manager, batch.filter(|batch| batch.attempts > 0)) {
                 // The batch may have been appended, so send nothing new until that's known.
                 manager.mark_unresolved(&batch);
@@ -150,15 +150,15 @@ impl Producer {
     }
 
     /// Builds a request's contents from its batches.
-    fn prepare(&self, batches: &[BatchId]) -> (Vec<SentBatch>, RequestData) {
+    fn build_request_data(&self, batches: &[BatchId]) -> (Vec<SentBatch>, RequestData) {
         let mut sent = Vec::with_capacity(batches.len());
         let mut data = RequestData::new();
         for id in batches {
             let batch = self.accumulator.batches.get(*id);
-            let (bytes, crc) = batch.packed();
+            let (bytes, crc) = batch.encoded();
             let partition = batch.partition.clone();
             let topic_id = self.net.metadata().topic(&partition.topic).map_or(Uuid::nil(), |topic| topic.id);
-            data.entry((partition.topic.clone(), topic_id)).or_default().push(records_of(&partition, bytes));
+            data.entry((partition.topic.clone(), topic_id)).or_default().push(partition_data(&partition, bytes));
             sent.push(SentBatch {
                 id: *id,
                 partition,
@@ -175,87 +175,86 @@ impl Producer {
     fn send_request(&mut self, node: i32, mut sent: Vec<SentBatch>, data: RequestData, ctx: &mut Ctx<'_>) {
         sent.iter_mut().for_each(|sent| sent.request = (node, self.net.next_correlation_id()));
         let transactional = self.manager.as_ref().filter(|manager| manager.is_transactional());
-        let id = transactional.and_then(|manager| manager.names().0);
+        let id = transactional.and_then(|manager| manager.id_and_timeout().0);
         let body = request_body(data, id, self.config.acks, self.config.common.request_timeout);
         if self.config.acks == 0 {
             self.net.send(node, ApiKey::Produce, None, ctx, body);
-            sent.iter().for_each(|sent| self.complete(sent, &BatchResponse::error(ErrorCode::NONE), ctx));
+            sent.iter().for_each(|sent| self.complete_batch(sent, &BatchResponse::error(ErrorCode::NONE), ctx));
         } else {
-            self.requests += 1;
+            self.requests_in_flight += 1;
             // In later versions, the leader adds the partition to the transaction.
-            let version = transactional.filter(|manager| !manager.is_v2()).map(|_| PRODUCE_V1);
+            let version = transactional.filter(|manager| !manager.is_v2()).map(|_| MAX_TXN_V1_PRODUCE_VERSION);
             let limits = Limits { version, ..Limits::default() };
             self.net.send_with(limits, node, ApiKey::Produce, Some(ProducerRequestContext::Produce(sent)), ctx, body);
         }
     }
 
-    /// Handles a Produce response.
-    pub(super) fn answered(&mut self, sent: &[SentBatch], response: &ProduceResponse, ctx: &mut Ctx<'_>) {
-        self.requests -= 1;
+    pub(super) fn handle_produce_response(&mut self, sent: &[SentBatch], response: &ProduceResponse, ctx: &mut Ctx<'_>) {
+        self.requests_in_flight -= 1;
         let mut hints = Vec::new();
         for topic in &response.responses {
             for partition in &topic.partition_responses {
-                let is_it = |sent: &&SentBatch| {
+                let is_match = |sent: &&SentBatch| {
                     let same_topic = **topic.name == *sent.partition.topic
                         || (!topic.topic_id.is_nil() && topic.topic_id == sent.topic_id);
                     same_topic && sent.partition.partition == partition.index
                 };
-                let sent = sent.iter().find(is_it).expect("a response only includes partitions from its request");
-                hints.extend(hint(sent, partition));
+                let sent = sent.iter().find(is_match).expect("a response only includes partitions from its request");
+                hints.extend(leader_hint(sent, partition));
                 // Records that were rejected individually have their own messages.
-                let of_record = partition.record_errors.iter().find_map(|it| it.batch_index_error_message.as_ref());
-                let answer = BatchResponse {
+                let record_message = partition.record_errors.iter().find_map(|it| it.batch_index_error_message.as_ref());
+                let batch_response = BatchResponse {
                     error: ErrorCode(partition.error_code),
-                    message: of_record.or(partition.error_message.as_ref()).map(|message| message.to_string()),
+                    message: record_message.or(partition.error_message.as_ref()).map(|message| message.to_string()),
                     base_offset: partition.base_offset,
                     log_start_offset: partition.log_start_offset,
                     is_disconnect: false,
                 };
-                self.complete(sent, &answer, ctx);
+                self.complete_batch(sent, &batch_response, ctx);
             }
         }
         if !hints.is_empty() {
             let node = |node: &crate::wire::messages::produce_response::NodeEndpoint| {
                 (node.node_id.0, Endpoint { host: (*node.host).into(), port: node.port as u16 })
             };
-            self.net.follow(hints, response.node_endpoints.iter().map(node).collect());
+            self.net.apply_leader_hints(hints, response.node_endpoints.iter().map(node).collect());
         }
     }
 
     /// Handles a Produce request that will never get a response.
-    pub(super) fn unanswered(&mut self, sent: &[SentBatch], error: ErrorCode, ctx: &mut Ctx<'_>) {
-        self.requests -= 1;
-        sent.iter().for_each(|sent| self.complete(sent, &BatchResponse::error(error), ctx));
+    pub(super) fn handle_produce_failure(&mut self, sent: &[SentBatch], error: ErrorCode, ctx: &mut Ctx<'_>) {
+        self.requests_in_flight -= 1;
+        sent.iter().for_each(|sent| self.complete_batch(sent, &BatchResponse::error(error), ctx));
     }
 
     /// Completes, fails, or retries a batch (`completeBatch`).
-    fn complete(&mut self, sent: &SentBatch, answer: &BatchResponse, ctx: &mut Ctx<'_>) {
-        let error = answer.error;
+    fn complete_batch(&mut self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
+        let error = response.error;
         let records = self.accumulator.batches.find(sent.id).map(Batch::record_count);
         if error == ErrorCode::MESSAGE_TOO_LARGE && records.is_some_and(|records| records > 1) {
-            self.split(sent.id);
+            self.split_batch(sent.id);
         } else if error == ErrorCode::NONE {
-            self.succeed(sent, answer, ctx);
+            self.handle_acknowledgment(sent, response, ctx);
         } else {
-            if self.can_retry(sent.id, answer, ctx.now()) {
-                self.log_retry(sent, answer, ctx);
+            if self.can_retry(sent.id, response, ctx.now()) {
+                self.log_retry(sent, response, ctx);
                 ctx.measure(Measurement::Retried(error, sent.records));
                 self.accumulator.reenqueue(sent.id, ctx.now(), ctx.rng());
                 self.forget_in_flight(&sent.partition, sent.id);
             } else if error == ErrorCode::DUPLICATE_SEQUENCE_NUMBER {
                 // The batch was appended so long ago that the leader no longer knows its offset.
-                self.succeed(sent, answer, ctx);
+                self.handle_acknowledgment(sent, response, ctx);
             } else if let Some(batch) = self.accumulator.batches.find(sent.id) {
                 // If the retries ran out, a leader may still have the batch.
-                let adjust = batch.attempts < self.config.retries;
+                let adjust_sequences = batch.attempts < self.config.retries;
                 let message = match error {
-                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => unauthorized(&sent.partition.topic),
-                    _ => answer.message.clone().unwrap_or_else(|| message_of(error)),
+                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => unauthorized_message(&sent.partition.topic),
+                    _ => response.message.clone().unwrap_or_else(|| error_message(error)),
                 };
-                self.fail(sent.id, error, message, adjust, ctx);
+                self.fail_batch(sent.id, error, message, adjust_sequences, ctx);
             }
             if error.treatment() == ErrorHandling::RefreshAndRetry {
-                log_invalid_metadata(sent, answer, ctx);
+                log_invalid_metadata(sent, response, ctx);
                 self.net.metadata_mut().request_refresh();
             }
         }
@@ -264,7 +263,7 @@ impl Producer {
         }
     }
 
-    fn log_retry(&self, sent: &SentBatch, answer: &BatchResponse, ctx: &mut Ctx<'_>) {
+    fn log_retry(&self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
         let (node, correlation_id) = sent.request;
         log!(
             ctx,
@@ -275,23 +274,23 @@ impl Producer {
             correlation_id,
             sent.partition,
             self.config.retries - self.accumulator.batches.get(sent.id).attempts - 1,
-            Value::list(". Error Message: ", [answer.error.to_value()].into_iter().chain(answer.logged_message(node)))
+            Value::list(". Error Message: ", [response.error.to_value()].into_iter().chain(response.logged_message(node)))
         );
     }
 
-    fn can_retry(&mut self, id: BatchId, answer: &BatchResponse, now: SimTime) -> bool {
+    fn can_retry(&mut self, id: BatchId, response: &BatchResponse, now: SimTime) -> bool {
         let batches = &mut self.accumulator.batches;
         let Some(batch) = batches.find(id) else { return false };
         let in_time = batch.created_at + self.config.delivery_timeout() > now;
         in_time
             && batch.attempts < self.config.retries
             && match &mut self.manager {
-                Some(manager) => manager.can_retry(id, answer.error, answer.log_start_offset, batches),
-                None => answer.error.treatment() != ErrorHandling::Fatal,
+                Some(manager) => manager.can_retry(id, response.error, response.log_start_offset, batches),
+                None => response.error.treatment() != ErrorHandling::Fatal,
             }
     }
 
-    fn split(&mut self, id: BatchId) {
+    fn split_batch(&mut self, id: BatchId) {
         let batch = self.accumulator.batches.get(id);
         let (partition, stamp) = (batch.partition.clone(), batch.stamp());
         self.forget_in_flight(&partition, id);
@@ -304,15 +303,15 @@ impl Producer {
     }
 
     /// Handles an acknowledgment. If the batch already failed, the application isn't notified again.
-    fn succeed(&mut self, sent: &SentBatch, answer: &BatchResponse, ctx: &mut Ctx<'_>) {
+    fn handle_acknowledgment(&mut self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
         let batch = self.accumulator.remove(sent.id);
         let stamp = batch.as_ref().map_or(sent.stamp, |batch| batch.stamp());
         if let Some(manager) = &mut self.manager {
-            manager.acknowledged(&sent.partition, stamp, sent.records, answer.base_offset);
+            manager.record_acknowledgment(&sent.partition, stamp, sent.records, response.base_offset);
         }
         let Some(batch) = batch else { return };
-        let result = Ok((sent.partition.partition, answer.base_offset));
-        self.report(|| Outcome { topic: sent.partition.topic.clone(), records: batch.records().clone(), result });
+        let result = Ok((sent.partition.partition, response.base_offset));
+        self.report_outcome(|| Outcome { topic: sent.partition.topic.clone(), records: batch.records().clone(), result });
         self.forget_in_flight(&sent.partition, sent.id);
         self.acked += u64::from(sent.records);
         self.remember_acked(batch.records(), ctx.now());
@@ -324,7 +323,7 @@ impl Producer {
         ctx.fact(Fact::Acknowledged {
             partition: sent.partition.clone(),
             topic_id: sent.topic_id,
-            base_offset: answer.base_offset,
+            base_offset: response.base_offset,
             records: sent.records,
             acks: self.config.acks,
             crc: sent.crc,
@@ -333,19 +332,19 @@ impl Producer {
     }
 
     /// Fails a batch, unless it has already failed.
-    fn fail(
+    fn fail_batch(
         &mut self,
         id: BatchId,
         error: ErrorCode,
         message: String,
-        adjust: bool,
+        adjust_sequences: bool,
         ctx: &mut Ctx<'_>,
     ) -> Option<Arc<Batch>> {
         let batch = self.accumulator.remove(id)?;
         if let Some(manager) = &mut self.manager {
             let before = manager.state();
-            manager.failed(&batch, (error, &message), adjust, &mut self.accumulator.batches);
-            self.tell_if_fenced(before, ctx);
+            manager.handle_failed_batch(&batch, (error, &message), adjust_sequences, &mut self.accumulator.batches);
+            self.report_error_transition(before, ctx);
         }
         self.forget_in_flight(&batch.partition, id);
         self.report_failure(&batch, error, message, ctx);
@@ -355,7 +354,7 @@ impl Producer {
     /// Fails every batch (`maybeAbortBatches`).
     pub(super) fn abort_batches(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
         for id in self.accumulator.abort() {
-            self.drop_batch(id, error, &message_of(error), ctx);
+            self.drop_batch(id, error, &error_message(error), ctx);
         }
         self.in_flight.clear();
     }
@@ -370,10 +369,10 @@ impl Producer {
         for sent_at in batch.send_times() {
             ctx.measure(Measurement::Stalled(ctx.now().since(sent_at)));
         }
-        self.report(|| given_up(batch, error, &message));
-        log_failure(&batch.partition.topic, batch.record_count(), &|| exceptions::of_producer(error, &message), ctx);
+        self.report_outcome(|| failure_outcome(batch, error, &message));
+        log_failure(&batch.partition.topic, batch.record_count(), &|| exceptions::producer_exception(error, &message), ctx);
         self.last_failure = (batch.records().back().and_then(|record| record.key.clone()), self.acked);
-        self.give_up(&batch.partition.topic, batch.record_count(), error, message, ctx);
+        self.record_send_failure(&batch.partition.topic, batch.record_count(), error, message, ctx);
     }
 
     fn forget_in_flight(&mut self, partition: &TopicPartition, id: BatchId) {
@@ -386,18 +385,18 @@ impl Producer {
     }
 }
 
-fn given_up(batch: &Batch, error: ErrorCode, message: &str) -> Outcome {
+fn failure_outcome(batch: &Batch, error: ErrorCode, message: &str) -> Outcome {
     let result = Err((error, message.to_owned()));
     Outcome { topic: batch.partition.topic.clone(), records: batch.records().clone(), result }
 }
 
 /// Returns the message for a topic authorization failure.
-pub(super) fn unauthorized(topic: &str) -> String {
+pub(super) fn unauthorized_message(topic: &str) -> String {
     format!("Not authorized to access topics: [{topic}]")
 }
 
 /// Returns the message for an error, using the producer's own wording where Kafka has one.
-fn message_of(error: ErrorCode) -> String {
+fn error_message(error: ErrorCode) -> String {
     match error {
         ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "The producer is not authorized to do idempotent sends".into(),
         _ => error.message().into(),
@@ -405,11 +404,11 @@ fn message_of(error: ErrorCode) -> String {
 }
 
 /// Extracts the leader hint from an error response (KIP-951).
-fn hint(sent: &SentBatch, answer: &PartitionProduceResponse) -> Option<LeaderHint> {
-    let told =
-        matches!(ErrorCode(answer.error_code), ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
-    let (leader, epoch) = (answer.current_leader.leader_id.0, answer.current_leader.leader_epoch);
-    (told && leader != -1 && epoch != -1).then(|| LeaderHint {
+fn leader_hint(sent: &SentBatch, response: &PartitionProduceResponse) -> Option<LeaderHint> {
+    let has_hint =
+        matches!(ErrorCode(response.error_code), ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
+    let (leader, epoch) = (response.current_leader.leader_id.0, response.current_leader.leader_epoch);
+    (has_hint && leader != -1 && epoch != -1).then(|| LeaderHint {
         topic: sent.partition.topic.clone(),
         partition: sent.partition.partition,
         leader,
@@ -417,7 +416,7 @@ fn hint(sent: &SentBatch, answer: &PartitionProduceResponse) -> Option<LeaderHin
     })
 }
 
-fn records_of(partition: &TopicPartition, bytes: Bytes) -> PartitionProduceData {
+fn partition_data(partition: &TopicPartition, bytes: Bytes) -> PartitionProduceData {
     PartitionProduceData::default().with_index(partition.partition).with_records(Some(bytes))
 }
 
@@ -445,8 +444,8 @@ fn request_body(
     }
 }
 
-fn log_invalid_metadata(sent: &SentBatch, answer: &BatchResponse, ctx: &mut Ctx<'_>) {
-    match answer.error {
+fn log_invalid_metadata(sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
+    match response.error {
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => log!(
             ctx,
             Warn,
@@ -463,7 +462,7 @@ fn log_invalid_metadata(sent: &SentBatch, answer: &BatchResponse, ctx: &mut Ctx<
              metadata update now",
             sent.partition,
             Throwable::of(error, None).class(),
-            answer.logged_message(sent.request.0).unwrap_or_else(|| error.message().to_value())
+            response.logged_message(sent.request.0).unwrap_or_else(|| error.message().to_value())
         ),
     }
 }

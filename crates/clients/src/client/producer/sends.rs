@@ -3,8 +3,8 @@
 //! `send` waits up to `max.block.ms` in total for the topic's metadata and for buffer memory. Each call waits
 //! independently, but memory is granted in call order.
 
-use super::accumulator::Appended;
-use super::sender::unauthorized;
+use super::accumulator::AppendResult;
+use super::sender::unauthorized_message;
 use super::transactions::TransactionError;
 use super::{Outcome, Produced, Producer};
 use crate::base::{SimTime, TopicPartition};
@@ -34,20 +34,20 @@ pub struct ProducerRecord {
 
 /// A `send` call.
 #[derive(Clone, Debug)]
-pub(super) struct Send {
+pub(super) struct SendCall {
     topic: Arc<str>,
     partition: Option<i32>,
     record: Record,
-    is_dated: bool,
+    has_timestamp: bool,
     is_serialized: bool,
     pub(super) since: SimTime,
     /// When it started waiting for memory.
     memory_since: Option<SimTime>,
     /// Whether the workload made this call. The workload pauses while it's blocked.
-    pub(super) of_workload: bool,
+    pub(super) is_from_workload: bool,
 }
 
-impl Send {
+impl SendCall {
     pub(super) fn record(&self) -> &Record {
         &self.record
     }
@@ -56,7 +56,7 @@ impl Send {
 /// The result of one attempt at a `send` call.
 enum SendAttempt {
     /// The record is in a batch. `wake` says whether the sender has work to do.
-    Taken {
+    Appended {
         wake: bool,
     },
     /// The topic or the requested partition is unknown.
@@ -79,11 +79,11 @@ impl Producer {
         if self.closing {
             return Err(super::SendError("Cannot perform operation after producer has been closed".into()));
         }
-        let Some(record) = self.in_turn(record).map_err(|error| super::SendError(error.to_string()))? else {
+        let Some(record) = self.queue_if_blocked(record).map_err(|error| super::SendError(error.to_string()))? else {
             return Ok(());
         };
         let (wake, failure) = self.send_now(record, ctx);
-        self.act(wake, ctx);
+        self.run_until_blocked(wake, ctx);
         failure.map_or(Ok(()), |message| Err(super::SendError(message)))
     }
 
@@ -92,108 +92,108 @@ impl Producer {
     pub(super) fn send_now(&mut self, record: ProducerRecord, ctx: &mut Ctx<'_>) -> (bool, Option<String>) {
         let ProducerRecord { topic, partition, timestamp_ms, record } = record;
         let topic = topic.unwrap_or_else(|| self.topic.clone());
-        if let Some(message) = refused(partition, timestamp_ms) {
-            self.taken += 1;
+        if let Some(message) = invalid_record_error(partition, timestamp_ms) {
+            self.accepted += 1;
             log_failure(&topic, 1, &|| Throwable::new(exceptions::ILLEGAL_ARGUMENT, &*message), ctx);
-            self.give_up(&topic, 1, ErrorCode::INVALID_REQUEST, message.clone(), ctx);
+            self.record_send_failure(&topic, 1, ErrorCode::INVALID_REQUEST, message.clone(), ctx);
             return (false, Some(message));
         }
         let record = Record { timestamp_ms: timestamp_ms.unwrap_or(0), ..record };
-        self.begin_send(topic, partition, record, timestamp_ms.is_some(), false, ctx)
+        self.start_send(topic, partition, record, timestamp_ms.is_some(), false, ctx)
     }
 
     /// Returns an error message if the record is too large (`KafkaProducer.ensureValidRecordSize`).
-    fn too_large(&self, record: &Record) -> Option<String> {
+    fn size_error(&self, record: &Record) -> Option<String> {
         let size = HEADER_LEN + size_upper_bound(record);
-        let (most, memory) = (self.config.max_request_size, self.config.buffer_memory);
-        let what = if size > most {
-            format!("{most}, which is the value of the max.request.size configuration.")
+        let (max_size, memory) = (self.config.max_request_size, self.config.buffer_memory);
+        let limit = if size > max_size {
+            format!("{max_size}, which is the value of the max.request.size configuration.")
         } else if size as u64 > memory {
             "the total memory buffer you have configured with the buffer.memory configuration.".into()
         } else {
             return None;
         };
-        Some(format!("The message is {size} bytes when serialized which is larger than {what}"))
+        Some(format!("The message is {size} bytes when serialized which is larger than {limit}"))
     }
 
     /// Starts a `send` call. Returns whether the sender has work to do, and any immediate error.
-    fn begin_send(
+    fn start_send(
         &mut self,
         topic: Arc<str>,
         partition: Option<i32>,
         record: Record,
-        is_dated: bool,
-        of_workload: bool,
+        has_timestamp: bool,
+        is_from_workload: bool,
         ctx: &mut Ctx<'_>,
     ) -> (bool, Option<String>) {
-        self.taken += 1;
-        self.taken_bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
+        self.accepted += 1;
+        self.accepted_bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
         let since = ctx.now();
         self.net.metadata_mut().use_topic(&topic, since);
-        self.sends.push_back(Send {
+        self.blocked_sends.push_back(SendCall {
             topic,
             partition,
             record,
-            is_dated,
+            has_timestamp,
             is_serialized: false,
             since,
             memory_since: None,
-            of_workload,
+            is_from_workload,
         });
         self.try_sends(ctx)
     }
 
     /// Sends the workload's records that are due. Returns whether the sender has work to do.
     /// `before` is what had been sent when the current input arrived.
-    pub(super) fn do_work(&mut self, before: Produced, ctx: &mut Ctx<'_>) -> bool {
+    pub(super) fn run_workload(&mut self, before: Produced, ctx: &mut Ctx<'_>) -> bool {
         let mut wake = false;
         while !self.closing
-            && !Produced::by(self).since(before).fills_an_input()
+            && !Produced::by(self).since(before).exceeds_input_limit()
             && !self.is_application_blocked()
             && self.can_write()
-            && let Some(work) = &mut self.work
-            && let Some((key, value)) = work.next(&self.name, ctx.now(), ctx.rng(), || {
+            && let Some(workload) = &mut self.running_workload
+            && let Some((key, value)) = workload.next_record(&self.name, ctx.now(), ctx.rng(), || {
                 self.net.metadata().topic(&self.topic).map_or(0, |topic| topic.partitions.len())
             })
         {
-            let partition = work.next_partition();
-            self.closing = partition.is_some() && work.backlog.is_empty();
+            let partition = workload.next_partition();
+            self.closing = partition.is_some() && workload.backlog.is_empty();
             let record = Record { key, value: Some(value), ..Record::default() };
-            wake |= self.begin_send(self.topic.clone(), partition, record, false, true, ctx).0;
+            wake |= self.start_send(self.topic.clone(), partition, record, false, true, ctx).0;
         }
         wake
     }
 
     pub(super) fn is_application_blocked(&self) -> bool {
-        self.sends.iter().any(|send| send.of_workload)
+        self.blocked_sends.iter().any(|send| send.is_from_workload)
     }
 
     /// Retries every blocked `send` call. Returns whether the sender has work to do.
-    pub(super) fn unblock(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        !self.sends.is_empty() && self.try_sends(ctx).0
+    pub(super) fn retry_blocked_sends(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        !self.blocked_sends.is_empty() && self.try_sends(ctx).0
     }
 
     /// Tries every pending `send` call. Returns whether the sender has work to do, and the last call's error, if any.
     fn try_sends(&mut self, ctx: &mut Ctx<'_>) -> (bool, Option<String>) {
-        let (mut wake, mut memory, mut failure) = (false, true, None);
-        for mut send in std::mem::take(&mut self.sends) {
-            let tried = match self.try_send(&mut send, memory, ctx) {
+        let (mut wake, mut may_allocate, mut failure) = (false, true, None);
+        for mut send in std::mem::take(&mut self.blocked_sends) {
+            let attempt = match self.try_send(&mut send, may_allocate, ctx) {
                 SendAttempt::NoMetadata | SendAttempt::NoMemory if send.since + self.config.max_block <= ctx.now() => {
-                    self.timed_out(&send)
+                    self.timeout_error(&send)
                 }
                 SendAttempt::NoSchemaId if send.since + self.config.max_block <= ctx.now() => {
                     SendAttempt::NotSerialized("Error registering Avro schema: Read timed out".into())
                 }
-                tried => tried,
+                attempt => attempt,
             };
             failure = None;
-            match tried {
-                SendAttempt::Taken { wake: now } => wake |= now,
+            match attempt {
+                SendAttempt::Appended { wake: should_wake } => wake |= should_wake,
                 SendAttempt::Failed(error, message) => {
                     failure = Some(message.clone());
                     self.fail_send(&send, error, message, ctx);
                 }
-                SendAttempt::NoSchemaId => self.sends.push_back(send),
+                SendAttempt::NoSchemaId => self.blocked_sends.push_back(send),
                 SendAttempt::NotSerialized(reason) => {
                     failure = Some(reason.clone());
                     self.fail_serializing(send, reason, ctx);
@@ -201,28 +201,28 @@ impl Producer {
                 SendAttempt::NoMetadata => {
                     self.net.metadata_mut().use_topic(&send.topic, ctx.now());
                     self.net.metadata_mut().request_topic(&send.topic);
-                    self.sends.push_back(send);
+                    self.blocked_sends.push_back(send);
                 }
                 SendAttempt::NoMemory => {
                     // Starting to wait for memory makes every batch ready.
                     wake |= send.memory_since.is_none();
-                    memory = false;
+                    may_allocate = false;
                     send.memory_since.get_or_insert(ctx.now());
-                    self.sends.push_back(send);
+                    self.blocked_sends.push_back(send);
                 }
             }
         }
         (wake, failure)
     }
 
-    fn fail_send(&mut self, send: &Send, error: ErrorCode, message: String, ctx: &mut Ctx<'_>) {
+    fn fail_send(&mut self, send: &SendCall, error: ErrorCode, message: String, ctx: &mut Ctx<'_>) {
         if let Some(manager) = &mut self.manager {
-            manager.send_error(error, &message);
+            manager.handle_send_error(error, &message);
         }
-        let Send { topic, record, since, .. } = send;
+        let SendCall { topic, record, since, .. } = send;
         ctx.measure(Measurement::Stalled(ctx.now().since(*since)));
         let result = Err((error, message.clone()));
-        self.report(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
+        self.report_outcome(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
         let exception = || match error {
             ErrorCode::REQUEST_TIMED_OUT if send.memory_since.is_some() => {
                 Throwable::new(exceptions::BUFFER_EXHAUSTED, &*message)
@@ -232,20 +232,20 @@ impl Producer {
             _ if error.treatment() != ErrorHandling::Fatal => {
                 Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message))
             }
-            _ => exceptions::of_producer(error, &message),
+            _ => exceptions::producer_exception(error, &message),
         };
         log_failure(topic, 1, &exception, ctx);
         self.last_failure = (record.key.clone(), self.acked);
-        self.give_up(&send.topic, 1, error, message, ctx);
+        self.record_send_failure(&send.topic, 1, error, message, ctx);
     }
 
     /// Fails a `send` with a `SerializationException`. No broker has seen the record, so an open transaction isn't
     /// affected.
-    fn fail_serializing(&mut self, Send { topic, record, since, .. }: Send, reason: String, ctx: &mut Ctx<'_>) {
+    fn fail_serializing(&mut self, SendCall { topic, record, since, .. }: SendCall, reason: String, ctx: &mut Ctx<'_>) {
         ctx.measure(Measurement::Stalled(ctx.now().since(since)));
         let result = Err((ErrorCode::INVALID_RECORD, reason.clone()));
         self.last_failure = (record.key.clone(), self.acked);
-        self.report(|| Outcome { topic: topic.clone(), records: [record].into_iter().collect(), result });
+        self.report_outcome(|| Outcome { topic: topic.clone(), records: [record].into_iter().collect(), result });
         self.failed += 1;
         self.last_error = Some(reason.clone());
         log_failure(&topic, 1, &|| Throwable::new(exceptions::SERIALIZATION, &*reason), ctx);
@@ -253,12 +253,12 @@ impl Producer {
     }
 
     /// Serializes a record to Avro, if the producer uses Avro and hasn't done so yet.
-    fn serialize(&mut self, send: &mut Send, ctx: &mut Ctx<'_>) -> Result<(), SendAttempt> {
+    fn serialize(&mut self, send: &mut SendCall, ctx: &mut Ctx<'_>) -> Result<(), SendAttempt> {
         if let Some(serializer) = self.serializer.as_mut().filter(|_| !send.is_serialized) {
             let serialized =
-                serializer.serialize(&send.topic, &send.record, send.of_workload.then_some(self.taken), ctx);
-            send.record = serialized.map_err(|stopped| match stopped {
-                CodecError::Waits => SendAttempt::NoSchemaId,
+                serializer.serialize(&send.topic, &send.record, send.is_from_workload.then_some(self.accepted), ctx);
+            send.record = serialized.map_err(|error| match error {
+                CodecError::Pending => SendAttempt::NoSchemaId,
                 CodecError::Failed(_, reason) => SendAttempt::NotSerialized(reason),
             })?;
             send.is_serialized = true;
@@ -268,25 +268,25 @@ impl Producer {
 
     /// Handles a failed login. It fails the calls that are waiting for metadata, and is fatal for a transactional
     /// producer with no ID yet. Batches are retried until they expire.
-    pub(super) fn login_failed(&mut self, failure: &LoginFailure, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_login_failure(&mut self, failure: &LoginFailure, ctx: &mut Ctx<'_>) {
         if let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional())
             && !manager.has_producer_id()
         {
-            manager.fatal(TransactionError::new(failure.error, &*failure.message));
+            manager.transition_to_fatal_error(TransactionError::new(failure.error, &*failure.message));
         }
-        for send in std::mem::take(&mut self.sends) {
+        for send in std::mem::take(&mut self.blocked_sends) {
             match send.memory_since {
-                Some(_) => self.sends.push_back(send),
+                Some(_) => self.blocked_sends.push_back(send),
                 None => self.fail_send(&send, failure.error, failure.message.clone(), ctx),
             }
         }
     }
 
-    fn try_send(&mut self, send: &mut Send, memory: bool, ctx: &mut Ctx<'_>) -> SendAttempt {
+    fn try_send(&mut self, send: &mut SendCall, may_allocate: bool, ctx: &mut Ctx<'_>) -> SendAttempt {
         let Some(partitions) = self.net.metadata().topic(&send.topic).map(|topic| topic.partitions.len()) else {
             return match self.net.metadata().error(&send.topic) {
                 Some(error @ ErrorCode::TOPIC_AUTHORIZATION_FAILED) => {
-                    SendAttempt::Failed(error, unauthorized(&send.topic))
+                    SendAttempt::Failed(error, unauthorized_message(&send.topic))
                 }
                 Some(error) if error.treatment() == ErrorHandling::Fatal => {
                     SendAttempt::Failed(error, format!("Invalid topics: [{}]", send.topic))
@@ -297,10 +297,10 @@ impl Producer {
         if send.partition.is_some_and(|partition| partition as usize >= partitions) {
             return SendAttempt::NoMetadata;
         }
-        if let Err(tried) = self.serialize(send, ctx) {
-            return tried;
+        if let Err(attempt) = self.serialize(send, ctx) {
+            return attempt;
         }
-        if !send.is_dated {
+        if !send.has_timestamp {
             send.record.timestamp_ms = ctx.wall_clock_ms();
         }
         let key = send.record.key.as_ref().filter(|_| !self.config.ignore_keys);
@@ -311,10 +311,10 @@ impl Producer {
             send.partition = Some(round_robin.next(&send.topic, self.net.metadata()));
         }
         let librdkafka = self.config.librdkafka_partitioner.as_deref();
-        let by_key = || super::partitioner::by_key(librdkafka, key.map(|key| &key[..]), partitions as u32);
+        let by_key = || super::partitioner::partition_for_key(librdkafka, key.map(|key| &key[..]), partitions as u32);
         let partition = send.partition.or_else(by_key);
         // Check the size this late because an oversized record still waits for metadata and uses up a round-robin turn.
-        if let Some(text) = self.too_large(&send.record) {
+        if let Some(text) = self.size_error(&send.record) {
             return SendAttempt::Failed(ErrorCode::MESSAGE_TOO_LARGE, text);
         }
         if let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional())
@@ -331,36 +331,36 @@ impl Producer {
             return SendAttempt::Failed(ErrorCode::INVALID_CONFIG, text);
         }
         let (metadata, now) = (self.net.metadata(), ctx.now());
-        let what = (partition, &send.record, send.since);
-        let (partition, wake) = match self.accumulator.append(&send.topic, what, memory, metadata, now, ctx.rng()) {
-            Appended::Joined { partition, full } => (partition, full),
-            Appended::Began { partition, full } => (partition, full || self.began_a_batch(ctx)),
-            Appended::NoMemory => return SendAttempt::NoMemory,
+        let entry = (partition, &send.record, send.since);
+        let (partition, wake) = match self.accumulator.append(&send.topic, entry, may_allocate, metadata, now, ctx.rng()) {
+            AppendResult::ExistingBatch { partition, full } => (partition, full),
+            AppendResult::NewBatch { partition, full } => (partition, full || self.schedule_linger(ctx)),
+            AppendResult::NoMemory => return SendAttempt::NoMemory,
         };
         if let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional()) {
             manager.add_partition(&TopicPartition::new(send.topic.clone(), partition));
         }
-        SendAttempt::Taken { wake }
+        SendAttempt::Appended { wake }
     }
 
     /// Schedules the sender for when a new batch has lingered. Returns whether it should run immediately instead.
-    fn began_a_batch(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let lingers_until = ctx.after(self.config.linger);
-        self.sender_at = Some(self.sender_at.map_or(lingers_until, |at| at.min(lingers_until)));
-        lingers_until <= ctx.now() || self.accumulator.sends_at_once()
+    fn schedule_linger(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let linger_deadline = ctx.after(self.config.linger);
+        self.sender_wakeup_at = Some(self.sender_wakeup_at.map_or(linger_deadline, |at| at.min(linger_deadline)));
+        linger_deadline <= ctx.now() || self.accumulator.skips_linger()
     }
 
     /// Returns the error that `send` throws after `max.block.ms`.
-    fn timed_out(&self, send: &Send) -> SendAttempt {
+    fn timeout_error(&self, send: &SendCall) -> SendAttempt {
         let max_block = self.config.max_block;
         let waited_for_memory = send.memory_since.map(|since| max_block.saturating_sub(since.since(send.since)));
-        if let Some(for_memory) = waited_for_memory {
+        if let Some(waited) = waited_for_memory {
             let (size, total) = (self.accumulator.size_for(&send.record), self.config.buffer_memory);
             let (available, poolable) = (self.accumulator.available_memory(), self.config.batch_size.max(1));
             let text = format!(
                 "Failed to allocate {size} bytes within the configured max blocking time {} ms. Total memory: {total} \
                  bytes. Available memory: {available} bytes. Poolable size: {poolable} bytes",
-                for_memory.as_millis()
+                waited.as_millis()
             );
             return SendAttempt::Failed(ErrorCode::REQUEST_TIMED_OUT, text);
         }
@@ -378,17 +378,17 @@ impl Producer {
 
     /// Returns when the next `send` call will reach `max.block.ms`.
     pub(super) fn sends_deadline(&self) -> Option<SimTime> {
-        let of_registry = self.serializer.as_ref().and_then(|serializer| serializer.deadline());
-        self.sends.iter().map(|send| send.since + self.config.max_block).chain(of_registry).min()
+        let registry_deadline = self.serializer.as_ref().and_then(|serializer| serializer.deadline());
+        self.blocked_sends.iter().map(|send| send.since + self.config.max_block).chain(registry_deadline).min()
     }
 
     /// Returns whether any `send` call is waiting for memory.
     pub(super) fn is_exhausted(&self) -> bool {
-        self.sends.iter().any(|send| send.memory_since.is_some())
+        self.blocked_sends.iter().any(|send| send.memory_since.is_some())
     }
 
     /// Counts failed records and adds them to the trace.
-    pub(super) fn give_up(
+    pub(super) fn record_send_failure(
         &mut self,
         topic: &Arc<str>,
         records: u32,
@@ -403,14 +403,14 @@ impl Producer {
 }
 
 /// Returns the error that the `ProducerRecord` constructor would throw, if any.
-fn refused(partition: Option<i32>, timestamp_ms: Option<i64>) -> Option<String> {
-    let invalid = |what: &str, value: i64, name: &str| {
-        format!("Invalid {what}: {value}. {name} should always be non-negative or null.")
+fn invalid_record_error(partition: Option<i32>, timestamp_ms: Option<i64>) -> Option<String> {
+    let invalid = |field: &str, value: i64, name: &str| {
+        format!("Invalid {field}: {value}. {name} should always be non-negative or null.")
     };
     let timestamp = timestamp_ms.filter(|timestamp| *timestamp < 0);
     let partition = partition.filter(|partition| *partition < 0).map(i64::from);
-    let of_partition = || Some(invalid("partition", partition?, "Partition number"));
-    timestamp.map(|value| invalid("timestamp", value, "Timestamp")).or_else(of_partition)
+    let partition_error = || Some(invalid("partition", partition?, "Partition number"));
+    timestamp.map(|value| invalid("timestamp", value, "Timestamp")).or_else(partition_error)
 }
 
 /// Logs an exception from `send` or its callback, once for each batch.

@@ -10,13 +10,12 @@ use crate::wire::records::ProducerStamp;
 /// The last acknowledged sequence number or offset before anything is acknowledged.
 const NONE: i32 = -1;
 
-/// A producer ID and epoch.
-pub(super) type Identity = (i64, i16);
+pub(super) type ProducerIdAndEpoch = (i64, i16);
 
 /// One partition's sequence state.
 #[derive(Clone, Debug)]
-struct Entry {
-    identity: Identity,
+struct PartitionEntry {
+    identity: ProducerIdAndEpoch,
     next_sequence: i32,
     last_acked_sequence: i32,
     last_acked_offset: i64,
@@ -24,7 +23,7 @@ struct Entry {
     in_flight: SortedMap<(i64, i16, i32), BatchId>,
 }
 
-impl Default for Entry {
+impl Default for PartitionEntry {
     fn default() -> Self {
         Self {
             identity: (-1, -1),
@@ -40,7 +39,7 @@ fn key(stamp: ProducerStamp) -> (i64, i16, i32) {
     (stamp.producer_id, stamp.epoch, stamp.base_sequence)
 }
 
-impl Entry {
+impl PartitionEntry {
     /// Renumbers the in-flight batches. A batch keeps its number if `stamp` returns `None`.
     fn renumber(&mut self, batches: &mut Batches, mut stamp: impl FnMut(&Batch) -> Option<ProducerStamp>) {
         for id in std::mem::take(&mut self.in_flight).into_values() {
@@ -55,11 +54,11 @@ impl Entry {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sequences {
-    partitions: OrdMap<TopicPartition, Entry>,
+    partitions: OrdMap<TopicPartition, PartitionEntry>,
 }
 
 impl Sequences {
-    fn entry(&mut self, partition: &TopicPartition) -> &mut Entry {
+    fn entry(&mut self, partition: &TopicPartition) -> &mut PartitionEntry {
         self.partitions.entry(partition.clone()).or_default()
     }
 
@@ -69,7 +68,7 @@ impl Sequences {
     }
 
     /// Returns whether a partition's sequence numbers belong to a different producer ID or epoch.
-    pub(super) fn is_stale(&self, partition: &TopicPartition, identity: Identity) -> bool {
+    pub(super) fn is_stale(&self, partition: &TopicPartition, identity: ProducerIdAndEpoch) -> bool {
         self.partitions.get(partition).is_none_or(|entry| entry.identity != identity)
     }
 
@@ -94,7 +93,7 @@ impl Sequences {
     pub(super) fn start_at_beginning(
         &mut self,
         partition: &TopicPartition,
-        (producer_id, epoch): Identity,
+        (producer_id, epoch): ProducerIdAndEpoch,
         batches: &mut Batches,
     ) {
         let entry = self.entry(partition);
@@ -110,10 +109,10 @@ impl Sequences {
     }
 
     /// Assigns a sequence number to a batch that is being sent for the first time.
-    pub(super) fn number(
+    pub(super) fn assign_sequence(
         &mut self,
         partition: &TopicPartition,
-        identity: Identity,
+        identity: ProducerIdAndEpoch,
         id: BatchId,
         batches: &mut Batches,
     ) {
@@ -126,7 +125,7 @@ impl Sequences {
         let (producer_id, epoch) = identity;
         let stamp = ProducerStamp { producer_id, epoch, base_sequence: entry.next_sequence };
         batch.set_stamp(stamp);
-        entry.next_sequence = sequence_after(entry.next_sequence, batch.record_count() as i32);
+        entry.next_sequence = increment_sequence(entry.next_sequence, batch.record_count() as i32);
         entry.in_flight.insert(key(stamp), id);
     }
 
@@ -140,7 +139,7 @@ impl Sequences {
     }
 
     /// Records an acknowledgment. `base_offset` is `None` if the leader no longer knew it.
-    pub(super) fn acknowledged(
+    pub(super) fn record_acknowledgment(
         &mut self,
         partition: &TopicPartition,
         stamp: ProducerStamp,
@@ -171,8 +170,8 @@ impl Sequences {
         entry.next_sequence = entry.next_sequence.saturating_sub(records as i32).max(0);
         entry.renumber(batches, |batch| {
             let stamp = batch.stamp();
-            let moves = stamp.base_sequence >= failed.base_sequence;
-            moves.then(|| ProducerStamp { base_sequence: stamp.base_sequence - records as i32, ..stamp })
+            let is_later = stamp.base_sequence >= failed.base_sequence;
+            is_later.then(|| ProducerStamp { base_sequence: stamp.base_sequence - records as i32, ..stamp })
         });
     }
 
@@ -188,7 +187,7 @@ impl Sequences {
 }
 
 /// Adds `step` to a sequence number, wrapping around to 0.
-fn sequence_after(sequence: i32, step: i32) -> i32 {
+fn increment_sequence(sequence: i32, step: i32) -> i32 {
     if sequence > i32::MAX - step { step - (i32::MAX - sequence) - 1 } else { sequence + step }
 }
 
@@ -198,7 +197,7 @@ mod tests {
 
     #[test]
     fn sequence_numbers_wrap_around() {
-        assert_eq!(sequence_after(i32::MAX, 1), 0);
-        assert_eq!(sequence_after(i32::MAX - 1, 4), 2);
+        assert_eq!(increment_sequence(i32::MAX, 1), 0);
+        assert_eq!(increment_sequence(i32::MAX - 1, 4), 2);
     }
 }

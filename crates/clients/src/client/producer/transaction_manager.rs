@@ -7,7 +7,7 @@
 //! does.
 
 use super::batch::{Batch, BatchId, Batches};
-use super::sequences::{Identity, Sequences};
+use super::sequences::{ProducerIdAndEpoch, Sequences};
 use super::transactions::{Transaction, TransactionError};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::wire::records::ProducerStamp;
@@ -73,14 +73,14 @@ pub struct TransactionManager {
     state: ProducerState,
     /// The cause of the current error state.
     pub(super) last_error: Option<TransactionError>,
-    pub(super) identity: Identity,
+    pub(super) identity: ProducerIdAndEpoch,
     pub(super) sequences: Sequences,
     /// Partitions with a failed batch that may have been appended, each with the sequence number after that batch.
     /// Nothing new is sent to them until the outcome is known.
     unresolved: SortedMap<TopicPartition, i32>,
     /// The epoch must be bumped, either locally or, in transaction version 1, by InitProducerId after EndTxn.
     pub(super) bump_required: bool,
-    to_rewrite: SortedSet<TopicPartition>,
+    partitions_to_rewrite: SortedSet<TopicPartition>,
     /// The state that is specific to transactions.
     pub(super) transaction: Transaction,
 }
@@ -96,7 +96,7 @@ impl TransactionManager {
             sequences: Sequences::default(),
             unresolved: SortedMap::new(),
             bump_required: false,
-            to_rewrite: SortedSet::new(),
+            partitions_to_rewrite: SortedSet::new(),
             transaction,
         }
     }
@@ -132,7 +132,7 @@ impl TransactionManager {
     ///
     /// # Errors
     /// Fails if the transition is invalid.
-    pub(super) fn call_for(&mut self, to: ProducerState) -> Result<(), TransactionError> {
+    pub(super) fn try_transition_to(&mut self, to: ProducerState) -> Result<(), TransactionError> {
         if !to.may_follow(self.state) {
             return Err(self.invalid_transition(to));
         }
@@ -141,7 +141,7 @@ impl TransactionManager {
     }
 
     /// Makes an internal state transition. An invalid one is fatal.
-    pub(super) fn go_to(&mut self, to: ProducerState) {
+    pub(super) fn transition_to(&mut self, to: ProducerState) {
         if !to.may_follow(self.state) {
             let error = self.invalid_transition(to);
             self.state = ProducerState::FatalError(error.error);
@@ -152,33 +152,33 @@ impl TransactionManager {
     }
 
     fn invalid_transition(&self, to: ProducerState) -> TransactionError {
-        let whose = self.transaction.id.as_ref().map(|id| format!("TransactionalId {id}: ")).unwrap_or_default();
+        let prefix = self.transaction.id.as_ref().map(|id| format!("TransactionalId {id}: ")).unwrap_or_default();
         let (from, to) = (self.state.name(), to.name());
-        TransactionError::illegal_state(format!("{whose}Invalid transition attempted from state {from} to state {to}"))
+        TransactionError::illegal_state(format!("{prefix}Invalid transition attempted from state {from} to state {to}"))
     }
 
     /// Requires the transaction to be aborted, unless it's already aborting (`transitionToAbortableError`).
-    pub(super) fn abortable(&mut self, error: TransactionError) {
+    pub(super) fn transition_to_abortable_error(&mut self, error: TransactionError) {
         if self.state != ProducerState::AbortingTransaction {
-            self.go_to(ProducerState::AbortableError(error.error));
+            self.transition_to(ProducerState::AbortableError(error.error));
             self.last_error.get_or_insert(error);
         }
     }
 
     /// Stops the producer permanently (`transitionToFatalError`).
-    pub(super) fn fatal(&mut self, error: TransactionError) {
-        self.go_to(ProducerState::FatalError(error.error));
+    pub(super) fn transition_to_fatal_error(&mut self, error: TransactionError) {
+        self.transition_to(ProducerState::FatalError(error.error));
         self.last_error = Some(error.clone());
         self.fail_pending_call(&error);
     }
 
     /// Handles an error that is abortable if the epoch can be bumped, and fatal otherwise.
-    pub(super) fn abortable_if_epoch_rises(&mut self, abortable: TransactionError, fatal: TransactionError) {
-        if self.transaction.epoch_can_rise() {
-            self.bump_required |= self.transaction.epoch_rises_by_client();
-            self.abortable(abortable);
+    pub(super) fn transition_to_abortable_or_fatal_error(&mut self, abortable: TransactionError, fatal: TransactionError) {
+        if self.transaction.can_bump_epoch() {
+            self.bump_required |= self.transaction.needs_client_epoch_bump();
+            self.transition_to_abortable_error(abortable);
         } else {
-            self.fatal(fatal);
+            self.transition_to_fatal_error(fatal);
         }
     }
 
@@ -197,7 +197,7 @@ impl TransactionManager {
 
     /// Handles the error from a failed batch or `send` call (`maybeTransitionToErrorState`).
     pub fn batch_error(&mut self, error: ErrorCode, message: &str) {
-        let found = TransactionError::new(error, message);
+        let txn_error = TransactionError::new(error, message);
         if matches!(
             error,
             ErrorCode::CLUSTER_AUTHORIZATION_FAILED
@@ -206,23 +206,23 @@ impl TransactionManager {
                 | ErrorCode::UNSUPPORTED_VERSION
                 | ErrorCode::INVALID_PRODUCER_ID_MAPPING
         ) {
-            self.fatal(found);
+            self.transition_to_fatal_error(txn_error);
         } else if self.is_transactional() && !self.is_fatal() {
-            let has_run_out = error.treatment() != ErrorHandling::Fatal || error == ErrorCode::INVALID_TXN_STATE;
-            let found = match has_run_out {
+            let retries_exhausted = error.treatment() != ErrorHandling::Fatal || error == ErrorCode::INVALID_TXN_STATE;
+            let txn_error = match retries_exhausted {
                 true => TransactionError::new(
                     ErrorCode::TRANSACTION_ABORTABLE,
                     "Transaction Request was aborted after exhausting retries.",
                 ),
-                false => found,
+                false => txn_error,
             };
-            self.bump_required |= self.transaction.epoch_rises_by_client() && !self.is_completing();
-            self.abortable(found);
+            self.bump_required |= self.transaction.needs_client_epoch_bump() && !self.is_completing();
+            self.transition_to_abortable_error(txn_error);
         }
     }
 
     /// Handles the error from a `send` call that failed before its record was batched.
-    pub(super) fn send_error(&mut self, error: ErrorCode, message: &str) {
+    pub(super) fn handle_send_error(&mut self, error: ErrorCode, message: &str) {
         if self.is_transactional() && ProducerState::AbortableError(error).may_follow(self.state) {
             self.batch_error(error, message);
         }
@@ -234,12 +234,12 @@ impl TransactionManager {
             self.fail_requests(&error);
             self.fail_pending_call(&error);
         }
-        self.go_to(ProducerState::Uninitialized);
+        self.transition_to(ProducerState::Uninitialized);
     }
 
     /// Returns whether a partition must not be drained now. `first` is the first batch in its queue
     /// (`shouldStopDrainBatchesForPartition`).
-    pub(super) fn stops(&self, partition: &TopicPartition, first: &Batch) -> bool {
+    pub(super) fn should_stop_drain(&self, partition: &TopicPartition, first: &Batch) -> bool {
         if self.is_fatal() || !self.has_producer_id() || !self.transaction.may_write_to(partition) {
             return true;
         }
@@ -254,19 +254,19 @@ impl TransactionManager {
     }
 
     /// Assigns a sequence number to a batch that is being sent for the first time, and adds it to any transaction.
-    pub(super) fn number(&mut self, partition: &TopicPartition, id: BatchId, batches: &mut Batches) {
-        self.sequences.number(partition, self.identity, id, batches);
+    pub(super) fn assign_sequence(&mut self, partition: &TopicPartition, id: BatchId, batches: &mut Batches) {
+        self.sequences.assign_sequence(partition, self.identity, id, batches);
         if self.is_transactional() {
             batches.get_mut(id).join_transaction();
         }
     }
 
-    /// Handles a failed batch. `adjust` means that no leader can have appended it.
-    pub(super) fn failed(
+    /// Handles a failed batch. `adjust_sequences` means that no leader can have appended it.
+    pub(super) fn handle_failed_batch(
         &mut self,
         batch: &Batch,
         (error, message): (ErrorCode, &str),
-        adjust: bool,
+        adjust_sequences: bool,
         batches: &mut Batches,
     ) {
         let (partition, stamp) = (&batch.partition, batch.stamp());
@@ -279,10 +279,10 @@ impl TransactionManager {
             self.sequences.forget(partition);
             self.unresolved.remove(partition);
         } else if self.is_transactional() {
-            if adjust && batch.has_sequence() {
+            if adjust_sequences && batch.has_sequence() {
                 self.sequences.close_gap(partition, stamp, batch.record_count(), batches);
             }
-        } else if error == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER || adjust {
+        } else if error == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER || adjust_sequences {
             self.request_bump(partition);
         }
     }
@@ -290,7 +290,7 @@ impl TransactionManager {
     /// Requests an epoch bump, after which the partition's in-flight batches are renumbered from 0.
     fn request_bump(&mut self, partition: &TopicPartition) {
         self.bump_required = true;
-        self.to_rewrite.insert(partition.clone());
+        self.partitions_to_rewrite.insert(partition.clone());
     }
 
     /// Returns whether a batch should be retried after an error. Requests an epoch bump as a last resort.
@@ -323,12 +323,12 @@ impl TransactionManager {
             ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER => {
                 let unresolved = self.unresolved.get(&partition).copied();
                 let is_next = self.sequences.is_next(&partition, sequence);
-                let out_of_turn = unresolved.is_none() && (has_been_reset || !is_next);
+                let is_out_of_order = unresolved.is_none() && (has_been_reset || !is_next);
                 if self.is_transactional() {
-                    return out_of_turn;
+                    return is_out_of_order;
                 }
                 // A batch that overtook another just has to wait. If it was next in the sequence, the log has a gap.
-                if !out_of_turn && unresolved.is_none_or(|next| next == sequence) {
+                if !is_out_of_order && unresolved.is_none_or(|next| next == sequence) {
                     self.request_bump(&partition);
                 }
                 true
@@ -356,13 +356,13 @@ impl TransactionManager {
                 continue;
             }
             if self.is_transactional() {
-                let error = |end: &str| {
+                let error = |suffix: &str| {
                     let text = "The client hasn't received acknowledgment for some previously sent messages and can no \
                                 longer retry them. ";
-                    TransactionError::new(ErrorCode::UNKNOWN_SERVER_ERROR, format!("{text}{end}"))
+                    TransactionError::new(ErrorCode::UNKNOWN_SERVER_ERROR, format!("{text}{suffix}"))
                 };
                 let abortable = error("It is safe to abort the transaction and continue.");
-                self.abortable_if_epoch_rises(abortable, error("It isn't safe to continue."));
+                self.transition_to_abortable_or_fatal_error(abortable, error("It isn't safe to continue."));
             } else {
                 self.request_bump(&partition);
             }
@@ -377,11 +377,11 @@ impl TransactionManager {
         }
         if self.identity.1 == i16::MAX {
             self.identity = (-1, -1);
-            self.go_to(ProducerState::Uninitialized);
+            self.transition_to(ProducerState::Uninitialized);
         } else {
             self.identity.1 += 1;
         }
-        for partition in std::mem::take(&mut self.to_rewrite) {
+        for partition in std::mem::take(&mut self.partitions_to_rewrite) {
             self.sequences.start_at_beginning(&partition, self.identity, batches);
             self.unresolved.remove(&partition);
         }
@@ -404,14 +404,14 @@ impl TransactionManager {
     }
 
     /// Records an acknowledgment. A duplicate may come without an offset.
-    pub(super) fn acknowledged(
+    pub(super) fn record_acknowledgment(
         &mut self,
         partition: &TopicPartition,
         stamp: ProducerStamp,
         records: u32,
         base_offset: i64,
     ) {
-        self.sequences.acknowledged(partition, stamp, records, Some(base_offset).filter(|offset| *offset >= 0));
+        self.sequences.record_acknowledgment(partition, stamp, records, Some(base_offset).filter(|offset| *offset >= 0));
     }
 }
 

@@ -4,10 +4,10 @@ use super::Producer;
 use crate::wire::records::size_upper_bound;
 
 /// The estimated bytes of memory for a buffered record, on top of its encoded size.
-const RECORD: u64 = 180;
+const RECORD_OVERHEAD: u64 = 180;
 
 /// How much memory an application's records can take before it has to wait for the next input.
-const MAX_PER_INPUT: u64 = 128 << 20;
+const MAX_MEMORY_PER_INPUT: u64 = 128 << 20;
 
 /// The records that were passed to `send`, whether or not they were delivered.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,7 +19,7 @@ pub struct Produced {
 
 impl Produced {
     pub fn by(producer: &Producer) -> Self {
-        Self { records: producer.taken, bytes: producer.taken_bytes }
+        Self { records: producer.accepted, bytes: producer.accepted_bytes }
     }
 
     /// Returns what was added after `earlier`.
@@ -29,19 +29,19 @@ impl Produced {
 
     /// Returns the estimated bytes of memory that it takes to buffer these records.
     pub fn memory(self) -> u64 {
-        self.records * RECORD + self.bytes
+        self.records * RECORD_OVERHEAD + self.bytes
     }
 
     /// Returns whether a loop that has sent these records should stop and continue on its next wakeup. The limits are
     /// checked between inputs, and `send` never blocks if the buffer is huge or every record is rejected.
-    pub fn fills_an_input(self) -> bool {
-        self.memory() > MAX_PER_INPUT
+    pub fn exceeds_input_limit(self) -> bool {
+        self.memory() > MAX_MEMORY_PER_INPUT
     }
 }
 
 /// Returns the estimated bytes of memory for a producer's metadata, batches, and blocked `send` calls.
 pub fn producer_memory(producer: &Producer) -> u64 {
     let batches = producer.accumulator.batches.newest_first().map(|batch| batch.held_bytes() as u64);
-    let blocked = producer.sends.iter().map(|send| size_upper_bound(send.record()) as u64);
-    producer.pending() * RECORD + batches.chain(blocked).sum::<u64>() + producer.net.metadata().memory()
+    let blocked = producer.blocked_sends.iter().map(|send| size_upper_bound(send.record()) as u64);
+    producer.pending() * RECORD_OVERHEAD + batches.chain(blocked).sum::<u64>() + producer.net.metadata().memory()
 }

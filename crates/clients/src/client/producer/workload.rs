@@ -81,8 +81,8 @@ pub(super) fn key_name(index: u64) -> Bytes {
 
 /// Makes each record of a producer's workload stand for `factor` records.
 pub fn sample_workload(producer: &mut Producer, factor: u32) {
-    if let Some(work) = &mut producer.work {
-        work.sampler = Some(Box::new(KeySampler::new(factor, producer.config.librdkafka_partitioner.clone())));
+    if let Some(workload) = &mut producer.running_workload {
+        workload.sampler = Some(Box::new(KeySampler::new(factor, producer.config.librdkafka_partitioner.clone())));
     }
 }
 
@@ -90,8 +90,8 @@ pub fn sample_workload(producer: &mut Producer, factor: u32) {
 pub fn write_backlog(producer: &mut Producer, counts: &[u64]) {
     let workload = Workload { interval: None, burst: None, keys: Keys::None, value_size: Workload::VALUE_SIZE };
     let backlog = (0..).zip(counts.iter().copied()).filter(|(_, count)| *count > 0).collect();
-    let left_of_burst = u32::try_from(counts.iter().sum::<u64>()).unwrap_or(u32::MAX);
-    producer.work = Some(RunningWorkload { backlog, left_of_burst, ..RunningWorkload::new(workload) });
+    let burst_remaining = u32::try_from(counts.iter().sum::<u64>()).unwrap_or(u32::MAX);
+    producer.running_workload = Some(RunningWorkload { backlog, burst_remaining, ..RunningWorkload::new(workload) });
 }
 
 /// Samples a Zipf distribution from 1 to `n`. It uses rejection-inversion (Hörmann and Derflinger 1996), which needs no
@@ -104,13 +104,13 @@ fn zipf(n: u32, exponent: f64, rng: &mut Rng) -> u64 {
     let inverse = |y: f64| libm::exp(helper_inverse((y * (1.0 - exponent)).max(-1.0)) * y);
     let weight = |x: f64| libm::exp(-exponent * libm::log(x));
     let (from, to) = (integral(1.5) - 1.0, integral(f64::from(n) + 0.5));
-    let sure = 2.0 - inverse(integral(2.5) - weight(2.0));
+    let threshold = 2.0 - inverse(integral(2.5) - weight(2.0));
     loop {
         let unit = rng.below(1 << 53) as f64 / (1u64 << 53) as f64;
         let drawn = to + unit * (from - to);
         let x = inverse(drawn);
         let k = libm::floor(x + 0.5).clamp(1.0, f64::from(n));
-        if k - x <= sure || drawn >= integral(k + 0.5) - weight(k) {
+        if k - x <= threshold || drawn >= integral(k + 0.5) - weight(k) {
             return k as u64;
         }
     }
@@ -122,7 +122,7 @@ pub(super) struct RunningWorkload {
     pub(super) workload: Workload,
     next_record_at: Option<SimTime>,
     next_burst_at: Option<SimTime>,
-    left_of_burst: u32,
+    burst_remaining: u32,
     produced: u64,
     sampler: Option<Box<KeySampler>>,
     /// The partitions that still need records for a backlog, and how many.
@@ -135,7 +135,7 @@ impl RunningWorkload {
             workload,
             next_record_at: None,
             next_burst_at: None,
-            left_of_burst: 0,
+            burst_remaining: 0,
             produced: 0,
             sampler: None,
             backlog: Vec::new(),
@@ -149,14 +149,14 @@ impl RunningWorkload {
 
     /// Returns when the next record is due.
     pub(super) fn next_at(&self) -> Option<SimTime> {
-        match self.left_of_burst {
+        match self.burst_remaining {
             0 => earlier(self.next_record_at, self.next_burst_at),
             _ => Some(SimTime::ZERO),
         }
     }
 
     /// Returns the next record's key and value, if one is due.
-    pub(super) fn next(
+    pub(super) fn next_record(
         &mut self,
         name: &str,
         now: SimTime,
@@ -164,12 +164,12 @@ impl RunningWorkload {
         partitions: impl FnOnce() -> usize,
     ) -> Option<(Option<Bytes>, Bytes)> {
         let due = |at: Option<SimTime>| at.filter(|at| *at <= now);
-        if let (Some(burst), 0, Some(_)) = (self.workload.burst, self.left_of_burst, due(self.next_burst_at)) {
-            self.left_of_burst = burst.records;
+        if let (Some(burst), 0, Some(_)) = (self.workload.burst, self.burst_remaining, due(self.next_burst_at)) {
+            self.burst_remaining = burst.records;
             self.next_burst_at = Some(now + burst.interval);
         }
-        if self.left_of_burst > 0 {
-            self.left_of_burst -= 1;
+        if self.burst_remaining > 0 {
+            self.burst_remaining -= 1;
         } else {
             // After being blocked, resume at the normal rate instead of catching up.
             let at = due(self.next_record_at)?;
@@ -177,8 +177,8 @@ impl RunningWorkload {
             self.next_record_at = Some((at + interval).max(now));
         }
         self.produced += 1;
-        let (least, most) = self.workload.value_size;
-        let size = least + rng.below((most - least) as u64 + 1) as usize;
+        let (min, max) = self.workload.value_size;
+        let size = min + rng.below((max - min) as u64 + 1) as usize;
         let key = match self.sampler.as_mut().map(|sampler| (sampler, partitions())) {
             Some((sampler, partitions @ 1..)) => sampler.draw(&self.workload.keys, partitions, rng),
             _ => self.workload.keys.draw(rng),
@@ -236,14 +236,14 @@ mod tests {
     fn combines_bursts_with_a_steady_rate() {
         let burst = Some(Burst { records: 3, interval: SimDuration(100) });
         let workload = Workload { burst, ..Workload::steady(SimDuration(40), Keys::None, 20) };
-        let mut work = RunningWorkload::new(Workload { value_size: (20, 30), ..workload });
+        let mut running = RunningWorkload::new(Workload { value_size: (20, 30), ..workload });
         let mut rng = Rng::stream(1, "work");
-        work.start(SimTime(0));
+        running.start(SimTime(0));
         let mut counts = Vec::new();
         for now in [0, 40, 80, 100, 120] {
-            let records = std::iter::from_fn(|| work.next("p", SimTime(now), &mut rng, || 1));
+            let records = std::iter::from_fn(|| running.next_record("p", SimTime(now), &mut rng, || 1));
             counts.push(records.inspect(|(_, value)| assert!((20..=30).contains(&value.len()))).count());
         }
-        assert_eq!((counts, work.next_at()), (vec![4, 1, 1, 3, 1], Some(SimTime(160))));
+        assert_eq!((counts, running.next_at()), (vec![4, 1, 1, 3, 1], Some(SimTime(160))));
     }
 }

@@ -29,7 +29,7 @@ const LEVELS: [Level; 7] = [
 ];
 
 /// The error for an unknown level name.
-pub(super) const INVALID: &str = "Invalid compatibility level. Valid values are none, backward, forward, full, \
+pub(super) const INVALID_LEVEL_MESSAGE: &str = "Invalid compatibility level. Valid values are none, backward, forward, full, \
                                   backward_transitive, forward_transitive, and full_transitive";
 
 impl Default for Level {
@@ -41,7 +41,7 @@ impl Default for Level {
 /// Why a schema is incompatible with an earlier version.
 #[derive(Clone, Debug)]
 pub(super) struct Conflict {
-    pub(super) with: Version,
+    pub(super) old_version: Version,
     /// Each incompatibility, and whether the new schema was the reader.
     reasons: Vec<(Incompatibility, bool)>,
 }
@@ -57,7 +57,7 @@ impl Level {
     }
 
     /// Describes the level's guarantee in one sentence.
-    pub fn promise(self) -> String {
+    pub fn describe_guarantee(self) -> String {
         let old = if self.transitive { "every earlier version" } else { "the previous version" };
         match (self.backward, self.forward) {
             (true, true) => format!("A new schema and {old} must be able to read each other’s records."),
@@ -68,7 +68,7 @@ impl Level {
     }
 
     /// Finds the newest version that `new` is incompatible with. `earlier` must be sorted oldest first.
-    pub(super) fn conflict(self, new: &Schema, earlier: &[&Version]) -> Option<Conflict> {
+    pub(super) fn find_conflict(self, new: &Schema, earlier: &[&Version]) -> Option<Conflict> {
         earlier.iter().rev().take(if self.transitive { usize::MAX } else { 1 }).find_map(|old| {
             let mut reasons = Vec::new();
             if self.forward {
@@ -77,36 +77,39 @@ impl Level {
             if self.backward {
                 reasons.extend(new.cannot_read(&old.schema).into_iter().map(|reason| (reason, true)));
             }
-            (!reasons.is_empty()).then(|| Conflict { with: (*old).clone(), reasons })
+            (!reasons.is_empty()).then(|| Conflict { old_version: (*old).clone(), reasons })
         })
     }
+
+    #[deprecated(note = "renamed to `describe_guarantee`")]
+    pub fn promise(self) -> String { self.describe_guarantee() }
 }
 
 impl Conflict {
     /// Returns the messages that Confluent's registry reports for this conflict.
     pub(super) fn messages(&self, level: Level) -> Vec<String> {
-        let message = |(reason, new_reads): &(Incompatibility, bool)| {
-            let (kind, description, info) = (reason.kind.name(), describe(reason, *new_reads), &reason.message);
+        let message = |(reason, is_new_reader): &(Incompatibility, bool)| {
+            let (kind, description, info) = (reason.kind.name(), describe(reason, *is_new_reader), &reason.message);
             format!("{{errorType:'{kind}', description:'{description}', additionalInfo:'{info}'}}")
         };
-        let mut all: Vec<String> = self.reasons.iter().map(message).collect();
+        let mut messages: Vec<String> = self.reasons.iter().map(message).collect();
         // With `FULL`, only the second of the two checks reports the old schema.
-        if !level.backward || self.reasons.iter().any(|(_, new_reads)| *new_reads) {
-            all.push(format!("{{oldSchemaVersion: {}}}", self.with.version));
-            all.push(format!("{{oldSchema: '{}'}}", self.with.schema.text()));
+        if !level.backward || self.reasons.iter().any(|(_, is_new_reader)| *is_new_reader) {
+            messages.push(format!("{{oldSchemaVersion: {}}}", self.old_version.version));
+            messages.push(format!("{{oldSchema: '{}'}}", self.old_version.schema.text()));
         }
-        all.push(format!("{{validateFields: 'false', compatibility: '{}'}}", level.name));
-        all
+        messages.push(format!("{{validateFields: 'false', compatibility: '{}'}}", level.name));
+        messages
     }
 
     /// Returns the first reason, as a sentence without a period.
     pub(super) fn reason(&self) -> String {
-        self.reasons.first().map(|(reason, new_reads)| describe(reason, *new_reads)).unwrap_or_default()
+        self.reasons.first().map(|(reason, is_new_reader)| describe(reason, *is_new_reader)).unwrap_or_default()
     }
 }
 
-fn describe(Incompatibility { kind, path, message }: &Incompatibility, new_reads: bool) -> String {
-    let (reader, writer) = if new_reads { ("new", "old") } else { ("old", "new") };
+fn describe(Incompatibility { kind, path, message }: &Incompatibility, is_new_reader: bool) -> String {
+    let (reader, writer) = if is_new_reader { ("new", "old") } else { ("old", "new") };
     match kind {
         Mismatch::Name => format!("The name of the schema has changed (path '{path}')"),
         Mismatch::FixedSize => format!(

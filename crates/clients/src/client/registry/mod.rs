@@ -41,14 +41,13 @@ pub struct Registry {
     producer: Producer,
     store: Store,
     /// The offset after the last record read.
-    read_to: i64,
+    read_offset: i64,
     /// Whether all writes have been read back. It's `false` after a failed write, whose outcome is unknown.
-    is_current: bool,
-    /// Queued requests.
-    waiting: VecDeque<(ConnId, Arc<HttpRequest>)>,
+    is_caught_up: bool,
+    queued_requests: VecDeque<(ConnId, Arc<HttpRequest>)>,
     /// The current request, and its answer once the store is up to date.
-    turn: Option<(ConnId, Arc<HttpRequest>, Option<RestOutcome>)>,
-    write: Option<Write>,
+    current_request: Option<(ConnId, Arc<HttpRequest>, Option<RestOutcome>)>,
+    pending_write: Option<PendingWrite>,
     /// Why the process exited, if it failed.
     error: Option<String>,
 }
@@ -64,7 +63,7 @@ enum Stage {
 
 /// A write that hasn't been read back yet.
 #[derive(Clone, Copy, Debug)]
-struct Write {
+struct PendingWrite {
     /// Set once the write is acknowledged.
     offset: Option<i64>,
     deadline: SimTime,
@@ -72,31 +71,31 @@ struct Write {
 
 /// Why a write failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Failure {
-    Refused,
+enum WriteFailure {
+    Rejected,
     TimedOut,
 }
 
 impl Registry {
     pub fn new(name: &str, config: RegistryConfig, bootstrap: Vec<Endpoint>) -> Self {
         let reads = Reads::Partitions(vec![TopicPartition::new(SCHEMAS_TOPIC, 0)]);
-        let mut reader = ConsumerConfig::default();
-        reader.set("auto.offset.reset", "earliest").expect("the value is valid");
-        let consumer = Consumer::new(name, reads, reader, bootstrap.clone());
+        let mut consumer_config = ConsumerConfig::default();
+        consumer_config.set("auto.offset.reset", "earliest").expect("the value is valid");
+        let consumer = Consumer::new(name, reads, consumer_config, bootstrap.clone());
         // Confluent's registry doesn't retry writes.
-        let mut writer = ProducerConfig::default();
-        writer.set("retries", "0").expect("the value is valid");
+        let mut producer_config = ProducerConfig::default();
+        producer_config.set("retries", "0").expect("the value is valid");
         Self {
             name: name.into(),
             stage: Stage::Preparing(Box::new(AdminClient::new(AdminConfig::new(name, bootstrap.clone())))),
             consumer: consumer.reading(usize::MAX, true).seeking(SeekTo::Beginning),
-            producer: Producer::new(name, SCHEMAS_TOPIC, writer, None, bootstrap.clone()).reporting(),
+            producer: Producer::new(name, SCHEMAS_TOPIC, producer_config, None, bootstrap.clone()).reporting(),
             store: Store::new(config.level()),
-            read_to: 0,
-            is_current: false,
-            waiting: VecDeque::new(),
-            turn: None,
-            write: None,
+            read_offset: 0,
+            is_caught_up: false,
+            queued_requests: VecDeque::new(),
+            current_request: None,
+            pending_write: None,
             error: None,
             config,
             bootstrap,
@@ -133,13 +132,13 @@ impl Registry {
         }
         match (&input, &mut self.stage) {
             (Input::Accepted(..), _) => return,
-            (Input::Received(conn, Message::HttpRequest(request)), _) => self.take_request(*conn, request, ctx),
+            (Input::Received(conn, Message::HttpRequest(request)), _) => self.accept_request(*conn, request, ctx),
             // A client mistook the registry for a broker.
             (Input::Received(conn, Message::Request(_) | Message::Frame(_)), _) => return ctx.close(*conn),
             (_, Stage::Preparing(admin)) => admin.handle(input, ctx),
-            _ => process::give(&mut [&mut self.consumer, &mut self.producer], &input, ctx),
+            _ => process::route_input(&mut [&mut self.consumer, &mut self.producer], &input, ctx),
         }
-        if let Err(message) = self.go_on(ctx) {
+        if let Err(message) = self.drive(ctx) {
             self.error = Some(message.clone());
             ctx.fact(Fact::ClientError { message });
             ctx.exit();
@@ -147,47 +146,47 @@ impl Registry {
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let own = match &self.stage {
+        let deadline = match &self.stage {
             Stage::Preparing(admin) => return admin.next_deadline(),
             Stage::Loading(until) => Some(*until),
             Stage::Serving => None,
         };
-        let own = earlier(own, self.write.map(|write| write.deadline));
-        earlier(own, process::next_deadline(&[&self.consumer, &self.producer]))
+        let deadline = earlier(deadline, self.pending_write.map(|write| write.deadline));
+        earlier(deadline, process::next_deadline(&[&self.consumer, &self.producer]))
     }
 
     /// Responds to a read immediately, unless an earlier request on its connection is pending. Queues everything else.
-    fn take_request(&mut self, conn: ConnId, request: &Arc<HttpRequest>, ctx: &mut Ctx<'_>) {
-        let mut owed = self.waiting.iter().map(|(conn, _)| conn).chain(self.turn.iter().map(|(conn, ..)| conn));
-        match self.is_ready() && !rest::writes(request) && !owed.any(|other| *other == conn) {
-            true => ctx.send(conn, rest::answer(&self.store, request).response.into()),
-            false => self.waiting.push_back((conn, request.clone())),
+    fn accept_request(&mut self, conn: ConnId, request: &Arc<HttpRequest>, ctx: &mut Ctx<'_>) {
+        let mut pending_conns = self.queued_requests.iter().map(|(conn, _)| conn).chain(self.current_request.iter().map(|(conn, ..)| conn));
+        match self.is_ready() && !rest::is_write(request) && !pending_conns.any(|other| *other == conn) {
+            true => ctx.send(conn, rest::handle_request(&self.store, request).response.into()),
+            false => self.queued_requests.push_back((conn, request.clone())),
         }
     }
 
     /// Makes as much progress as possible. An error is fatal to the process.
-    fn go_on(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
+    fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
         self.prepare(ctx)?;
         if matches!(self.stage, Stage::Preparing(_)) {
             return Ok(());
         }
-        for read in self.consumer.take_records() {
-            Change::read(&read.record).into_iter().for_each(|change| self.store.apply(change));
-            self.read_to = read.offset + 1;
+        for consumed in self.consumer.take_records() {
+            Change::from_record(&consumed.record).into_iter().for_each(|change| self.store.apply(change));
+            self.read_offset = consumed.offset + 1;
         }
         if self.consumer.is_closing() {
             return Err(self.consumer.last_error().unwrap_or_default().to_owned());
         }
         loop {
-            let failure = self.follow_write(ctx).err();
+            let failure = self.poll_write(ctx).err();
             if let Stage::Loading(until) = self.stage {
                 self.load(until, failure, ctx)?;
             } else if let (Some(failure), Some((conn, request, _))) =
-                (failure, self.turn.take_if(|_| failure.is_some()))
+                (failure, self.current_request.take_if(|_| failure.is_some()))
             {
-                ctx.send(conn, failed(&request, failure).into());
+                ctx.send(conn, write_failure_response(&request, failure).into());
             }
-            if !self.is_ready() || self.write.is_some() || !self.serve(ctx) {
+            if !self.is_ready() || self.pending_write.is_some() || !self.serve(ctx) {
                 return Ok(());
             }
         }
@@ -196,14 +195,14 @@ impl Registry {
     fn prepare(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
         let replication_factor = self.config.replication_factor;
         while let Stage::Preparing(admin) = &mut self.stage
-            && admin.has_news()
+            && admin.has_completed_step()
         {
-            match admin.pass(ctx, |admin| prepare_topic(admin, replication_factor)) {
+            match admin.run_program(ctx, |admin| prepare_topic(admin, replication_factor)) {
                 Ok(Some(problem)) => return Err(problem),
                 Ok(None) => {
                     admin.close(ctx);
                     self.stage = Stage::Loading(ctx.after(INIT_TIMEOUT));
-                    process::give(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx);
+                    process::route_input(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx);
                 }
                 Err(Stop::Failed(thrown)) => {
                     return Err(format!(
@@ -218,73 +217,73 @@ impl Registry {
     }
 
     /// Finds the end of the topic and reads up to it. A new topic may reject the first write.
-    fn load(&mut self, until: SimTime, failure: Option<Failure>, ctx: &mut Ctx<'_>) -> Result<(), String> {
-        if self.is_current {
+    fn load(&mut self, until: SimTime, failure: Option<WriteFailure>, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        if self.is_caught_up {
             self.stage = Stage::Serving;
             let versions = self.store.all().filter(|it| !it.deleted).count() as u32;
             ctx.fact(Fact::Registry(RegistryFact::Loaded { versions }));
         } else if ctx.now() >= until {
-            let why = self.producer.last_error().unwrap_or("no answer in time");
-            return Err(format!("Failed to write Noop record to kafka store: {why}"));
-        } else if failure == Some(Failure::Refused) {
+            let reason = self.producer.last_error().unwrap_or("no answer in time");
+            return Err(format!("Failed to write Noop record to kafka store: {reason}"));
+        } else if failure == Some(WriteFailure::Rejected) {
             // Retry when this placeholder write times out.
-            self.write = Some(Write { offset: None, deadline: ctx.after(self.config.timeout.max(RETRY)) });
-        } else if self.write.is_none() {
-            self.begin_write(&Change::Noop, until, ctx);
+            self.pending_write = Some(PendingWrite { offset: None, deadline: ctx.after(self.config.timeout.max(MIN_RETRY_BACKOFF)) });
+        } else if self.pending_write.is_none() {
+            self.start_write(&Change::Noop, until, ctx);
         }
         Ok(())
     }
 
     /// Advances the current request by one step. Returns `false` if there are no requests.
     fn serve(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let next = self.turn.take().or_else(|| self.waiting.pop_front().map(|(conn, request)| (conn, request, None)));
-        let Some((conn, request, mut answer)) = next else { return false };
-        if self.is_current || !rest::writes(&request) {
-            answer.get_or_insert_with(|| rest::answer(&self.store, &request));
+        let next = self.current_request.take().or_else(|| self.queued_requests.pop_front().map(|(conn, request)| (conn, request, None)));
+        let Some((conn, request, mut outcome)) = next else { return false };
+        if self.is_caught_up || !rest::is_write(&request) {
+            outcome.get_or_insert_with(|| rest::handle_request(&self.store, &request));
         }
-        let change = match &mut answer {
+        let change = match &mut outcome {
             None => Change::Noop,
-            Some(answer) if !answer.changes.is_empty() => answer.changes.remove(0),
+            Some(outcome) if !outcome.changes.is_empty() => outcome.changes.remove(0),
             Some(RestOutcome { response, fact, .. }) => {
                 fact.take().into_iter().for_each(|fact| ctx.fact(Fact::Registry(fact)));
                 ctx.send(conn, std::mem::take(response).into());
                 return true;
             }
         };
-        self.turn = Some((conn, request, answer));
-        self.begin_write(&change, ctx.after(self.config.timeout), ctx);
+        self.current_request = Some((conn, request, outcome));
+        self.start_write(&change, ctx.after(self.config.timeout), ctx);
         true
     }
 
-    fn begin_write(&mut self, change: &Change, deadline: SimTime, ctx: &mut Ctx<'_>) {
-        (self.write, self.is_current) = (Some(Write { offset: None, deadline }), false);
-        let record = ProducerRecord { partition: Some(0), record: change.record(), ..ProducerRecord::default() };
+    fn start_write(&mut self, change: &Change, deadline: SimTime, ctx: &mut Ctx<'_>) {
+        (self.pending_write, self.is_caught_up) = (Some(PendingWrite { offset: None, deadline }), false);
+        let record = ProducerRecord { partition: Some(0), record: change.to_record(), ..ProducerRecord::default() };
         // An immediate failure is also reported as an outcome.
         let _ = self.producer.send(record, ctx);
     }
 
     /// Checks the pending write's progress, and clears it once it completes.
-    fn follow_write(&mut self, ctx: &Ctx<'_>) -> Result<(), Failure> {
+    fn poll_write(&mut self, ctx: &Ctx<'_>) -> Result<(), WriteFailure> {
         // Outcomes arrive in order. While records are still pending, any outcome belongs to an earlier, abandoned
         // write.
         let outcome = self.producer.take_outcomes().pop().filter(|_| self.producer.pending() == 0);
-        let Some(mut write) = self.write.take() else { return Ok(()) };
+        let Some(mut write) = self.pending_write.take() else { return Ok(()) };
         if let Some(outcome) = outcome {
-            let (_, first) = outcome.result.map_err(|_| Failure::Refused)?;
-            write.offset = Some(first + outcome.records.len() as i64 - 1);
+            let (_, base_offset) = outcome.result.map_err(|_| WriteFailure::Rejected)?;
+            write.offset = Some(base_offset + outcome.records.len() as i64 - 1);
             write.deadline = write.deadline.max(ctx.after(self.config.timeout));
         }
-        self.is_current = write.offset.is_some_and(|offset| offset < self.read_to);
-        if !self.is_current && ctx.now() >= write.deadline {
-            return Err(Failure::TimedOut);
+        self.is_caught_up = write.offset.is_some_and(|offset| offset < self.read_offset);
+        if !self.is_caught_up && ctx.now() >= write.deadline {
+            return Err(WriteFailure::TimedOut);
         }
-        self.write = Some(write).filter(|_| !self.is_current);
+        self.pending_write = Some(write).filter(|_| !self.is_caught_up);
         Ok(())
     }
 }
 
 /// The minimum delay between attempts to find the end of the topic.
-const RETRY: SimDuration = SimDuration::from_millis(100);
+const MIN_RETRY_BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 /// Creates the topic if it's missing. Otherwise, returns what's wrong with it, if anything.
 fn prepare_topic(admin: &mut Admin<'_, '_>, replication_factor: i16) -> Step<Option<String>> {
@@ -324,14 +323,14 @@ fn check_topic(admin: &mut Admin<'_, '_>) -> Step<Option<String>> {
 }
 
 /// Builds the response for a request whose write failed.
-fn failed(request: &HttpRequest, failure: Failure) -> HttpResponse {
+fn write_failure_response(request: &HttpRequest, failure: WriteFailure) -> HttpResponse {
     match (request.method.as_str(), failure) {
-        ("POST", Failure::TimedOut) => rest::error(50002, "Register operation timed out"),
-        ("POST", Failure::Refused) => {
+        ("POST", WriteFailure::TimedOut) => rest::error(50002, "Register operation timed out"),
+        ("POST", WriteFailure::Rejected) => {
             rest::error(50001, "Register schema operation failed while writing to the Kafka store")
         }
         ("PUT", _) => rest::error(50001, "Failed to update compatibility level"),
-        (_, Failure::TimedOut) => rest::error(50002, "Delete operation timed out"),
-        (_, Failure::Refused) => rest::error(50001, "Delete operation failed while writing to the Kafka store"),
+        (_, WriteFailure::TimedOut) => rest::error(50002, "Delete operation timed out"),
+        (_, WriteFailure::Rejected) => rest::error(50001, "Delete operation failed while writing to the Kafka store"),
     }
 }

@@ -69,10 +69,10 @@ impl Store {
 
     /// Returns the effective level for a subject, or the global level for `None`.
     pub fn level(&self, subject: Option<&str>) -> Level {
-        self.own_level(subject).or_else(|| self.own_level(None)).unwrap_or(self.default_level)
+        self.explicit_level(subject).or_else(|| self.explicit_level(None)).unwrap_or(self.default_level)
     }
 
-    pub(super) fn own_level(&self, subject: Option<&str>) -> Option<Level> {
+    pub(super) fn explicit_level(&self, subject: Option<&str>) -> Option<Level> {
         self.levels.get(&subject.map(Arc::from)).copied()
     }
 
@@ -85,15 +85,15 @@ impl Store {
     pub(super) fn apply(&mut self, change: Change) {
         match change {
             Change::Noop => {}
-            Change::Put(it) => {
-                self.highest_id = self.highest_id.max(it.id);
-                self.versions.insert((it.subject.clone(), it.version), it);
+            Change::Put(version) => {
+                self.highest_id = self.highest_id.max(version.id);
+                self.versions.insert((version.subject.clone(), version.version), version);
             }
             Change::Remove(subject, version) => drop(self.versions.remove(&(subject, version))),
             Change::DeleteSubject(subject, last) => {
                 let versions = self.versions(&subject, false).into_iter().filter(|it| it.version <= last);
-                for it in versions.cloned().collect::<Vec<_>>() {
-                    self.apply(Change::Put(Version { deleted: true, ..it }));
+                for version in versions.cloned().collect::<Vec<_>>() {
+                    self.apply(Change::Put(Version { deleted: true, ..version }));
                 }
             }
             Change::Config(subject, Some(level)) => drop(self.levels.insert(subject, level)),
@@ -104,32 +104,32 @@ impl Store {
 
 impl Change {
     /// Encodes the change in Confluent's record format.
-    pub(super) fn record(&self) -> Record {
-        let of = |subject: &str| ("subject", Json::from(subject));
-        let (kind, names, value) = match self {
+    pub(super) fn to_record(&self) -> Record {
+        let subject_field = |subject: &str| ("subject", Json::from(subject));
+        let (kind, key_fields, value) = match self {
             Self::Noop => ("NOOP", Vec::new(), None),
-            Self::Put(it) => {
-                let names = vec![of(&it.subject), ("version", it.version.into())];
-                let rest = [("id", it.id.into()), ("schema", it.schema.text().into()), ("deleted", it.deleted.into())];
-                ("SCHEMA", names.clone(), Some([&names[..], &rest].concat()))
+            Self::Put(version) => {
+                let key_fields = vec![subject_field(&version.subject), ("version", version.version.into())];
+                let rest = [("id", version.id.into()), ("schema", version.schema.text().into()), ("deleted", version.deleted.into())];
+                ("SCHEMA", key_fields.clone(), Some([&key_fields[..], &rest].concat()))
             }
-            Self::Remove(subject, version) => ("SCHEMA", vec![of(subject), ("version", (*version).into())], None),
+            Self::Remove(subject, version) => ("SCHEMA", vec![subject_field(subject), ("version", (*version).into())], None),
             Self::DeleteSubject(subject, last) => {
-                ("DELETE_SUBJECT", vec![of(subject)], Some(vec![of(subject), ("version", (*last).into())]))
+                ("DELETE_SUBJECT", vec![subject_field(subject)], Some(vec![subject_field(subject), ("version", (*last).into())]))
             }
             Self::Config(subject, level) => {
-                let names: Vec<_> = subject.as_deref().map(of).into_iter().collect();
-                let value = level.map(|level| [&names[..], &[("compatibilityLevel", level.name().into())]].concat());
-                ("CONFIG", names, value)
+                let key_fields: Vec<_> = subject.as_deref().map(subject_field).into_iter().collect();
+                let value = level.map(|level| [&key_fields[..], &[("compatibilityLevel", level.name().into())]].concat());
+                ("CONFIG", key_fields, value)
             }
         };
-        let key = [&[("keytype", kind.into())], &names[..], &[("magic", i32::from(kind == "SCHEMA").into())]].concat();
+        let key = [&[("keytype", kind.into())], &key_fields[..], &[("magic", i32::from(kind == "SCHEMA").into())]].concat();
         let bytes = |fields: Vec<(&str, Json)>| Json::object(fields).to_string().into();
         Record { timestamp_ms: 0, key: Some(bytes(key)), value: value.map(bytes), headers: Vec::new() }
     }
 
     /// Decodes a record, or returns `None` if it isn't recognized.
-    pub(super) fn read(record: &Record) -> Option<Self> {
+    pub(super) fn from_record(record: &Record) -> Option<Self> {
         let json = |bytes: &[u8]| Json::parse(std::str::from_utf8(bytes).ok()?).ok();
         let number = |json: &Json, name: &str| i32::try_from(json.field(name)?.integer()?).ok();
         let key = json(record.key.as_deref()?)?;

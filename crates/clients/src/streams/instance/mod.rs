@@ -2,17 +2,17 @@
 //!
 //! The thread polls, processes records, and periodically commits (`commit`). It takes part in rebalances from inside
 //! `poll` (`rebalance`). In parallel, stores read their changelogs (`restore`) and the admin client runs one job at a
-//! time (`jobs`). Only the state directory survives a crash. It contains the process ID and each store's last
+//! time (`admin_jobs`). Only the state directory survives a crash. It contains the process ID and each store's last
 //! checkpoint.
 
 mod commit;
-mod jobs;
+mod admin_jobs;
 mod rebalance;
 mod report;
 mod restore;
 
 use super::protocol::{ASSIGNOR, AssignmentInfo};
-use super::task::Work;
+use super::task::ProcessorContext;
 use super::{Store, StreamsConfig, Task, TaskId, TaskState};
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::client::admin::{AdminClient, AdminConfig};
@@ -27,7 +27,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 /// The poll timeout. Kafka's thread loops on 100 ms polls, which is indistinguishable from one long poll.
-const POLL: SimDuration = SimDuration::from_secs(3_600);
+const POLL_TIMEOUT: SimDuration = SimDuration::from_secs(3_600);
 
 /// `buffered.records.per.partition`: a partition is paused while it has more queued records than this.
 const MAX_QUEUED: usize = 1_000;
@@ -68,7 +68,7 @@ enum StreamThreadStage {
     /// This instance is the group leader, and its admin client is preparing the assignment.
     Assigning,
     /// The producer is initializing or beginning a transaction.
-    Beginning,
+    BeginningTransaction,
     /// The first half of a commit: waiting for all sent records to be acknowledged.
     Flushing,
     /// The second half of a commit: committing the offsets.
@@ -105,18 +105,18 @@ pub struct Instance {
     restore_consumer: Consumer,
     producer: Producer,
     admin: AdminClient,
-    jobs: jobs::Jobs,
+    jobs: admin_jobs::AdminJobs,
     tasks: SortedMap<TaskId, Task>,
-    doing: StreamThreadStage,
+    stage: StreamThreadStage,
     state: InstanceState,
     /// The group metadata from the last assignment. Commits include it, so that a removed member is fenced.
-    member: Option<GroupMetadata>,
+    group_metadata: Option<GroupMetadata>,
     /// An assignment that is waiting for the tasks that it revokes to commit.
-    assignment: Option<AssignmentInfo>,
+    pending_assignment: Option<AssignmentInfo>,
     /// When to rejoin, and the wall-clock time that the leader scheduled for it.
     next_rebalance: Option<(SimTime, i64)>,
-    joins: u8,
-    commit_timer: SimTime,
+    join_count: u8,
+    last_commit_at: SimTime,
     purged_at: SimTime,
     /// The number of changelog records that active tasks have restored since startup.
     restored: u64,
@@ -127,11 +127,11 @@ pub struct Instance {
 impl Instance {
     /// Creates an unstarted instance with an empty disk.
     pub fn new(name: &str, config: Arc<StreamsConfig>, bootstrap: Vec<Endpoint>) -> Self {
-        let mut main = config.consumer.clone();
-        main.common.client_id = Some(format!("{name}-StreamThread-1-consumer"));
-        main.group_instance_id = main.group_instance_id.map(|id| format!("{id}-{name}"));
+        let mut main_config = config.consumer.clone();
+        main_config.common.client_id = Some(format!("{name}-StreamThread-1-consumer"));
+        main_config.group_instance_id = main_config.group_instance_id.map(|id| format!("{id}-{name}"));
         let reads = Reads::Topics(config.topology.inputs().map(|topic| topic.to_string()).collect());
-        let consumer = Consumer::new(name, reads, main, bootstrap.clone());
+        let consumer = Consumer::new(name, reads, main_config, bootstrap.clone());
         let mut admin = AdminConfig::new(format!("{name}-admin"), bootstrap.clone());
         let common = &config.consumer.common;
         (admin.common.uses_sasl, admin.common.sasl_mechanism, admin.common.sasl_jaas_config) =
@@ -140,18 +140,18 @@ impl Instance {
             name: name.into(),
             directory: StateDirectory::default(),
             consumer: consumer.reading(usize::MAX, true).with_own_assignor(ASSIGNOR),
-            restore_consumer: restore_consumer(name, &config.consumer, &bootstrap),
-            producer: producer(name, &config, Uuid::nil(), &bootstrap),
+            restore_consumer: create_restore_consumer(name, &config.consumer, &bootstrap),
+            producer: create_producer(name, &config, Uuid::nil(), &bootstrap),
             admin: AdminClient::new(admin),
-            jobs: jobs::Jobs::default(),
+            jobs: admin_jobs::AdminJobs::default(),
             tasks: SortedMap::new(),
-            doing: StreamThreadStage::Polling,
+            stage: StreamThreadStage::Polling,
             state: InstanceState::Created,
-            member: None,
-            assignment: None,
+            group_metadata: None,
+            pending_assignment: None,
             next_rebalance: None,
-            joins: 0,
-            commit_timer: SimTime::ZERO,
+            join_count: 0,
+            last_commit_at: SimTime::ZERO,
             purged_at: SimTime::ZERO,
             restored: 0,
             stopping: false,
@@ -182,7 +182,7 @@ impl Instance {
 
     /// Returns the group generation of the current assignment.
     pub fn generation(&self) -> Option<i32> {
-        self.member.as_ref().map(|member| member.generation)
+        self.group_metadata.as_ref().map(|member| member.generation)
     }
 
     /// Returns the tasks, sorted by ID.
@@ -203,9 +203,9 @@ impl Instance {
     fn start(&mut self, ctx: &mut Ctx<'_>) {
         let directory = std::mem::take(&mut self.directory);
         let fresh = Self::new(&self.name, self.next_config.clone(), self.bootstrap.clone());
-        *self = Self { directory, commit_timer: ctx.now(), purged_at: ctx.now(), ..fresh };
+        *self = Self { directory, last_commit_at: ctx.now(), purged_at: ctx.now(), ..fresh };
         let process_id = *self.directory.process_id.get_or_insert_with(|| ctx.rng().uuid());
-        self.producer = producer(&self.name, &self.config, process_id, &self.bootstrap);
+        self.producer = create_producer(&self.name, &self.config, process_id, &self.bootstrap);
     }
 
     fn process_id(&self) -> Uuid {
@@ -213,36 +213,36 @@ impl Instance {
     }
 
     /// Runs until everything is blocked.
-    fn go_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn run_until_blocked(&mut self, ctx: &mut Ctx<'_>) {
         while self.step(ctx) {}
-        ctx.stay();
+        ctx.cancel_exit();
         let state = self.current_state();
         if std::mem::replace(&mut self.state, state) != state {
             ctx.fact(Fact::Streams(StreamsFact::State(state.name().into())));
         }
-        if self.doing == StreamThreadStage::Ended && self.stopping {
+        if self.stage == StreamThreadStage::Ended && self.stopping {
             ctx.exit();
         }
     }
 
     fn current_state(&self) -> InstanceState {
-        let is_settled = || self.consumer.is_stable() && self.tasks().all(|task| task.state != TaskState::Restoring);
-        match self.doing {
+        let is_stable = || self.consumer.is_stable() && self.tasks().all(|task| task.state != TaskState::Restoring);
+        match self.stage {
             _ if self.error.is_some() => InstanceState::Error,
             StreamThreadStage::Ended => InstanceState::NotRunning,
             _ if self.stopping => InstanceState::PendingShutdown,
-            _ if self.assignment.is_none() && is_settled() => InstanceState::Running,
+            _ if self.pending_assignment.is_none() && is_stable() => InstanceState::Running,
             _ => InstanceState::Rebalancing,
         }
     }
 
     /// Runs one step. Returns `false` if everything is blocked.
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        match self.doing {
+        match self.stage {
             StreamThreadStage::Ended => return false,
             StreamThreadStage::Closing => {
                 if self.consumer.has_ended() && self.restore_consumer.has_ended() {
-                    self.doing = StreamThreadStage::Ended;
+                    self.stage = StreamThreadStage::Ended;
                 }
                 return false;
             }
@@ -253,18 +253,18 @@ impl Instance {
             self.fail(message, ctx);
             return true;
         }
-        self.follow_changelogs();
-        if self.hear_producer(ctx) || self.do_job(ctx) {
+        self.apply_changelog_records();
+        if self.handle_send_outcomes(ctx) || self.drive_admin_job(ctx) {
             return true;
         }
-        match self.doing {
+        match self.stage {
             StreamThreadStage::Polling => self.poll(ctx),
             StreamThreadStage::Assigning if self.stopping => {
                 self.close(ctx);
                 true
             }
-            StreamThreadStage::Beginning | StreamThreadStage::Flushing | StreamThreadStage::Committing => {
-                self.go_on_committing(ctx)
+            StreamThreadStage::BeginningTransaction | StreamThreadStage::Flushing | StreamThreadStage::Committing => {
+                self.continue_commit(ctx)
             }
             StreamThreadStage::Assigning | StreamThreadStage::Closing | StreamThreadStage::Ended => false,
         }
@@ -272,20 +272,20 @@ impl Instance {
 
     /// Runs one iteration of the stream thread's loop. Returns `false` if it's blocked in `poll`.
     fn poll(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        self.take_records();
-        if !self.work(Self::process, ctx) {
+        self.enqueue_polled_records();
+        if !self.for_running_tasks(Self::process, ctx) {
             return true;
         }
         if let Some(step) = self.consumer.take_rebalance_step() {
-            self.take_step(step, ctx);
+            self.handle_rebalance_step(step, ctx);
             return true;
         }
-        let is_due = self.next_commit().is_some_and(|at| at <= ctx.now());
+        let is_due = self.next_commit_at().is_some_and(|at| at <= ctx.now());
         if is_due || self.stopping {
             self.commit(ctx);
             return true;
         }
-        self.run_commit_timer(ctx.now());
+        self.advance_commit_timer(ctx.now());
         if self.start_restored_tasks(ctx) || self.rebalance_if_due(ctx) {
             return true;
         }
@@ -295,13 +295,13 @@ impl Instance {
         self.consumer.pause_all_but(&wanted, ctx);
         let is_idle = self.consumer.is_idle();
         if is_idle {
-            self.consumer.call(Call::Poll(POLL), ctx).expect("the stream thread polls manually");
+            self.consumer.call(Call::Poll(POLL_TIMEOUT), ctx).expect("the stream thread polls manually");
         }
         is_idle
     }
 
     /// Moves the polled records into the tasks' queues.
-    fn take_records(&mut self) {
+    fn enqueue_polled_records(&mut self) {
         let running = self.tasks.values_mut().filter(|task| task.state == TaskState::Running);
         let mut inputs: Vec<_> = running.flat_map(|task| &mut task.inputs).collect();
         for record in self.consumer.take_records() {
@@ -316,24 +316,24 @@ impl Instance {
         }
     }
 
-    fn process(task: &mut Task, consumer: &Consumer, work: &mut Work<'_>) {
-        task.process(&|tp| consumer.lag(tp) == Some(0), work);
+    fn process(task: &mut Task, consumer: &Consumer, context: &mut ProcessorContext<'_>) {
+        task.process(&|tp| consumer.lag(tp) == Some(0), context);
     }
 
-    /// Calls `act` on each running task and sends the output. Returns `false` if the producer rejects a record.
-    fn work(&mut self, act: fn(&mut Task, &Consumer, &mut Work<'_>), ctx: &mut Ctx<'_>) -> bool {
+    /// Calls `action` on each running task and sends the output. Returns `false` if the producer rejects a record.
+    fn for_running_tasks(&mut self, action: fn(&mut Task, &Consumer, &mut ProcessorContext<'_>), ctx: &mut Ctx<'_>) -> bool {
         let stores: usize =
             self.tasks().filter(|task| task.state == TaskState::Running).map(|it| it.stores.len()).sum();
         let cache_bytes = self.config.cache_max_bytes / stores.max(1);
         let mut out: Vec<ProducerRecord> = Vec::new();
         for task in self.tasks.values_mut().filter(|task| task.state == TaskState::Running) {
-            let sub = &self.config.topology.subtopologies[task.id.subtopology];
-            act(task, &self.consumer, &mut Work { sub, cache_bytes, out: &mut out });
+            let subtopology = &self.config.topology.subtopologies[task.id.subtopology];
+            action(task, &self.consumer, &mut ProcessorContext { subtopology, cache_bytes, out: &mut out });
         }
         for record in out {
             if let Err(error) = self.producer.send(record, ctx) {
-                if !self.hear_producer(ctx) {
-                    self.start_over(error.0, ctx);
+                if !self.handle_send_outcomes(ctx) {
+                    self.drop_tasks_and_rejoin(error.0, ctx);
                 }
                 return false;
             }
@@ -358,12 +358,12 @@ impl Instance {
         self.admin.close(ctx);
         self.consumer.close(ctx);
         self.restore_consumer.close(ctx);
-        self.doing = StreamThreadStage::Closing;
+        self.stage = StreamThreadStage::Closing;
     }
 
     /// Returns the clients that are still open.
     fn clients(&self) -> Vec<&dyn process::Client> {
-        match self.doing {
+        match self.stage {
             StreamThreadStage::Ended => Vec::new(),
             StreamThreadStage::Closing => vec![&self.consumer, &self.restore_consumer],
             _ => vec![&self.consumer, &self.restore_consumer, &self.producer, &self.admin],
@@ -399,24 +399,24 @@ impl ApplicationProcess for Instance {
         let open = self.clients().len();
         let Self { consumer, restore_consumer, producer, admin, .. } = self;
         let mut clients: [&mut dyn process::Client; 4] = [consumer, restore_consumer, producer, admin];
-        process::give(&mut clients[..open], &input, ctx);
-        self.go_on(ctx);
+        process::route_input(&mut clients[..open], &input, ctx);
+        self.run_until_blocked(ctx);
     }
 
     fn next_deadline(&self) -> Option<SimTime> {
-        let own = match self.doing {
+        let deadline = match self.stage {
             StreamThreadStage::Closing | StreamThreadStage::Ended => None,
             StreamThreadStage::Polling => {
-                earlier(earlier(self.next_commit(), self.rebalance_due_at()), self.jobs.retry_at)
+                earlier(earlier(self.next_commit_at(), self.rebalance_due_at()), self.jobs.retry_at)
             }
             _ => self.jobs.retry_at,
         };
-        earlier(own, process::next_deadline(&self.clients()))
+        earlier(deadline, process::next_deadline(&self.clients()))
     }
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
         self.stopping = true;
-        self.go_on(ctx);
+        self.run_until_blocked(ctx);
     }
 
     fn report(&self) -> ProcessReport {
@@ -433,7 +433,7 @@ impl ApplicationProcess for Instance {
 }
 
 /// Creates the changelog consumer, which has no group and polls continuously.
-fn restore_consumer(name: &str, main: &ConsumerConfig, bootstrap: &[Endpoint]) -> Consumer {
+fn create_restore_consumer(name: &str, main: &ConsumerConfig, bootstrap: &[Endpoint]) -> Consumer {
     let mut config = ConsumerConfig {
         read_committed: main.read_committed,
         max_poll_records: main.max_poll_records,
@@ -448,9 +448,9 @@ fn restore_consumer(name: &str, main: &ConsumerConfig, bootstrap: &[Endpoint]) -
 
 /// Creates the thread's producer. Its transactional ID includes the process ID, so it's stable as long as the disk
 /// survives.
-fn producer(name: &str, config: &StreamsConfig, process_id: Uuid, bootstrap: &[Endpoint]) -> Producer {
-    let mut own = config.producer.clone();
-    own.common.client_id = Some(format!("{name}-StreamThread-1-producer"));
-    own.transactional_id = config.exactly_once.then(|| format!("{}-{process_id}-1", config.application));
-    Producer::new(name, config.topology.sink().unwrap_or_default(), own, None, bootstrap.to_vec()).reporting()
+fn create_producer(name: &str, config: &StreamsConfig, process_id: Uuid, bootstrap: &[Endpoint]) -> Producer {
+    let mut producer_config = config.producer.clone();
+    producer_config.common.client_id = Some(format!("{name}-StreamThread-1-producer"));
+    producer_config.transactional_id = config.exactly_once.then(|| format!("{}-{process_id}-1", config.application));
+    Producer::new(name, config.topology.sink().unwrap_or_default(), producer_config, None, bootstrap.to_vec()).reporting()
 }

@@ -10,23 +10,23 @@ use bytes::Bytes;
 use std::sync::Arc;
 
 impl Instance {
-    pub(super) fn take_step(&mut self, step: RebalanceStep, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_rebalance_step(&mut self, step: RebalanceStep, ctx: &mut Ctx<'_>) {
         match step {
             RebalanceStep::Subscribe => {
-                self.clean_up(ctx.now());
-                self.joins = self.joins.wrapping_add(1);
+                self.clean_up_unused_state(ctx.now());
+                self.join_count = self.join_count.wrapping_add(1);
                 let info = SubscriptionInfo {
                     process: self.process_id(),
                     offset_sums: self.offset_sums(),
-                    unique: self.joins,
+                    unique: self.join_count,
                 };
                 self.consumer.subscribe_with(info.encode());
             }
             RebalanceStep::Assign(members, partitions) => {
-                self.doing = StreamThreadStage::Assigning;
-                self.lead(members, &partitions, ctx);
+                self.stage = StreamThreadStage::Assigning;
+                self.start_assignment(members, &partitions, ctx);
             }
-            RebalanceStep::Assigned(user_data) => self.assigned(user_data.as_ref(), ctx),
+            RebalanceStep::Assigned(user_data) => self.handle_assignment(user_data.as_ref(), ctx),
             RebalanceStep::Lost => self.drop_active_tasks("it is no longer a member of its group".into(), ctx),
         }
     }
@@ -43,60 +43,60 @@ impl Instance {
     }
 
     /// Deletes the files of tasks that left this instance at least `state.cleanup.delay.ms` ago.
-    fn clean_up(&mut self, now: SimTime) {
+    fn clean_up_unused_state(&mut self, now: SimTime) {
         let delay = self.config.cleanup_delay;
-        self.directory.checkpoints.retain(|_, files| files.unused_since.is_none_or(|since| now < since + delay));
+        self.directory.checkpoints.retain(|_, checkpoint| checkpoint.unused_since.is_none_or(|since| now < since + delay));
     }
 
-    fn assigned(&mut self, user_data: Option<&Bytes>, ctx: &mut Ctx<'_>) {
+    fn handle_assignment(&mut self, user_data: Option<&Bytes>, ctx: &mut Ctx<'_>) {
         let subtopologies = self.config.topology.subtopologies.len();
-        let fits = |info: &AssignmentInfo| {
+        let is_valid = |info: &AssignmentInfo| {
             info.active.iter().chain(info.standby.keys()).all(|task| task.subtopology < subtopologies)
         };
-        let Some(info) = user_data.and_then(|bytes| AssignmentInfo::decode(bytes)).filter(fits) else {
+        let Some(info) = user_data.and_then(|bytes| AssignmentInfo::decode(bytes)).filter(is_valid) else {
             return self.fail("Failed to decode AssignmentInfo".into(), ctx);
         };
         if info.error != 0 {
-            let what = match info.error {
+            let message = match info.error {
                 MISSING_SOURCE_TOPIC => "One or more source topics were missing during rebalance",
                 _ => "Hit an unexpected exception during task assignment phase of rebalance",
             };
             // Only the leader has the details.
-            let why = self.jobs.refusal.take().map(|why| format!(": {why}")).unwrap_or_default();
-            return self.fail(format!("{what}{why}"), ctx);
+            let details = self.jobs.assignment_error.take().map(|details| format!(": {details}")).unwrap_or_default();
+            return self.fail(format!("{message}{details}"), ctx);
         }
-        self.member = self.consumer.group_metadata();
+        self.group_metadata = self.consumer.group_metadata();
         let wait = SimDuration::from_millis(
             info.next_rebalance_ms.saturating_sub(ctx.wall_clock_ms()).clamp(0, 1 << 42) as u64,
         );
         self.next_rebalance = (info.next_rebalance_ms != NEVER).then(|| (ctx.now() + wait, info.next_rebalance_ms));
         let must_commit = self.tasks().any(|task| task.needs_commit() && !info.active.contains(&task.id));
         if must_commit {
-            self.assignment = Some(info);
+            self.pending_assignment = Some(info);
             return self.commit(ctx);
         }
-        self.take_tasks(&info, ctx);
+        self.apply_assignment(&info, ctx);
         if !info.active.is_empty() {
             self.begin_transaction(ctx);
         }
     }
 
     /// Closes the revoked tasks and opens the new ones.
-    pub(super) fn take_tasks(&mut self, info: &AssignmentInfo, ctx: &mut Ctx<'_>) {
+    pub(super) fn apply_assignment(&mut self, info: &AssignmentInfo, ctx: &mut Ctx<'_>) {
         let before = self.task_names();
-        let goes = |task: &Task| match task.state {
+        let is_revoked = |task: &Task| match task.state {
             TaskState::Standby => !info.standby.contains_key(&task.id),
             _ => !info.active.contains(&task.id),
         };
-        self.close_tasks(&goes, ctx);
+        self.close_tasks(&is_revoked, ctx);
         let active = info.active.iter().map(|id| (*id, TaskState::Restoring));
         for (id, state) in active.chain(info.standby.keys().map(|id| (*id, TaskState::Standby))) {
             if !self.tasks.contains_key(&id) {
                 self.open_task(id, state, ctx);
             }
         }
-        for (_, files) in self.directory.checkpoints.iter_mut().filter(|(id, _)| !self.tasks.contains_key(*id)) {
-            files.unused_since.get_or_insert(ctx.now());
+        for (_, checkpoint) in self.directory.checkpoints.iter_mut().filter(|(id, _)| !self.tasks.contains_key(*id)) {
+            checkpoint.unused_since.get_or_insert(ctx.now());
         }
         let (active, standby) = self.task_names();
         if (&active, &standby) != (&before.0, &before.1) {
@@ -116,8 +116,8 @@ impl Instance {
     /// Opens a task, starting from its checkpoint if there is one.
     fn open_task(&mut self, id: TaskId, state: TaskState, ctx: &mut Ctx<'_>) {
         let mut task = Task::new(id, &self.config.topology.subtopologies[id.subtopology], state);
-        if let Some(files) = self.directory.checkpoints.get_mut(&id) {
-            (task.stores, files.unused_since) = (files.stores.clone(), None);
+        if let Some(checkpoint) = self.directory.checkpoints.get_mut(&id) {
+            (task.stores, checkpoint.unused_since) = (checkpoint.stores.clone(), None);
         }
         self.tasks.insert(id, task);
         if state == TaskState::Standby {
@@ -127,16 +127,16 @@ impl Instance {
 
     /// Closes the matching tasks. A fully committed task writes a checkpoint. With exactly-once, any other task's state
     /// is wiped.
-    pub(super) fn close_tasks(&mut self, closes: &dyn Fn(&Task) -> bool, ctx: &Ctx<'_>) {
-        let ids: Vec<TaskId> = self.tasks().filter(|task| closes(task)).map(|task| task.id).collect();
+    pub(super) fn close_tasks(&mut self, should_close: &dyn Fn(&Task) -> bool, ctx: &Ctx<'_>) {
+        let ids: Vec<TaskId> = self.tasks().filter(|task| should_close(task)).map(|task| task.id).collect();
         for id in ids {
             let task = self.tasks.remove(&id).expect("the task was just listed");
             task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
             if task.needs_commit() && self.config.exactly_once {
                 self.directory.checkpoints.remove(&id);
             } else if !task.needs_commit() && !task.stores.is_empty() {
-                let files = Checkpoint { stores: task.stores, unused_since: Some(ctx.now()) };
-                self.directory.checkpoints.insert(id, files);
+                let checkpoint = Checkpoint { stores: task.stores, unused_since: Some(ctx.now()) };
+                self.directory.checkpoints.insert(id, checkpoint);
             }
         }
     }

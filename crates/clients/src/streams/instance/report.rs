@@ -5,25 +5,24 @@ use crate::client::{ProcessReport, TaskHealth, TaskReport};
 use crate::streams::{Store, Task, TaskState};
 use bytes::Bytes;
 
-/// The maximum number of entries shown per store.
-const SHOWN: usize = 6;
+const MAX_SHOWN_ENTRIES: usize = 6;
 
 /// The maximum number of characters shown per key or value.
-const WIDTH: usize = 40;
+const MAX_TEXT_LEN: usize = 40;
 
 impl Instance {
     pub(super) fn describe(&self) -> ProcessReport {
         let guarantee = if self.config.exactly_once { "exactly_once_v2" } else { "at_least_once" };
         let on_disk =
-            self.directory.checkpoints.iter().map(|(id, files)| {
-                format!("{id} up to {}", files.stores.iter().map(|store| store.offset).sum::<i64>())
+            self.directory.checkpoints.iter().map(|(id, checkpoint)| {
+                format!("{id} up to {}", checkpoint.stores.iter().map(|store| store.offset).sum::<i64>())
             });
         let on_disk = Some(on_disk.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
         let mut details: Vec<(String, String)> = self.error.iter().map(|it| ("Error".into(), it.clone())).collect();
         details.extend([
             ("Guarantee".into(), guarantee.into()),
             ("Commit interval".into(), self.config.commit_interval.to_string()),
-            ("Restored".into(), counted(self.restored, "record")),
+            ("Restored".into(), pluralize(self.restored, "record")),
             ("Checkpoints".into(), on_disk.unwrap_or("none".into())),
         ]);
         ProcessReport {
@@ -36,16 +35,16 @@ impl Instance {
                 _ => TaskHealth::Waiting,
             },
             details,
-            tasks: self.tasks().map(task).collect(),
+            tasks: self.tasks().map(task_report).collect(),
             ..ProcessReport::default()
         }
     }
 }
 
-fn task(task: &Task) -> TaskReport {
-    let keys = || counted(task.stores.iter().map(|store| store.entries().len() as u64).sum(), "key");
+fn task_report(task: &Task) -> TaskReport {
+    let keys = || pluralize(task.stores.iter().map(|store| store.entries().len() as u64).sum(), "key");
     let offset = || task.stores.iter().map(|store| store.offset).sum::<i64>();
-    let end = task.restoring.iter().flatten().map(|(_, end)| end).sum::<i64>();
+    let end = task.restore_ranges.iter().flatten().map(|(_, end)| end).sum::<i64>();
     let (state, health, mut parts) = match task.state {
         TaskState::Restoring if offset() < end => {
             ("RESTORING", TaskHealth::Waiting, vec![format!("{} of {end}", offset()), "reading changelog".into()])
@@ -60,22 +59,22 @@ fn task(task: &Task) -> TaskReport {
     if task.dropped > 0 {
         parts.push(format!("{} dropped", task.dropped));
     }
-    parts.extend(task.stores.iter().filter(|store| store.entries().len() > 0).map(store));
+    parts.extend(task.stores.iter().filter(|store| store.entries().len() > 0).map(format_store));
     TaskReport { label: task.id.to_string(), state: state.into(), health, detail: parts.join(" · ") }
 }
 
 /// Formats a store, such as `counts: anna=3, ben=5 (2 in the cache)`.
-fn store(store: &Store) -> String {
-    let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).chars().take(WIDTH).collect::<String>();
+fn format_store(store: &Store) -> String {
+    let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).chars().take(MAX_TEXT_LEN).collect::<String>();
     let entry = |(key, value): (&Bytes, &Bytes)| format!("{}={}", text(key), text(value));
-    let mut entries: Vec<String> = store.entries().take(SHOWN).map(entry).collect();
-    if store.entries().len() > SHOWN {
+    let mut entries: Vec<String> = store.entries().take(MAX_SHOWN_ENTRIES).map(entry).collect();
+    if store.entries().len() > MAX_SHOWN_ENTRIES {
         entries.push("…".into());
     }
     let cached = if store.cached() > 0 { format!(" ({} in the cache)", store.cached()) } else { String::new() };
     format!("{}: {}{cached}", store.name, entries.join(", "))
 }
 
-fn counted(count: u64, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
+fn pluralize(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

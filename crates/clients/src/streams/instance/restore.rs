@@ -21,20 +21,20 @@ impl Instance {
     }
 
     /// Returns whether a task is waiting for its changelogs' end offsets before it can restore.
-    pub(super) fn lacks_ends(task: &Task) -> bool {
-        task.state == TaskState::Restoring && task.restoring.is_none() && !task.stores.is_empty()
+    pub(super) fn needs_end_offsets(task: &Task) -> bool {
+        task.state == TaskState::Restoring && task.restore_ranges.is_none() && !task.stores.is_empty()
     }
 
     /// Starts restoring these tasks, now that their end offsets are known.
-    pub(super) fn begin_restoring(&mut self, ids: &[TaskId], ends: &ChangelogEndOffsets, ctx: &mut Ctx<'_>) {
+    pub(super) fn start_restoring(&mut self, ids: &[TaskId], ends: &ChangelogEndOffsets, ctx: &mut Ctx<'_>) {
         for id in ids {
-            let Some(task) = self.tasks.get_mut(id).filter(|task| Self::lacks_ends(task)) else { continue };
+            let Some(task) = self.tasks.get_mut(id).filter(|task| Self::needs_end_offsets(task)) else { continue };
             let end = |store: &Store| ends.get(&store.changelog).copied().unwrap_or(0);
             // The changelog lost records or was recreated, so the local state is invalid.
             if task.stores.iter().any(|store| store.offset > end(store)) {
                 *task = Task::new(*id, &self.config.topology.subtopologies[id.subtopology], TaskState::Restoring);
             }
-            task.restoring = Some(task.stores.iter().map(|store| (store.offset, end(store))).collect());
+            task.restore_ranges = Some(task.stores.iter().map(|store| (store.offset, end(store))).collect());
             if task.stores.iter().any(|store| store.offset < end(store)) {
                 self.read_changelogs(*id, ctx);
             }
@@ -42,35 +42,35 @@ impl Instance {
     }
 
     /// Applies the restore consumer's records to the stores.
-    pub(super) fn follow_changelogs(&mut self) {
+    pub(super) fn apply_changelog_records(&mut self) {
         let records = self.restore_consumer.take_records();
         for task in self.tasks.values_mut().filter(|task| task.state != TaskState::Running) {
             for store in &mut task.stores {
-                for read in records.iter().filter(|read| read.partition.partition == task.id.partition) {
-                    if read.partition == store.changelog {
-                        store.restore(read.offset, &read.record);
+                for consumed in records.iter().filter(|consumed| consumed.partition.partition == task.id.partition) {
+                    if consumed.partition == store.changelog {
+                        store.restore(consumed.offset, &consumed.record);
                         task.restored += 1;
                     }
                 }
                 store.offset = self.restore_consumer.position(&store.changelog).unwrap_or(store.offset);
                 if !records.is_empty() {
-                    store.expire();
+                    store.remove_closed_windows();
                 }
             }
         }
         if !records.is_empty() {
-            self.checkpoint_if_far(TaskState::Standby);
+            self.maybe_checkpoint(TaskState::Standby);
         }
     }
 
     /// Checkpoints the tasks in `state` that have advanced by more than `CHECKPOINT_DELTA`.
-    pub(super) fn checkpoint_if_far(&mut self, state: TaskState) {
+    pub(super) fn maybe_checkpoint(&mut self, state: TaskState) {
         let sum = |stores: &[Store]| stores.iter().map(|store| store.offset).sum::<i64>();
         for task in self.tasks.values().filter(|task| task.state == state) {
-            let before = self.directory.checkpoints.get(&task.id).map_or(0, |files| sum(&files.stores));
+            let before = self.directory.checkpoints.get(&task.id).map_or(0, |checkpoint| sum(&checkpoint.stores));
             if sum(&task.stores) - before > CHECKPOINT_DELTA {
-                let files = Checkpoint { stores: task.stores.clone(), unused_since: None };
-                self.directory.checkpoints.insert(task.id, files);
+                let checkpoint = Checkpoint { stores: task.stores.clone(), unused_since: None };
+                self.directory.checkpoints.insert(task.id, checkpoint);
             }
         }
     }
@@ -79,11 +79,11 @@ impl Instance {
     pub(super) fn start_restored_tasks(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let mut started = false;
         for task in self.tasks.values_mut().filter(|task| task.state == TaskState::Restoring) {
-            let spans = task.restoring.as_deref().unwrap_or_default();
+            let spans = task.restore_ranges.as_deref().unwrap_or_default();
             let is_restored = task.stores.iter().zip(spans).all(|(store, (_, end))| store.offset >= *end)
                 || ctx.is_mutant(Mutant::TaskRunsBeforeItIsRestored);
             let has_positions = task.inputs.iter().all(|input| self.consumer.position(&input.partition).is_some());
-            if Self::lacks_ends(task) || !is_restored || !has_positions {
+            if Self::needs_end_offsets(task) || !is_restored || !has_positions {
                 continue;
             }
             if !task.stores.is_empty() {
@@ -92,8 +92,8 @@ impl Instance {
                 let (name, records) = (task.id.to_string().into(), task.restored);
                 ctx.fact(Fact::Streams(StreamsFact::Restored { task: name, changelogs, records }));
                 task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
-                let files = Checkpoint { stores: task.stores.clone(), unused_since: None };
-                self.directory.checkpoints.insert(task.id, files);
+                let checkpoint = Checkpoint { stores: task.stores.clone(), unused_since: None };
+                self.directory.checkpoints.insert(task.id, checkpoint);
             }
             for input in &mut task.inputs {
                 input.position = self.consumer.position(&input.partition).unwrap_or(0);

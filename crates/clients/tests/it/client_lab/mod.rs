@@ -74,41 +74,41 @@ impl<C> IsolatedClient<C> {
 pub(crate) trait Brokers {
     type Client: Client;
 
-    fn alone(&mut self) -> &mut IsolatedClient<Self::Client>;
+    fn isolated(&mut self) -> &mut IsolatedClient<Self::Client>;
 
     /// Returns whether the broker at an address accepts connections.
     fn accepts(&mut self, to: &Endpoint) -> bool;
 
     /// Handles a request that a broker received.
-    fn received(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>);
+    fn handle_request(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>);
 
     /// Calls `act` on the client and applies the resulting effects.
-    fn act(&mut self, act: impl FnOnce(&mut Self::Client, &mut Ctx<'_>)) {
-        let alone = self.alone();
+    fn with_client(&mut self, act: impl FnOnce(&mut Self::Client, &mut Ctx<'_>)) {
+        let isolated = self.isolated();
         let mut effects = Vec::new();
-        let mut ctx = Ctx::new(alone.now, START_MS, &mut alone.rng, &mut alone.next_conn, &mut effects);
-        act(&mut alone.client, &mut ctx);
-        let is_first = alone.effects.is_empty();
-        alone.effects.extend(effects);
+        let mut ctx = Ctx::new(isolated.now, START_MS, &mut isolated.rng, &mut isolated.next_conn, &mut effects);
+        act(&mut isolated.client, &mut ctx);
+        let is_first = isolated.effects.is_empty();
+        isolated.effects.extend(effects);
         if !is_first {
             // An outer call is already applying effects and will pick these up.
             return;
         }
-        while let Some(effect) = self.alone().effects.front().cloned() {
+        while let Some(effect) = self.isolated().effects.front().cloned() {
             match effect {
                 Effect::Connect(conn, to) => self.connect(conn, to),
                 Effect::Send(conn, Message::Request(request)) => {
-                    if let Some(to) = self.alone().conns.get(&conn) {
+                    if let Some(to) = self.isolated().conns.get(&conn) {
                         let broker = i32::from(to.port) - 9_000;
-                        self.received(broker, conn, &request);
+                        self.handle_request(broker, conn, &request);
                     }
                 }
                 Effect::Send(_, other) => panic!("a client sends requests: {other:?}"),
-                Effect::Close(conn) => drop(self.alone().conns.remove(&conn)),
-                Effect::Fact(fact) => self.alone().facts.push(fact),
-                Effect::Exit => self.alone().exited = true,
+                Effect::Close(conn) => drop(self.isolated().conns.remove(&conn)),
+                Effect::Fact(fact) => self.isolated().facts.push(fact),
+                Effect::Exit => self.isolated().exited = true,
             }
-            self.alone().effects.pop_front();
+            self.isolated().effects.pop_front();
         }
     }
 
@@ -116,25 +116,25 @@ pub(crate) trait Brokers {
         if !self.accepts(&to) {
             return self.input(Input::Disconnected(conn));
         }
-        self.alone().conns.insert(conn, to);
+        self.isolated().conns.insert(conn, to);
         self.input(Input::Connected(conn));
     }
 
     fn input(&mut self, input: Input) {
-        self.act(|client, ctx| client.handle(input, ctx));
+        self.with_client(|client, ctx| client.handle(input, ctx));
     }
 
     /// Responds to a request if its connection is still open.
     fn respond(&mut self, conn: ConnId, request: &Request, body: ResponseKind) {
         let (api, version, correlation_id) = (request.api, request.version, request.correlation_id);
         let response = Response { api, version, correlation_id, body };
-        if self.alone().conns.contains_key(&conn) {
+        if self.isolated().conns.contains_key(&conn) {
             self.input(Input::Received(conn, Message::Response(Arc::new(response))));
         }
     }
 
     fn disconnect(&mut self, conn: ConnId) {
-        self.alone().conns.remove(&conn);
+        self.isolated().conns.remove(&conn);
         self.input(Input::Disconnected(conn));
     }
 }

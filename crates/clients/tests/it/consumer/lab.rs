@@ -49,50 +49,49 @@ pub(crate) struct HeldCoordinatorRequest {
 }
 
 pub(crate) struct Lab {
-    alone: IsolatedClient<Consumer>,
+    isolated: IsolatedClient<Consumer>,
     /// Each topic's partition count.
     pub(crate) topics: BTreeMap<String, i32>,
-    /// Each partition's end offset.
-    pub(crate) ends: BTreeMap<i32, i64>,
+    pub(crate) end_offsets: BTreeMap<i32, i64>,
     /// Pending coordinator requests, oldest first.
-    pub(crate) asked: Vec<HeldCoordinatorRequest>,
+    pub(crate) held_requests: Vec<HeldCoordinatorRequest>,
     /// Fetches that are waiting for records.
     fetches: Vec<(ConnId, Arc<Request>, SimTime)>,
     /// Requests queued behind those fetches.
-    behind: Vec<(ConnId, Arc<Request>)>,
+    queued: Vec<(ConnId, Arc<Request>)>,
     pub(crate) committed: BTreeMap<i32, i64>,
     /// The FindCoordinator result.
     pub(crate) coordinator: Result<i32, ErrorCode>,
     pub(crate) lookups: usize,
     /// Every request that a broker received, with its time and broker ID.
-    pub(crate) seen: Vec<(SimTime, i32, Arc<Request>)>,
+    pub(crate) received: Vec<(SimTime, i32, Arc<Request>)>,
     /// Brokers that refuse connections.
     pub(crate) unreachable: Vec<i32>,
     /// The preferred read replica that broker 1 reports.
-    pub(crate) nearer: Option<i32>,
+    pub(crate) preferred_replica: Option<i32>,
     /// A broker and the error that it returns for fetches.
-    pub(crate) refusal: Option<(i32, ErrorCode)>,
+    pub(crate) fetch_error: Option<(i32, ErrorCode)>,
 }
 
 impl Deref for Lab {
     type Target = IsolatedClient<Consumer>;
 
     fn deref(&self) -> &Self::Target {
-        &self.alone
+        &self.isolated
     }
 }
 
 impl DerefMut for Lab {
     fn deref_mut(&mut self) -> &mut Self::Target {
-        &mut self.alone
+        &mut self.isolated
     }
 }
 
 impl Brokers for Lab {
     type Client = Consumer;
 
-    fn alone(&mut self) -> &mut IsolatedClient<Consumer> {
-        &mut self.alone
+    fn isolated(&mut self) -> &mut IsolatedClient<Consumer> {
+        &mut self.isolated
     }
 
     fn accepts(&mut self, to: &Endpoint) -> bool {
@@ -100,11 +99,11 @@ impl Brokers for Lab {
     }
 
     /// Handles each connection's requests in order, so a waiting fetch blocks the requests after it.
-    fn received(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>) {
+    fn handle_request(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>) {
         let now = self.now;
-        self.seen.push((now, broker, request.clone()));
-        if self.waits(conn) || self.behind.iter().any(|(behind, _)| *behind == conn) {
-            return self.behind.push((conn, request.clone()));
+        self.received.push((now, broker, request.clone()));
+        if self.has_waiting_fetch(conn) || self.queued.iter().any(|(queued_conn, _)| *queued_conn == conn) {
+            return self.queued.push((conn, request.clone()));
         }
         self.serve(conn, request);
     }
@@ -136,19 +135,19 @@ impl Lab {
     pub(crate) fn reading(reads: Reads, config: ConsumerConfig, topics: &[(&str, i32)]) -> Self {
         config.validate().expect("the configs are valid");
         let mut lab = Self {
-            alone: IsolatedClient::new(Consumer::new("c", reads, config, vec![endpoint(9)])),
+            isolated: IsolatedClient::new(Consumer::new("c", reads, config, vec![endpoint(9)])),
             topics: topics.iter().map(|(topic, partitions)| ((*topic).to_owned(), *partitions)).collect(),
-            ends: BTreeMap::new(),
-            asked: Vec::new(),
+            end_offsets: BTreeMap::new(),
+            held_requests: Vec::new(),
             fetches: Vec::new(),
-            behind: Vec::new(),
+            queued: Vec::new(),
             committed: BTreeMap::new(),
             coordinator: Ok(2),
             lookups: 0,
-            seen: Vec::new(),
+            received: Vec::new(),
             unreachable: Vec::new(),
-            nearer: None,
-            refusal: None,
+            preferred_replica: None,
+            fetch_error: None,
         };
         lab.input(Input::Started);
         lab
@@ -160,64 +159,63 @@ impl Lab {
 
     /// Makes a call and returns the consumer's result.
     pub(crate) fn try_call(&mut self, call: Call) -> Result<(), String> {
-        let mut said = Ok(());
-        self.act(|consumer, ctx| said = consumer.call(call, ctx));
-        said.map_err(|error| error.to_string())
+        let mut result = Ok(());
+        self.with_client(|consumer, ctx| result = consumer.call(call, ctx));
+        result.map_err(|error| error.to_string())
     }
 
     pub(crate) fn close(&mut self) {
-        self.act(Consumer::close);
+        self.with_client(Consumer::close);
     }
 
     /// Disconnects from a broker and makes it unreachable.
-    pub(crate) fn lose(&mut self, broker: i32) {
+    pub(crate) fn make_unreachable(&mut self, broker: i32) {
         self.unreachable.push(broker);
-        let to = |at: &Endpoint| *at == endpoint(broker);
-        let lost: Vec<ConnId> = self.conns.iter().filter(|(_, at)| to(at)).map(|(conn, _)| *conn).collect();
+        let is_broker = |at: &Endpoint| *at == endpoint(broker);
+        let lost: Vec<ConnId> = self.conns.iter().filter(|(_, at)| is_broker(at)).map(|(conn, _)| *conn).collect();
         lost.into_iter().for_each(|conn| self.disconnect(conn));
     }
 
-    /// Returns whether a connection has a waiting fetch.
-    fn waits(&self, conn: ConnId) -> bool {
-        self.fetches.iter().any(|(waits, ..)| *waits == conn)
+    fn has_waiting_fetch(&self, conn: ConnId) -> bool {
+        self.fetches.iter().any(|(fetch_conn, ..)| *fetch_conn == conn)
     }
 
     fn serve(&mut self, conn: ConnId, request: &Arc<Request>) {
         let body = match &request.body {
             RequestKind::ApiVersions(_) => ResponseKind::ApiVersions(api_versions()),
-            RequestKind::Metadata(_) => ResponseKind::Metadata(metadata(self.described())),
+            RequestKind::Metadata(_) => ResponseKind::Metadata(metadata(self.metadata_topics())),
             RequestKind::FindCoordinator(body) => {
                 self.lookups += 1;
                 let key = body.coordinator_keys[0].clone();
-                ResponseKind::FindCoordinator(self.found(key))
+                ResponseKind::FindCoordinator(self.find_coordinator_response(key))
             }
-            RequestKind::ListOffsets(body) => ResponseKind::ListOffsets(start_of_all(body)),
+            RequestKind::ListOffsets(body) => ResponseKind::ListOffsets(zero_offsets_response(body)),
             RequestKind::Fetch(body) if body.session_epoch == -1 => ResponseKind::Fetch(FetchResponse::default()),
-            RequestKind::Fetch(_) => return self.fetched(conn, request),
-            RequestKind::OffsetForLeaderEpoch(body) => ResponseKind::OffsetForLeaderEpoch(epochs_end(body)),
+            RequestKind::Fetch(_) => return self.handle_fetch(conn, request),
+            RequestKind::OffsetForLeaderEpoch(body) => ResponseKind::OffsetForLeaderEpoch(endless_epochs_response(body)),
             _ => {
                 let at = self.now;
-                self.asked.push(HeldCoordinatorRequest { at, conn, request: request.clone() });
+                self.held_requests.push(HeldCoordinatorRequest { at, conn, request: request.clone() });
                 return;
             }
         };
         self.respond(conn, request, body);
     }
 
-    fn found(&self, key: StrBytes) -> FindCoordinatorResponse {
-        let answer = Coordinator::default().with_key(key).with_node_id(BrokerId(-1)).with_port(-1);
-        let answer = match self.coordinator {
+    fn find_coordinator_response(&self, key: StrBytes) -> FindCoordinatorResponse {
+        let coordinator = Coordinator::default().with_key(key).with_node_id(BrokerId(-1)).with_port(-1);
+        let coordinator = match self.coordinator {
             Ok(id) => {
                 let at = endpoint(id);
-                answer.with_node_id(BrokerId(id)).with_host(text(&at.host)).with_port(i32::from(at.port))
+                coordinator.with_node_id(BrokerId(id)).with_host(text(&at.host)).with_port(i32::from(at.port))
             }
-            Err(error) => answer.with_error_code(error.0),
+            Err(error) => coordinator.with_error_code(error.0),
         };
-        FindCoordinatorResponse::default().with_coordinators(vec![answer])
+        FindCoordinatorResponse::default().with_coordinators(vec![coordinator])
     }
 
     /// Returns the topics, all led by broker 1.
-    fn described(&self) -> Vec<Topic> {
+    fn metadata_topics(&self) -> Vec<Topic> {
         let topic = |(id, (name, partitions)): (u128, (&String, &i32))| {
             (name.clone(), Uuid::from_u128(id), vec![(1, 0); *partitions as usize])
         };
@@ -230,30 +228,30 @@ impl Lab {
     }
 
     /// Responds to a fetch immediately if there are records, and otherwise after 500 ms.
-    fn fetched(&mut self, conn: ConnId, request: &Arc<Request>) {
+    fn handle_fetch(&mut self, conn: ConnId, request: &Arc<Request>) {
         let RequestKind::Fetch(body) = &request.body else { panic!("a fetch") };
         let broker = self.conns.get(&conn).map(|to| i32::from(to.port) - 9_000);
-        let told = |data: PartitionData| {
+        let response_with = |data: PartitionData| {
             let topic = FetchableTopicResponse::default().with_topic_id(body.topics[0].topic_id);
             let topic = topic.with_topic(body.topics[0].topic.clone()).with_partitions(vec![data]);
             ResponseKind::Fetch(FetchResponse::default().with_responses(vec![topic]))
         };
-        if let Some((_, error)) = self.refusal.filter(|(refuses, _)| Some(*refuses) == broker) {
-            return self.respond(conn, request, told(PartitionData::default().with_error_code(error.0)));
+        if let Some((_, error)) = self.fetch_error.filter(|(failing, _)| Some(*failing) == broker) {
+            return self.respond(conn, request, response_with(PartitionData::default().with_error_code(error.0)));
         }
-        if let Some(nearer) = self.nearer.filter(|_| broker == Some(1)) {
-            let data = PartitionData::default().with_preferred_read_replica(BrokerId(nearer));
-            return self.respond(conn, request, told(data));
+        if let Some(replica) = self.preferred_replica.filter(|_| broker == Some(1)) {
+            let data = PartitionData::default().with_preferred_read_replica(BrokerId(replica));
+            return self.respond(conn, request, response_with(data));
         }
         let mut partitions = Vec::new();
         for wanted in body.topics.iter().flat_map(|topic| &topic.partitions) {
-            let end = self.ends.get(&wanted.partition).copied().unwrap_or(0);
+            let end = self.end_offsets.get(&wanted.partition).copied().unwrap_or(0);
             let count = (end - wanted.fetch_offset).max(0);
             if count > 0 {
                 let value = |n: i64| Some(format!("v{}", wanted.fetch_offset + n).into_bytes().into());
                 let record = |n: i64| Record { timestamp_ms: START_MS, value: value(n), ..Record::default() };
-                let all: Vec<Record> = (0..count).map(record).collect();
-                let batch = records::stamp(&records::build(&all), wanted.fetch_offset, 0);
+                let fetched: Vec<Record> = (0..count).map(record).collect();
+                let batch = records::stamp(&records::build(&fetched), wanted.fetch_offset, 0);
                 let data = PartitionData::default().with_partition_index(wanted.partition).with_records(Some(batch));
                 partitions.push(data.with_high_watermark(end));
             }
@@ -268,20 +266,20 @@ impl Lab {
     }
 
     /// Handles the requests that were queued behind completed fetches.
-    fn catch_up(&mut self) {
-        while let Some(at) = self.behind.iter().position(|(conn, _)| !self.waits(*conn)) {
-            let (conn, request) = self.behind.remove(at);
+    fn serve_queued(&mut self) {
+        while let Some(at) = self.queued.iter().position(|(conn, _)| !self.has_waiting_fetch(*conn)) {
+            let (conn, request) = self.queued.remove(at);
             self.serve(conn, &request);
         }
     }
 
     /// Appends records to a partition.
     pub(crate) fn produce(&mut self, partition: i32, records: i64) {
-        *self.ends.entry(partition).or_default() += records;
+        *self.end_offsets.entry(partition).or_default() += records;
         for (conn, request, _) in std::mem::take(&mut self.fetches) {
-            self.fetched(conn, &request);
+            self.handle_fetch(conn, &request);
         }
-        self.catch_up();
+        self.serve_queued();
     }
 
     /// Advances time, waking the consumer at its deadlines.
@@ -301,7 +299,7 @@ impl Lab {
                     let due = self.fetches.iter().position(|(.., at)| *at <= self.now).expect("a fetch is due");
                     let (conn, request, _) = self.fetches.remove(due);
                     self.respond(conn, &request, ResponseKind::Fetch(FetchResponse::default()));
-                    self.catch_up();
+                    self.serve_queued();
                 }
                 None => self.input(Input::Woken),
             }
@@ -311,26 +309,26 @@ impl Lab {
 
     /// Takes the oldest coordinator request and asserts that it's for `api`.
     pub(crate) fn take(&mut self, api: ApiKey) -> HeldCoordinatorRequest {
-        assert!(!self.asked.is_empty(), "no pending {api:?} at {}", self.now);
-        let asked = self.asked.remove(0);
-        assert_eq!(asked.request.api, api, "at {}", self.now);
-        asked
+        assert!(!self.held_requests.is_empty(), "no pending {api:?} at {}", self.now);
+        let held = self.held_requests.remove(0);
+        assert_eq!(held.request.api, api, "at {}", self.now);
+        held
     }
 
     pub(crate) fn take_join(&mut self) -> (HeldCoordinatorRequest, JoinGroupRequest) {
-        let asked = self.take(ApiKey::JoinGroup);
-        let RequestKind::JoinGroup(body) = &asked.request.body else { panic!("a JoinGroup") };
+        let held = self.take(ApiKey::JoinGroup);
+        let RequestKind::JoinGroup(body) = &held.request.body else { panic!("a JoinGroup") };
         let body = body.clone();
-        (asked, body)
+        (held, body)
     }
 
-    pub(crate) fn answer(&mut self, asked: &HeldCoordinatorRequest, body: ResponseKind) {
-        self.respond(asked.conn, &asked.request, body);
+    pub(crate) fn respond_with(&mut self, held: &HeldCoordinatorRequest, body: ResponseKind) {
+        self.respond(held.conn, &held.request, body);
     }
 
     /// Responds to a request with an error for the whole request.
-    pub(crate) fn refuse(&mut self, asked: &HeldCoordinatorRequest, error: ErrorCode) {
-        let body = match &asked.request.body {
+    pub(crate) fn respond_with_error(&mut self, held: &HeldCoordinatorRequest, error: ErrorCode) {
+        let body = match &held.request.body {
             RequestKind::JoinGroup(_) => ResponseKind::JoinGroup(JoinGroupResponse::default().with_error_code(error.0)),
             RequestKind::SyncGroup(_) => ResponseKind::SyncGroup(SyncGroupResponse::default().with_error_code(error.0)),
             RequestKind::Heartbeat(_) => ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(error.0)),
@@ -338,12 +336,12 @@ impl Lab {
                 ResponseKind::LeaveGroup(LeaveGroupResponse::default().with_error_code(error.0))
             }
             RequestKind::OffsetCommit(body) => {
-                let refused = |index: i32| {
+                let with_error = |index: i32| {
                     let partition = OffsetCommitResponsePartition::default().with_partition_index(index);
                     partition.with_error_code(error.0)
                 };
                 let topic = |topic: &OffsetCommitRequestTopic| {
-                    let partitions = topic.partitions.iter().map(|p| refused(p.partition_index)).collect();
+                    let partitions = topic.partitions.iter().map(|p| with_error(p.partition_index)).collect();
                     OffsetCommitResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions)
                 };
                 let topics = body.topics.iter().map(topic).collect();
@@ -356,72 +354,71 @@ impl Lab {
             }
             other => panic!("unexpected coordinator request: {other:?}"),
         };
-        self.answer(asked, body);
+        self.respond_with(held, body);
     }
 
     /// Responds to a JoinGroup with `MEMBER_ID_REQUIRED` and a member ID.
-    pub(crate) fn give_member_id(&mut self, asked: &HeldCoordinatorRequest, id: &str) {
+    pub(crate) fn require_member_id(&mut self, held: &HeldCoordinatorRequest, id: &str) {
         let response = JoinGroupResponse::default().with_error_code(ErrorCode::MEMBER_ID_REQUIRED.0);
-        self.answer(asked, ResponseKind::JoinGroup(response.with_member_id(text(id))));
+        self.respond_with(held, ResponseKind::JoinGroup(response.with_member_id(text(id))));
     }
 
     /// Completes a JoinGroup with the given generation and leader.
-    pub(crate) fn begin(
+    pub(crate) fn complete_join(
         &mut self,
-        asked: &HeldCoordinatorRequest,
+        held: &HeldCoordinatorRequest,
         generation: i32,
-        me: &str,
+        member_id: &str,
         leader: &str,
         others: &[&str],
     ) {
-        let RequestKind::JoinGroup(body) = &asked.request.body else { panic!("a JoinGroup") };
+        let RequestKind::JoinGroup(body) = &held.request.body else { panic!("a JoinGroup") };
         let protocol = body.protocols[0].clone();
         let member =
             |id: &str, metadata| JoinGroupResponseMember::default().with_member_id(text(id)).with_metadata(metadata);
-        let mut members = vec![member(me, protocol.metadata)];
-        let theirs = Subscription { topics: vec!["t".into()], ..Subscription::default() };
-        members.extend(others.iter().map(|id| member(id, theirs.encode(3))));
+        let mut members = vec![member(member_id, protocol.metadata)];
+        let other_subscription = Subscription { topics: vec!["t".into()], ..Subscription::default() };
+        members.extend(others.iter().map(|id| member(id, other_subscription.encode(3))));
         let response = JoinGroupResponse::default()
             .with_generation_id(generation)
             .with_protocol_type(Some(text("consumer")))
             .with_protocol_name(Some(protocol.name))
             .with_leader(text(leader))
-            .with_member_id(text(me))
-            .with_members(if me == leader { members } else { Vec::new() });
-        self.answer(asked, ResponseKind::JoinGroup(response));
+            .with_member_id(text(member_id))
+            .with_members(if member_id == leader { members } else { Vec::new() });
+        self.respond_with(held, ResponseKind::JoinGroup(response));
     }
 
     /// Responds to the pending SyncGroup with an assignment, and returns the request.
     pub(crate) fn assign(&mut self, partitions: &[i32]) -> SyncGroupRequest {
-        let asked = self.take(ApiKey::SyncGroup);
-        let RequestKind::SyncGroup(body) = &asked.request.body else { panic!("a SyncGroup") };
+        let held = self.take(ApiKey::SyncGroup);
+        let RequestKind::SyncGroup(body) = &held.request.body else { panic!("a SyncGroup") };
         let body = body.clone();
         let assignment = Assignment { partitions: tps(partitions), user_data: None };
         let response = SyncGroupResponse::default()
             .with_protocol_type(Some(text("consumer")))
             .with_protocol_name(body.protocol_name.clone())
             .with_assignment(assignment.encode(3));
-        self.answer(&asked, ResponseKind::SyncGroup(response));
+        self.respond_with(&held, ResponseKind::SyncGroup(response));
         body
     }
 
     /// Joins as member `m` and receives `partitions` in generation 1.
     pub(crate) fn join(&mut self, partitions: &[i32]) {
         self.run(50);
-        let (asked, _) = self.take_join();
-        self.give_member_id(&asked, "m");
-        let (asked, _) = self.take_join();
-        self.begin(&asked, 1, "m", "l", &[]);
+        let (held, _) = self.take_join();
+        self.require_member_id(&held, "m");
+        let (held, _) = self.take_join();
+        self.complete_join(&held, 1, "m", "l", &[]);
         self.assign(partitions);
         if !partitions.is_empty() {
-            self.give_committed();
+            self.respond_to_offset_fetch();
         }
     }
 
-    /// Responds to the pending OffsetFetch.
-    pub(crate) fn give_committed(&mut self) {
-        let asked = self.take(ApiKey::OffsetFetch);
-        let RequestKind::OffsetFetch(body) = &asked.request.body else { panic!("an OffsetFetch") };
+    pub(crate) fn respond_to_offset_fetch(&mut self) {
+        let held = self.take(ApiKey::OffsetFetch);
+        let RequestKind::OffsetFetch(body) = &held.request.body else { panic!("an OffsetFetch") };
         let group = &body.groups[0];
         let partition = |index: &i32| {
             let offset = self.committed.get(index).copied().unwrap_or(-1);
@@ -434,43 +431,42 @@ impl Lab {
         };
         let topics = group.topics.as_ref().expect("the request lists topics").iter().map(topic).collect();
         let group = OffsetFetchResponseGroup::default().with_group_id(group.group_id.clone()).with_topics(topics);
-        self.answer(&asked, ResponseKind::OffsetFetch(OffsetFetchResponse::default().with_groups(vec![group])));
+        self.respond_with(&held, ResponseKind::OffsetFetch(OffsetFetchResponse::default().with_groups(vec![group])));
     }
 
     /// Responds to the pending OffsetCommit and returns its offsets.
     pub(crate) fn take_commit(&mut self) -> BTreeMap<i32, i64> {
-        let asked = self.take(ApiKey::OffsetCommit);
-        let RequestKind::OffsetCommit(body) = &asked.request.body else { panic!("an OffsetCommit") };
+        let held = self.take(ApiKey::OffsetCommit);
+        let RequestKind::OffsetCommit(body) = &held.request.body else { panic!("an OffsetCommit") };
         let partitions = &body.topics[0].partitions;
         let offsets: BTreeMap<i32, i64> = partitions.iter().map(|p| (p.partition_index, p.committed_offset)).collect();
         self.committed.extend(&offsets);
-        self.refuse(&asked, ErrorCode::NONE);
+        self.respond_with_error(&held, ErrorCode::NONE);
         offsets
     }
 
-    /// Responds to the pending heartbeat.
-    pub(crate) fn beat(&mut self, error: ErrorCode) {
-        let asked = self.take(ApiKey::Heartbeat);
-        self.refuse(&asked, error);
+    pub(crate) fn respond_to_heartbeat(&mut self, error: ErrorCode) {
+        let held = self.take(ApiKey::Heartbeat);
+        self.respond_with_error(&held, error);
     }
 
     /// Responds to heartbeats until the oldest pending request is something else.
-    pub(crate) fn beats(&mut self) {
-        while self.asked.first().is_some_and(|asked| asked.request.api == ApiKey::Heartbeat) {
-            self.beat(ErrorCode::NONE);
+    pub(crate) fn respond_to_heartbeats(&mut self) {
+        while self.held_requests.first().is_some_and(|held| held.request.api == ApiKey::Heartbeat) {
+            self.respond_to_heartbeat(ErrorCode::NONE);
         }
     }
 
     /// Returns the rebalance listener's calls in order, formatted as `+[0, 1]`, `-[0]`, or `lost[1]`.
-    pub(crate) fn listener(&self) -> Vec<String> {
-        let indexes = |all: &[TopicPartition]| all.iter().map(|tp| tp.partition).collect::<Vec<_>>();
-        let told = |fact: &Fact| match fact {
+    pub(crate) fn listener_calls(&self) -> Vec<String> {
+        let indexes = |partitions: &[TopicPartition]| partitions.iter().map(|tp| tp.partition).collect::<Vec<_>>();
+        let describe = |fact: &Fact| match fact {
             Fact::PartitionsAssigned { added, .. } => Some(format!("+{:?}", indexes(added))),
             Fact::PartitionsRevoked { partitions, .. } => Some(format!("-{:?}", indexes(partitions))),
             Fact::PartitionsLost { partitions, .. } => Some(format!("lost{:?}", indexes(partitions))),
             _ => None,
         };
-        self.facts.iter().filter_map(told).collect()
+        self.facts.iter().filter_map(describe).collect()
     }
 
     /// Returns the errors reported to the application.
@@ -483,12 +479,12 @@ impl Lab {
     }
 
     /// Closes the connection that a request came in on.
-    pub(crate) fn reset(&mut self, asked: &HeldCoordinatorRequest) {
-        self.disconnect(asked.conn);
+    pub(crate) fn reset_connection(&mut self, held: &HeldCoordinatorRequest) {
+        self.disconnect(held.conn);
     }
 }
 
-fn start_of_all(body: &ListOffsetsRequest) -> ListOffsetsResponse {
+fn zero_offsets_response(body: &ListOffsetsRequest) -> ListOffsetsResponse {
     let topic = |topic: &ListOffsetsTopic| {
         let partition = |p: &ListOffsetsPartition| {
             ListOffsetsPartitionResponse::default().with_partition_index(p.partition_index).with_offset(0)
@@ -500,7 +496,7 @@ fn start_of_all(body: &ListOffsetsRequest) -> ListOffsetsResponse {
 }
 
 /// Responds as if no epoch ever ends.
-fn epochs_end(body: &OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
+fn endless_epochs_response(body: &OffsetForLeaderEpochRequest) -> OffsetForLeaderEpochResponse {
     let topic = |topic: &OffsetForLeaderTopic| {
         let end = |p: &OffsetForLeaderPartition| {
             let end = EpochEndOffset::default().with_partition(p.partition).with_leader_epoch(p.leader_epoch);

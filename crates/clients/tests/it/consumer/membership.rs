@@ -5,7 +5,7 @@ use terrarium_base::SimDuration;
 use terrarium_clients::client::{Call, ConsumerConfig};
 use terrarium_protocol::wire::{ApiKey, ErrorCode, RequestKind};
 
-fn manual(configs: &[(&str, &str)]) -> ConsumerConfig {
+fn range_config(configs: &[(&str, &str)]) -> ConsumerConfig {
     let mut config = ConsumerConfig { group_id: Some("g".into()), ..ConsumerConfig::default() };
     config.set(RANGE.0, RANGE.1).expect("the config is valid");
     configs.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
@@ -13,12 +13,12 @@ fn manual(configs: &[(&str, &str)]) -> ConsumerConfig {
 }
 
 fn leave_reason(lab: &mut Lab) -> (String, String) {
-    let asked = lab.take(ApiKey::LeaveGroup);
-    let RequestKind::LeaveGroup(body) = &asked.request.body else { panic!("a LeaveGroup") };
+    let held = lab.take(ApiKey::LeaveGroup);
+    let RequestKind::LeaveGroup(body) = &held.request.body else { panic!("a LeaveGroup") };
     let member = &body.members[0];
-    let said = (member.member_id.to_string(), member.reason.as_ref().map_or(String::new(), |r| r.to_string()));
-    lab.refuse(&asked, ErrorCode::NONE);
-    said
+    let id_and_reason = (member.member_id.to_string(), member.reason.as_ref().map_or(String::new(), |r| r.to_string()));
+    lab.respond_with_error(&held, ErrorCode::NONE);
+    id_and_reason
 }
 
 #[test]
@@ -28,9 +28,9 @@ fn heartbeats_start_one_interval_after_joining_and_continue_while_busy() {
     lab.call(Call::Busy(SimDuration::from_secs(60)));
     for beat in 1..=5_u64 {
         lab.run(3_000);
-        let asked = lab.take(ApiKey::Heartbeat);
-        assert_eq!(asked.at.0 / 1_000, 50 + beat * 3_000);
-        lab.refuse(&asked, ErrorCode::NONE);
+        let held = lab.take(ApiKey::Heartbeat);
+        assert_eq!(held.at.0 / 1_000, 50 + beat * 3_000);
+        lab.respond_with_error(&held, ErrorCode::NONE);
     }
 }
 
@@ -40,42 +40,42 @@ fn the_listener_is_not_called_while_the_application_is_busy() {
     lab.join(&[0]);
     lab.call(Call::Busy(SimDuration::from_secs(10)));
     lab.run(3_000);
-    lab.beat(ErrorCode::REBALANCE_IN_PROGRESS);
+    lab.respond_to_heartbeat(ErrorCode::REBALANCE_IN_PROGRESS);
     lab.run(6_000);
-    assert_eq!(lab.listener(), ["+[0]"]);
-    lab.beat(ErrorCode::REBALANCE_IN_PROGRESS);
-    lab.asked.clear();
+    assert_eq!(lab.listener_calls(), ["+[0]"]);
+    lab.respond_to_heartbeat(ErrorCode::REBALANCE_IN_PROGRESS);
+    lab.held_requests.clear();
     lab.run(1_100);
-    assert_eq!(lab.listener(), ["+[0]", "-[0]"]);
+    assert_eq!(lab.listener_calls(), ["+[0]", "-[0]"]);
 }
 
 /// As in the `poll-too-slow` recording, the client leaves the group, and a commit then fails without being sent. The
 /// next poll loses the partitions and rejoins as a new member.
 #[test]
 fn leaves_the_group_after_a_late_poll() {
-    let mut config = manual(&[("max.poll.interval.ms", "6000"), ("enable.auto.commit", "false")]);
+    let mut config = range_config(&[("max.poll.interval.ms", "6000"), ("enable.auto.commit", "false")]);
     config.set("auto.offset.reset", "earliest").expect("the config is valid");
     let mut lab = Lab::with_config(config, 2);
     lab.produce(0, 3);
     lab.join(&[0]);
     lab.call(Call::Busy(SimDuration::from_secs(16)));
     lab.run(3_000);
-    lab.beat(ErrorCode::NONE);
+    lab.respond_to_heartbeat(ErrorCode::NONE);
     lab.run(2_990);
-    assert!(lab.asked.is_empty());
+    assert!(lab.held_requests.is_empty());
     lab.run(20);
     assert_eq!(leave_reason(&mut lab), ("m".into(), "consumer poll timeout has expired.".into()));
     lab.run(9_000);
-    assert!(lab.asked.is_empty(), "a non-member sends no heartbeats");
+    assert!(lab.held_requests.is_empty(), "a non-member sends no heartbeats");
     lab.call(Call::Commit { is_async: false });
     lab.run(2_000);
-    let refused = "Offset commit cannot be completed since the consumer is not part of an active group for auto \
+    let message = "Offset commit cannot be completed since the consumer is not part of an active group for auto \
                    partition assignment; it is likely that the consumer was kicked out of the group.";
-    assert_eq!(lab.errors(), [refused]);
-    assert_eq!(lab.listener(), ["+[0]", "lost[0]"]);
+    assert_eq!(lab.errors(), [message]);
+    assert_eq!(lab.listener_calls(), ["+[0]", "lost[0]"]);
     let (_, join) = lab.take_join();
     assert_eq!((&*join.member_id, join.reason.as_deref()), ("", Some("consumer pro-actively leaving the group")));
-    assert!(lab.asked.is_empty(), "the commit was never sent");
+    assert!(lab.held_requests.is_empty(), "the commit was never sent");
 }
 
 #[test]
@@ -85,15 +85,15 @@ fn rediscovers_a_moved_coordinator_and_keeps_its_generation() {
     let lookups = lab.lookups;
     lab.run(3_000);
     lab.coordinator = Ok(3);
-    lab.beat(ErrorCode::NOT_COORDINATOR);
+    lab.respond_to_heartbeat(ErrorCode::NOT_COORDINATOR);
     // The lookup is queued behind a waiting fetch.
     lab.run(700);
     assert_eq!(lab.lookups, lookups + 1);
-    let asked = lab.take(ApiKey::Heartbeat);
-    let RequestKind::Heartbeat(body) = &asked.request.body else { panic!("a Heartbeat") };
+    let held = lab.take(ApiKey::Heartbeat);
+    let RequestKind::Heartbeat(body) = &held.request.body else { panic!("a Heartbeat") };
     assert_eq!((body.generation_id, &*body.member_id), (1, "m"));
-    lab.refuse(&asked, ErrorCode::NONE);
-    assert_eq!(lab.listener(), ["+[0]"]);
+    lab.respond_with_error(&held, ErrorCode::NONE);
+    assert_eq!(lab.listener_calls(), ["+[0]"]);
 }
 
 #[test]
@@ -101,14 +101,14 @@ fn retries_the_lookup_while_the_coordinator_is_unavailable() {
     let mut lab = Lab::new(&[], 1);
     lab.coordinator = Err(ErrorCode::COORDINATOR_NOT_AVAILABLE);
     // The first lookup has already succeeded.
-    let (asked, _) = {
+    let (held, _) = {
         lab.run(1);
         lab.take_join()
     };
-    lab.reset(&asked);
+    lab.reset_connection(&held);
     lab.run(3_000);
     assert!((5..=20).contains(&lab.lookups), "{} lookups", lab.lookups);
-    assert!(lab.asked.is_empty());
+    assert!(lab.held_requests.is_empty());
     lab.coordinator = Ok(2);
     lab.run(1_500);
     let (_, join) = lab.take_join();
@@ -120,8 +120,8 @@ fn a_removed_member_loses_its_partitions() {
     let mut lab = Lab::new(&[("enable.auto.commit", "false")], 1);
     lab.join(&[0]);
     lab.run(3_000);
-    lab.beat(ErrorCode::UNKNOWN_MEMBER_ID);
-    assert_eq!(lab.listener(), ["+[0]", "lost[0]"]);
+    lab.respond_to_heartbeat(ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!(lab.listener_calls(), ["+[0]", "lost[0]"]);
     let (_, join) = lab.take_join();
     let reason = "encountered UNKNOWN_MEMBER_ID from HEARTBEAT response";
     assert_eq!((&*join.member_id, join.reason.as_deref()), ("", Some(reason)));
@@ -129,9 +129,9 @@ fn a_removed_member_loses_its_partitions() {
     let mut lab = Lab::new(&[("enable.auto.commit", "false")], 1);
     lab.join(&[0]);
     lab.run(3_000);
-    lab.beat(ErrorCode::ILLEGAL_GENERATION);
+    lab.respond_to_heartbeat(ErrorCode::ILLEGAL_GENERATION);
     let (_, join) = lab.take_join();
-    assert_eq!((&*join.member_id, lab.listener().last().map(String::as_str)), ("m", Some("lost[0]")));
+    assert_eq!((&*join.member_id, lab.listener_calls().last().map(String::as_str)), ("m", Some("lost[0]")));
 }
 
 #[test]
@@ -140,9 +140,9 @@ fn close_commits_revokes_and_leaves_the_group() {
     lab.produce(0, 7);
     lab.join(&[0]);
     lab.close();
-    assert_eq!(lab.listener(), ["+[0]"], "the commit comes first");
+    assert_eq!(lab.listener_calls(), ["+[0]"], "the commit comes first");
     assert_eq!(lab.take_commit(), [(0, 7)].into());
-    assert_eq!(lab.listener(), ["+[0]", "-[0]"]);
+    assert_eq!(lab.listener_calls(), ["+[0]", "-[0]"]);
     assert_eq!(leave_reason(&mut lab), ("m".into(), "the consumer is being closed".into()));
     lab.run(100);
     assert!(lab.exited);
@@ -154,29 +154,29 @@ fn a_static_member_does_not_leave() {
     let mut lab = Lab::new(&[("group.instance.id", "i1")], 1);
     lab.produce(0, 7);
     lab.run(50);
-    let (asked, join) = lab.take_join();
+    let (held, join) = lab.take_join();
     assert_eq!(join.group_instance_id.as_deref(), Some("i1"));
-    lab.begin(&asked, 1, "i1-uuid", "l", &[]);
+    lab.complete_join(&held, 1, "i1-uuid", "l", &[]);
     lab.assign(&[0]);
-    lab.give_committed();
+    lab.respond_to_offset_fetch();
     lab.close();
     lab.take_commit();
     lab.run(100);
-    assert!(lab.exited && lab.asked.is_empty());
+    assert!(lab.exited && lab.held_requests.is_empty());
 
     let mut lab = Lab::new(&[("group.instance.id", "i1"), ("enable.auto.commit", "false")], 1);
     lab.run(50);
-    let (asked, _) = lab.take_join();
-    lab.begin(&asked, 1, "i1-uuid", "l", &[]);
+    let (held, _) = lab.take_join();
+    lab.complete_join(&held, 1, "i1-uuid", "l", &[]);
     lab.assign(&[0]);
-    lab.give_committed();
+    lab.respond_to_offset_fetch();
     lab.run(3_000);
-    lab.beat(ErrorCode::FENCED_INSTANCE_ID);
+    lab.respond_to_heartbeat(ErrorCode::FENCED_INSTANCE_ID);
     lab.run(100);
-    assert_eq!(lab.listener(), ["+[0]", "lost[0]"]);
-    let said = "The broker rejected this static consumer since another consumer with the same group.instance.id has \
+    assert_eq!(lab.listener_calls(), ["+[0]", "lost[0]"]);
+    let message = "The broker rejected this static consumer since another consumer with the same group.instance.id has \
                 registered with a different member.id.";
-    assert_eq!((lab.errors(), lab.exited), (vec![said.to_owned()], true));
+    assert_eq!((lab.errors(), lab.exited), (vec![message.to_owned()], true));
 }
 
 /// `max.poll.interval.ms` restarts with every poll, even one that returns prefetched records immediately.
@@ -192,13 +192,13 @@ fn a_poll_that_returns_immediately_resets_the_poll_timer() {
     lab.join(&[0]);
     for second in 1..=14 {
         lab.run(1_000);
-        while let Some(api) = lab.asked.first().map(|asked| asked.request.api) {
+        while let Some(api) = lab.held_requests.first().map(|held| held.request.api) {
             assert_ne!(api, ApiKey::LeaveGroup, "after {second} s");
             match api {
                 ApiKey::OffsetCommit => drop(lab.take_commit()),
-                _ => lab.beat(ErrorCode::NONE),
+                _ => lab.respond_to_heartbeat(ErrorCode::NONE),
             }
         }
     }
-    assert!(lab.client.worked() > 1_300, "{} records in 14 s", lab.client.worked());
+    assert!(lab.client.processed() > 1_300, "{} records in 14 s", lab.client.processed());
 }

@@ -11,9 +11,9 @@ fn sends_a_batch_when_it_is_full_or_has_lingered() {
     lab.run(49);
     assert!(lab.produced.is_empty());
     lab.run(1);
-    assert_eq!((lab.take().records(), lab.now), (1, SimTime(50_000)));
+    assert_eq!((lab.take().record_count(), lab.now), (1, SimTime(50_000)));
     (0..20).for_each(|_| lab.send(0, 100));
-    let sizes: Vec<i32> = lab.produced.iter().map(|produced| produced.records()).collect();
+    let sizes: Vec<i32> = lab.produced.iter().map(|produced| produced.record_count()).collect();
     assert_eq!(sizes, [8, 8], "eight 100-byte records fit in a batch, and the rest linger");
     assert!(lab.produced.iter().all(|produced| produced.batches[0].1.size <= 1_000));
 }
@@ -49,7 +49,7 @@ fn limits_the_request_size_and_rotates_the_first_partition() {
 #[test]
 fn records_without_a_key_stick_until_a_batch_is_full() {
     let mut lab = Lab::new(&[("batch.size", "1000"), ("linger.ms", "10")], &[1; 8]);
-    (0..200).for_each(|_| lab.hand(None, 90));
+    (0..200).for_each(|_| lab.send_keyless(None, 90));
     lab.run(10);
     while !lab.produced.is_empty() {
         lab.settle();
@@ -63,7 +63,7 @@ fn records_without_a_key_stick_until_a_batch_is_full() {
 #[test]
 fn a_slow_broker_gets_fewer_records() {
     // Broker 2 never responds, so adaptive partitioning avoids it once its queue is longer than the others.
-    let share = |adaptive: &str| {
+    let slow_queue_len = |adaptive: &str| {
         let configs = [
             ("batch.size", "500"),
             ("linger.ms", "0"),
@@ -73,21 +73,21 @@ fn a_slow_broker_gets_fewer_records() {
         let mut lab = Lab::new(&configs, &[1, 1, 2]);
         // Queue sizes only count once every partition has had a batch.
         (0..3).for_each(|partition| lab.send(partition, 10));
-        let mut to_slow = 0;
+        let mut queued = 0;
         for _ in 0..3_000 {
-            lab.hand(None, 100);
+            lab.send_keyless(None, 100);
             lab.run(1);
-            for at in (0..lab.produced.len()).rev() {
-                if lab.produced[at].broker == 1 {
-                    let produced = lab.produced.remove(at);
-                    lab.answer(&produced, terrarium_protocol::wire::ErrorCode::NONE);
+            for index in (0..lab.produced.len()).rev() {
+                if lab.produced[index].broker == 1 {
+                    let produced = lab.produced.remove(index);
+                    lab.respond_to_produce(&produced, terrarium_protocol::wire::ErrorCode::NONE);
                 }
             }
-            to_slow = lab.client.queues().iter().find(|(tp, _)| tp.partition == 2).map_or(0, |(_, q)| q.queued);
+            queued = lab.client.queues().iter().find(|(tp, _)| tp.partition == 2).map_or(0, |(_, q)| q.queued);
         }
-        to_slow
+        queued
     };
-    let (with, without) = (share("true"), share("false"));
+    let (with, without) = (slow_queue_len("true"), slow_queue_len("false"));
     assert!(with * 4 < without, "{with} batches wait for the slow broker, {without} without adapting");
 }
 
@@ -99,11 +99,11 @@ fn an_unavailable_broker_gets_no_more_records() {
     lab.send(1, 10);
     let mut lengths = BTreeSet::new();
     for n in 0..1_000 {
-        lab.hand(None, 100);
+        lab.send_keyless(None, 100);
         lab.run(1);
-        while let Some(at) = lab.produced.iter().position(|produced| produced.broker == 1) {
-            let produced = lab.produced.remove(at);
-            lab.answer(&produced, terrarium_protocol::wire::ErrorCode::NONE);
+        while let Some(index) = lab.produced.iter().position(|produced| produced.broker == 1) {
+            let produced = lab.produced.remove(index);
+            lab.respond_to_produce(&produced, terrarium_protocol::wire::ErrorCode::NONE);
         }
         if n >= 300 {
             lengths.extend(lab.client.queues().iter().find(|(tp, _)| tp.partition == 1).map(|(_, q)| q.queued));

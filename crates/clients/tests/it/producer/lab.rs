@@ -47,7 +47,7 @@ pub(crate) struct PendingProduceRequest {
 
 impl PendingProduceRequest {
     /// Returns the first batch's producer epoch and base sequence.
-    pub(crate) fn stamp(&self) -> (i16, i32) {
+    pub(crate) fn epoch_and_sequence(&self) -> (i16, i32) {
         (self.batches[0].1.producer_epoch, self.batches[0].1.base_sequence)
     }
 
@@ -55,79 +55,77 @@ impl PendingProduceRequest {
         self.batches.iter().map(|(index, ..)| *index).collect()
     }
 
-    pub(crate) fn records(&self) -> i32 {
+    pub(crate) fn record_count(&self) -> i32 {
         self.batches.iter().map(|(_, header, _)| header.record_count).sum()
     }
 }
 
 pub(crate) struct Lab {
-    alone: IsolatedClient<Producer>,
+    isolated: IsolatedClient<Producer>,
     pub(crate) connected_to: Vec<u16>,
-    /// Ports that refuse connections.
-    pub(crate) refused: BTreeSet<u16>,
+    pub(crate) refused_ports: BTreeSet<u16>,
     /// Each partition's leader and leader epoch, shared by all topics.
     pub(crate) leaders: Vec<(i32, i32)>,
     /// The topics in each Metadata request.
     pub(crate) metadata_requests: Vec<Vec<String>>,
     /// Whether to hold Metadata requests instead of responding.
-    pub(crate) silent: bool,
-    /// The Metadata requests being held.
-    unanswered: Vec<(ConnId, Arc<Request>)>,
+    pub(crate) holds_metadata: bool,
+    held_metadata_requests: Vec<(ConnId, Arc<Request>)>,
     /// The InitProducerId results to return, in order. After these, IDs start at 7.
-    pub(crate) init_answers: Vec<(ErrorCode, i64, i16)>,
+    pub(crate) init_responses: Vec<(ErrorCode, i64, i16)>,
     pub(crate) init_requests: Vec<SimTime>,
     pub(crate) produced: Vec<PendingProduceRequest>,
     /// The cluster's `transaction.version`.
     transaction_version: i16,
     /// The API, version, and broker of each transaction or produce request.
-    pub(crate) asked: Vec<String>,
+    pub(crate) request_log: Vec<String>,
     /// Errors to inject, by API.
     pub(crate) errors: Vec<(ApiKey, ErrorCode)>,
     /// An API that never gets a response.
-    pub(crate) never: Option<ApiKey>,
+    pub(crate) ignored_api: Option<ApiKey>,
 }
 
 impl Deref for Lab {
     type Target = IsolatedClient<Producer>;
 
     fn deref(&self) -> &Self::Target {
-        &self.alone
+        &self.isolated
     }
 }
 
 impl DerefMut for Lab {
     fn deref_mut(&mut self) -> &mut Self::Target {
-        &mut self.alone
+        &mut self.isolated
     }
 }
 
 impl Brokers for Lab {
     type Client = Producer;
 
-    fn alone(&mut self) -> &mut IsolatedClient<Producer> {
-        &mut self.alone
+    fn isolated(&mut self) -> &mut IsolatedClient<Producer> {
+        &mut self.isolated
     }
 
     fn accepts(&mut self, to: &Endpoint) -> bool {
         self.connected_to.push(to.port);
-        !self.refused.contains(&to.port)
+        !self.refused_ports.contains(&to.port)
     }
 
-    fn received(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>) {
+    fn handle_request(&mut self, broker: i32, conn: ConnId, request: &Arc<Request>) {
         let body = match &request.body {
             RequestKind::ApiVersions(_) => ResponseKind::ApiVersions(self.api_versions()),
             RequestKind::Metadata(body) => {
                 self.metadata_requests.push(topics(body));
-                if self.silent {
-                    return self.unanswered.push((conn, request.clone()));
+                if self.holds_metadata {
+                    return self.held_metadata_requests.push((conn, request.clone()));
                 }
                 ResponseKind::Metadata(self.metadata(body))
             }
             RequestKind::InitProducerId(body) if body.transactional_id.is_none() => {
-                ResponseKind::InitProducerId(self.producer_id())
+                ResponseKind::InitProducerId(self.init_producer_id_response())
             }
             RequestKind::Produce(body) => {
-                self.asked.push(format!("Produce v{} to {broker}", request.version));
+                self.request_log.push(format!("Produce v{} to {broker}", request.version));
                 let data = body.topic_data.iter().flat_map(|topic| &topic.partition_data);
                 let batch = |data: &PartitionProduceData| {
                     let bytes = data.records.clone().expect("a batch");
@@ -147,14 +145,14 @@ impl Brokers for Lab {
             }
             body => {
                 // FindCoordinator can go to any broker.
-                let whom = if request.api == ApiKey::FindCoordinator { 0 } else { broker };
-                self.asked.push(format!("{:?} v{} to {whom}", request.api, request.version));
-                if self.never == Some(request.api) {
+                let target = if request.api == ApiKey::FindCoordinator { 0 } else { broker };
+                self.request_log.push(format!("{:?} v{} to {target}", request.api, request.version));
+                if self.ignored_api == Some(request.api) {
                     return;
                 }
                 let error = self.errors.iter().position(|(api, _)| *api == request.api);
                 let error = error.map_or(ErrorCode::NONE, |at| self.errors.remove(at).1);
-                about_transactions(body, request.version, error)
+                transaction_response(body, request.version, error)
             }
         };
         self.respond(conn, request, body);
@@ -169,28 +167,28 @@ fn topics(request: &MetadataRequest) -> Vec<String> {
 impl Lab {
     /// Creates a producer for topic `t`, which has one partition per entry in `leaders`.
     pub(crate) fn new(configs: &[(&str, &str)], leaders: &[i32]) -> Self {
-        Self::with_answers(configs, leaders, Vec::new())
+        Self::with_init_responses(configs, leaders, Vec::new())
     }
 
-    pub(crate) fn with_answers(configs: &[(&str, &str)], leaders: &[i32], init: Vec<(ErrorCode, i64, i16)>) -> Self {
+    pub(crate) fn with_init_responses(configs: &[(&str, &str)], leaders: &[i32], init_responses: Vec<(ErrorCode, i64, i16)>) -> Self {
         let mut config = ProducerConfig::default();
         configs.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
         config.validate().expect("the configs are valid");
         let mut lab = Self {
-            alone: IsolatedClient::new(Producer::new("p", "t", config, None, vec![endpoint(9)])),
+            isolated: IsolatedClient::new(Producer::new("p", "t", config, None, vec![endpoint(9)])),
             connected_to: Vec::new(),
-            refused: BTreeSet::new(),
+            refused_ports: BTreeSet::new(),
             leaders: leaders.iter().map(|leader| (*leader, 0)).collect(),
             metadata_requests: Vec::new(),
-            silent: false,
-            unanswered: Vec::new(),
-            init_answers: init,
+            holds_metadata: false,
+            held_metadata_requests: Vec::new(),
+            init_responses: init_responses,
             init_requests: Vec::new(),
             produced: Vec::new(),
             transaction_version: 0,
-            asked: Vec::new(),
+            request_log: Vec::new(),
             errors: Vec::new(),
-            never: None,
+            ignored_api: None,
         };
         lab.input(Input::Started);
         lab
@@ -210,12 +208,12 @@ impl Lab {
         api_versions().with_finalized_features_epoch(1).with_finalized_features(vec![feature])
     }
 
-    fn producer_id(&mut self) -> InitProducerIdResponse {
+    fn init_producer_id_response(&mut self) -> InitProducerIdResponse {
         let now = self.now;
         self.init_requests.push(now);
-        let known = (!self.init_answers.is_empty()).then(|| self.init_answers.remove(0));
+        let scripted = (!self.init_responses.is_empty()).then(|| self.init_responses.remove(0));
         let next = 6 + self.init_requests.len() as i64;
-        let (error, id, epoch) = known.unwrap_or((ErrorCode::NONE, next, 0));
+        let (error, id, epoch) = scripted.unwrap_or((ErrorCode::NONE, next, 0));
         let response = InitProducerIdResponse::default().with_error_code(error.0);
         response.with_producer_id(ProducerId(id)).with_producer_epoch(epoch)
     }
@@ -232,9 +230,9 @@ impl Lab {
     }
 
     /// Responds to the held Metadata requests and stops holding new ones.
-    pub(crate) fn speak(&mut self) {
-        self.silent = false;
-        for (conn, request) in std::mem::take(&mut self.unanswered) {
+    pub(crate) fn release_metadata(&mut self) {
+        self.holds_metadata = false;
+        for (conn, request) in std::mem::take(&mut self.held_metadata_requests) {
             let RequestKind::Metadata(body) = &request.body else { panic!("a Metadata") };
             let body = self.metadata(body);
             self.respond(conn, &request, ResponseKind::Metadata(body));
@@ -271,45 +269,44 @@ impl Lab {
     pub(crate) fn send_to(&mut self, topic: &str, size: usize) {
         let record = Record { value: Some(vec![b'v'; size].into()), ..Record::default() };
         let record = ProducerRecord { topic: Some(topic.into()), record, ..ProducerRecord::default() };
-        self.act(|producer, ctx| producer.send(record, ctx).expect("the producer accepts the record"));
+        self.with_client(|producer, ctx| producer.send(record, ctx).expect("the producer accepts the record"));
     }
 
     /// Sends a keyless record to `partition`.
     pub(crate) fn send(&mut self, partition: i32, size: usize) {
-        self.hand(Some(partition), size);
+        self.send_keyless(Some(partition), size);
     }
 
-    /// Sends a keyless record.
-    pub(crate) fn hand(&mut self, partition: Option<i32>, size: usize) {
-        assert_eq!(self.try_hand(partition, size), None, "the producer accepts the record");
+    pub(crate) fn send_keyless(&mut self, partition: Option<i32>, size: usize) {
+        assert_eq!(self.try_send_keyless(partition, size), None, "the producer accepts the record");
     }
 
     /// Sends a keyless record, and returns the error if it fails immediately.
-    pub(crate) fn try_hand(&mut self, partition: Option<i32>, size: usize) -> Option<String> {
+    pub(crate) fn try_send_keyless(&mut self, partition: Option<i32>, size: usize) -> Option<String> {
         let record = Record { value: Some(vec![b'v'; size].into()), ..Record::default() };
         let record = ProducerRecord { partition, record, ..ProducerRecord::default() };
         let mut failure = None;
-        self.act(|producer, ctx| failure = producer.send(record, ctx).err());
+        self.with_client(|producer, ctx| failure = producer.send(record, ctx).err());
         failure.map(|error| error.0)
     }
 
     pub(crate) fn close(&mut self) {
-        self.act(Producer::close);
+        self.with_client(Producer::close);
     }
 
     pub(crate) fn flush(&mut self) {
-        self.act(Producer::flush);
+        self.with_client(Producer::flush);
     }
 
     /// Sends a record in its own batch by waiting out `linger.ms`.
-    pub(crate) fn send_alone(&mut self, partition: i32) {
+    pub(crate) fn send_batch(&mut self, partition: i32) {
         self.send(partition, 10);
         self.run(5);
     }
 
-    /// Like `send_alone`, but lets the partitioner choose.
-    pub(crate) fn send_alone_anywhere(&mut self, size: usize) {
-        self.hand(None, size);
+    /// Like `send_batch`, but lets the partitioner choose.
+    pub(crate) fn send_batch_anywhere(&mut self, size: usize) {
+        self.send_keyless(None, size);
         self.run(5);
     }
 
@@ -320,24 +317,24 @@ impl Lab {
     }
 
     /// Responds to a request with the same result for every partition.
-    pub(crate) fn answer(&mut self, produced: &PendingProduceRequest, error: ErrorCode) {
-        self.answer_with(produced, |answer| answer.with_error_code(error.0), Vec::new());
+    pub(crate) fn respond_to_produce(&mut self, produced: &PendingProduceRequest, error: ErrorCode) {
+        self.respond_to_produce_with(produced, |response| response.with_error_code(error.0), Vec::new());
     }
 
-    pub(crate) fn answer_with(
+    pub(crate) fn respond_to_produce_with(
         &mut self,
         produced: &PendingProduceRequest,
         fill: impl Fn(PartitionProduceResponse) -> PartitionProduceResponse,
         nodes: Vec<NodeEndpoint>,
     ) {
-        let answer = |index: i32| {
-            let answer = PartitionProduceResponse::default().with_index(index).with_base_offset(100);
-            fill(answer.with_log_start_offset(0))
+        let partition_response = |index: i32| {
+            let response = PartitionProduceResponse::default().with_index(index).with_base_offset(100);
+            fill(response.with_log_start_offset(0))
         };
         let topic = TopicProduceResponse::default()
             .with_name(produced.topic.0.clone())
             .with_topic_id(produced.topic.1)
-            .with_partition_responses(produced.partitions().into_iter().map(answer).collect());
+            .with_partition_responses(produced.partitions().into_iter().map(partition_response).collect());
         let response = ProduceResponse::default().with_responses(vec![topic]).with_node_endpoints(nodes);
         self.respond(produced.conn, &produced.request, ResponseKind::Produce(response));
     }
@@ -346,55 +343,55 @@ impl Lab {
     pub(crate) fn settle(&mut self) {
         while !self.produced.is_empty() {
             let produced = self.take();
-            self.answer(&produced, ErrorCode::NONE);
+            self.respond_to_produce(&produced, ErrorCode::NONE);
         }
     }
 }
 
 /// Builds the response to a transaction request. Broker 2 is always the coordinator.
-fn about_transactions(request: &RequestKind, version: i16, error: ErrorCode) -> ResponseKind {
+fn transaction_response(request: &RequestKind, version: i16, error: ErrorCode) -> ResponseKind {
     let code = error.0;
     match request {
         RequestKind::FindCoordinator(_) => {
-            let at = endpoint(2);
-            let found = Coordinator::default().with_node_id(BrokerId(2)).with_error_code(code);
-            let found = found.with_host(text(&at.host)).with_port(i32::from(at.port));
-            FindCoordinatorResponse::default().with_coordinators(vec![found]).into()
+            let address = endpoint(2);
+            let coordinator = Coordinator::default().with_node_id(BrokerId(2)).with_error_code(code);
+            let coordinator = coordinator.with_host(text(&address.host)).with_port(i32::from(address.port));
+            FindCoordinatorResponse::default().with_coordinators(vec![coordinator]).into()
         }
         RequestKind::InitProducerId(body) => {
-            let answer = InitProducerIdResponse::default().with_error_code(code).with_producer_id(ProducerId(7));
-            answer.with_producer_epoch(body.producer_epoch + 1).into()
+            let response = InitProducerIdResponse::default().with_error_code(code).with_producer_id(ProducerId(7));
+            response.with_producer_epoch(body.producer_epoch + 1).into()
         }
         RequestKind::AddPartitionsToTxn(body) => {
-            let part = |index: &i32| {
-                let part = AddPartitionsToTxnPartitionResult::default().with_partition_index(*index);
-                part.with_partition_error_code(code)
+            let partition_result = |index: &i32| {
+                let result = AddPartitionsToTxnPartitionResult::default().with_partition_index(*index);
+                result.with_partition_error_code(code)
             };
             let topic = |topic: &AddPartitionsToTxnTopic| {
-                let parts = topic.partitions.iter().map(part).collect();
-                let answer = AddPartitionsToTxnTopicResult::default().with_name(topic.name.clone());
-                answer.with_results_by_partition(parts)
+                let partitions = topic.partitions.iter().map(partition_result).collect();
+                let response = AddPartitionsToTxnTopicResult::default().with_name(topic.name.clone());
+                response.with_results_by_partition(partitions)
             };
             let topics = body.v3_and_below_topics.iter().map(topic).collect();
             AddPartitionsToTxnResponse::default().with_results_by_topic_v3_and_below(topics).into()
         }
         RequestKind::AddOffsetsToTxn(_) => AddOffsetsToTxnResponse::default().with_error_code(code).into(),
         RequestKind::TxnOffsetCommit(body) => {
-            let part = |part: &TxnOffsetCommitRequestPartition| {
-                let answer = TxnOffsetCommitResponsePartition::default().with_partition_index(part.partition_index);
-                answer.with_error_code(code)
+            let partition = |partition: &TxnOffsetCommitRequestPartition| {
+                let response = TxnOffsetCommitResponsePartition::default().with_partition_index(partition.partition_index);
+                response.with_error_code(code)
             };
             let topic = |topic: &TxnOffsetCommitRequestTopic| {
-                let parts = topic.partitions.iter().map(part).collect();
-                TxnOffsetCommitResponseTopic::default().with_name(topic.name.clone()).with_partitions(parts)
+                let partitions = topic.partitions.iter().map(partition).collect();
+                TxnOffsetCommitResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions)
             };
             TxnOffsetCommitResponse::default().with_topics(body.topics.iter().map(topic).collect()).into()
         }
         RequestKind::EndTxn(body) => {
-            let answer = EndTxnResponse::default().with_error_code(code);
+            let response = EndTxnResponse::default().with_error_code(code);
             match version {
-                5.. => answer.with_producer_id(body.producer_id).with_producer_epoch(body.producer_epoch + 1),
-                _ => answer.with_producer_id(ProducerId(-1)).with_producer_epoch(-1),
+                5.. => response.with_producer_id(body.producer_id).with_producer_epoch(body.producer_epoch + 1),
+                _ => response.with_producer_id(ProducerId(-1)).with_producer_epoch(-1),
             }
             .into()
         }

@@ -49,8 +49,8 @@ fn a_queued_batch_brings_back_a_dropped_topic() {
     let mut lab = Lab::new(&idle, &[1]);
     lab.send_to("t", 10);
     lab.run(9_000);
-    let asked = lab.take_metadata();
-    assert_eq!(asked.iter().rev().take(2).collect::<Vec<_>>(), [&["t"], &["t"]], "{asked:?}");
+    let requests = lab.take_metadata();
+    assert_eq!(requests.iter().rev().take(2).collect::<Vec<_>>(), [&["t"], &["t"]], "{requests:?}");
     lab.run(21_000);
     lab.settle();
     assert_eq!((lab.client.acked(), lab.client.failed()), (1, 0));
@@ -60,11 +60,11 @@ fn a_queued_batch_brings_back_a_dropped_topic() {
 fn a_response_to_an_older_request_does_not_cover_a_new_topic() {
     let mut lab = Lab::new(&[], &[1]);
     lab.take_metadata();
-    lab.silent = true;
+    lab.holds_metadata = true;
     lab.send_to("t", 10);
     lab.send_to("u", 10);
     assert_eq!(lab.take_metadata(), [["t"]]);
-    lab.speak();
+    lab.release_metadata();
     assert_eq!(lab.take_metadata(), [[""; 0]; 0], "retry.backoff.ms hasn't elapsed since the last response");
     lab.settle_for(130);
     assert_eq!(lab.take_metadata(), [["u"]]);

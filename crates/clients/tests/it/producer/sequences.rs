@@ -11,7 +11,7 @@ use terrarium_protocol::wire::{BrokerId, ErrorCode, StrBytes};
 #[test]
 fn retries_init_producer_id_until_it_succeeds() {
     let loading = (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, -1, -1);
-    let mut lab = Lab::with_answers(&[], &[1], vec![loading, loading]);
+    let mut lab = Lab::with_init_responses(&[], &[1], vec![loading, loading]);
     lab.send(0, 10);
     lab.run(1_000);
     // Attempts are `retry.backoff.ms` apart, with no exponential backoff.
@@ -19,17 +19,17 @@ fn retries_init_producer_id_until_it_succeeds() {
     assert_eq!((lab.client.producer_id(), lab.client.epoch()), (Some(9), Some(0)));
     assert_eq!(lab.facts[0], Fact::ProducerIdSet { producer_id: 9, epoch: 0 });
     let produced = lab.take();
-    assert_eq!((produced.stamp(), produced.batches[0].1.producer_id), ((0, 0), 9));
+    assert_eq!((produced.epoch_and_sequence(), produced.batches[0].1.producer_id), ((0, 0), 9));
     assert_eq!(produced.at, SimTime(200_000), "the batch only waited for the producer ID");
 }
 
 #[test]
 fn requests_a_producer_id_again_after_an_authorization_error() {
-    let refused = (ErrorCode::CLUSTER_AUTHORIZATION_FAILED, -1, -1);
-    let mut lab = Lab::with_answers(&[("max.block.ms", "1000")], &[1], vec![refused]);
+    let rejected = (ErrorCode::CLUSTER_AUTHORIZATION_FAILED, -1, -1);
+    let mut lab = Lab::with_init_responses(&[("max.block.ms", "1000")], &[1], vec![rejected]);
     lab.run(1);
     assert_eq!(lab.init_requests.len(), 2);
-    lab.send_alone(0);
+    lab.send_batch(0);
     assert_eq!(lab.client.transaction_manager().map(|manager| manager.state()), Some(ProducerState::Ready));
     lab.settle();
     assert_eq!(lab.client.acked(), 1);
@@ -38,109 +38,109 @@ fn requests_a_producer_id_again_after_an_authorization_error() {
 #[test]
 fn retries_pipelined_batches_in_order_after_out_of_order_responses() {
     let mut lab = Lab::new(&[], &[1]);
-    (0..5).for_each(|_| lab.send_alone(0));
+    (0..5).for_each(|_| lab.send_batch(0));
     let sent: Vec<_> = (0..5).map(|_| lab.take()).collect();
-    assert_eq!(sent.iter().map(|s| s.stamp()).collect::<Vec<_>>(), [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4)]);
-    lab.send_alone(0);
+    assert_eq!(sent.iter().map(|s| s.epoch_and_sequence()).collect::<Vec<_>>(), [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4)]);
+    lab.send_batch(0);
     assert!(lab.produced.is_empty(), "five are in flight");
-    lab.answer(&sent[0], ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    sent[1..].iter().for_each(|sent| lab.answer(sent, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
-    let mut again = Vec::new();
+    lab.respond_to_produce(&sent[0], ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    sent[1..].iter().for_each(|sent| lab.respond_to_produce(sent, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    let mut retries = Vec::new();
     for _ in 0..6 {
         lab.run(2_000);
         let produced = lab.take();
-        assert!(lab.produced.is_empty() || produced.stamp() == (0, 4), "retries go one by one");
-        again.push(produced.stamp());
-        lab.answer(&produced, ErrorCode::NONE);
+        assert!(lab.produced.is_empty() || produced.epoch_and_sequence() == (0, 4), "retries go one by one");
+        retries.push(produced.epoch_and_sequence());
+        lab.respond_to_produce(&produced, ErrorCode::NONE);
     }
-    assert_eq!(again, [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (0, 5)], "and the sixth after them");
+    assert_eq!(retries, [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (0, 5)], "and the sixth after them");
     assert_eq!((lab.client.acked(), lab.client.failed(), lab.client.epoch()), (6, 0, Some(0)));
 }
 
 #[test]
 fn follows_a_leader_hint_immediately() {
     let mut lab = Lab::new(&[], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     let produced = lab.take();
     assert_eq!(produced.broker, 1);
     let before = lab.metadata_requests.len();
     let leader = LeaderIdAndEpoch::default().with_leader_id(BrokerId(2)).with_leader_epoch(1);
-    let at = endpoint(2);
+    let address = endpoint(2);
     let node = NodeEndpoint::default()
         .with_node_id(BrokerId(2))
-        .with_host(StrBytes::from_string(at.host.to_string()))
-        .with_port(i32::from(at.port));
+        .with_host(StrBytes::from_string(address.host.to_string()))
+        .with_port(i32::from(address.port));
     let not_leader = ErrorCode::NOT_LEADER_OR_FOLLOWER.0;
-    lab.answer_with(&produced, |a| a.with_error_code(not_leader).with_current_leader(leader.clone()), vec![node]);
-    let again = lab.take();
-    assert_eq!((again.broker, again.at, again.stamp()), (2, produced.at, (0, 0)), "without any backoff");
+    lab.respond_to_produce_with(&produced, |a| a.with_error_code(not_leader).with_current_leader(leader.clone()), vec![node]);
+    let retry = lab.take();
+    assert_eq!((retry.broker, retry.at, retry.epoch_and_sequence()), (2, produced.at, (0, 0)), "without any backoff");
     assert_eq!(lab.metadata_requests.len(), before, "a request for metadata waits for its own backoff");
     // Metadata that still lists the old leader has an older epoch.
     lab.run(500);
     assert!(lab.metadata_requests.len() > before);
-    lab.answer(&again, ErrorCode::NONE);
-    lab.send_alone(0);
+    lab.respond_to_produce(&retry, ErrorCode::NONE);
+    lab.send_batch(0);
     assert_eq!(lab.take().broker, 2);
 }
 
 #[test]
 fn a_batch_that_expires_while_retrying_bumps_the_epoch() {
     let mut lab = Lab::new(&[("delivery.timeout.ms", "2000"), ("request.timeout.ms", "1990")], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::NOT_ENOUGH_REPLICAS);
+    lab.respond_to_produce(&produced, ErrorCode::NOT_ENOUGH_REPLICAS);
     lab.run(500);
-    let again = lab.take();
-    assert_eq!(again.stamp(), (0, 0));
+    let retry = lab.take();
+    assert_eq!(retry.epoch_and_sequence(), (0, 0));
     lab.run(1_500);
     assert_eq!(lab.client.failed(), 1);
     let text = "Expiring 1 record(s) for t-0:2000 ms has passed since batch creation";
     assert_eq!(lab.client.last_error(), Some(text));
     assert_eq!(lab.client.epoch(), Some(1), "the batch may or may not have been written");
-    lab.send_alone(0);
-    assert_eq!(lab.take().stamp(), (1, 0));
+    lab.send_batch(0);
+    assert_eq!(lab.take().epoch_and_sequence(), (1, 0));
 }
 
 #[test]
 fn an_in_flight_batch_expires_on_time_and_stays_failed() {
     let configs = [("delivery.timeout.ms", "1005"), ("request.timeout.ms", "1000")];
     let loading = (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, -1, -1);
-    let mut lab = Lab::with_answers(&configs, &[1], vec![loading; 5]);
+    let mut lab = Lab::with_init_responses(&configs, &[1], vec![loading; 5]);
     lab.send(0, 10);
     lab.run(1_004);
     let produced = lab.take();
     assert_eq!((produced.at, lab.client.in_flight()), (SimTime(500_000), 1));
     lab.run(1);
     assert_eq!((lab.client.failed(), lab.client.in_flight()), (1, 0));
-    lab.answer(&produced, ErrorCode::NONE);
+    lab.respond_to_produce(&produced, ErrorCode::NONE);
     assert_eq!((lab.client.acked(), lab.client.failed(), lab.client.pending()), (0, 1, 0));
-    lab.send_alone(0);
-    assert_eq!(lab.take().stamp(), (0, 1), "the first attempt succeeded");
+    lab.send_batch(0);
+    assert_eq!(lab.take().epoch_and_sequence(), (0, 1), "the first attempt succeeded");
     assert_eq!(lab.client.buffer_available_bytes(), 33_554_432 - 16_384);
 }
 
 #[test]
 fn a_duplicate_sequence_number_counts_as_success() {
     let mut lab = Lab::new(&[], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::DUPLICATE_SEQUENCE_NUMBER);
+    lab.respond_to_produce(&produced, ErrorCode::DUPLICATE_SEQUENCE_NUMBER);
     assert_eq!((lab.client.acked(), lab.client.failed()), (1, 0));
 }
 
 #[test]
 fn a_fenced_epoch_fails_the_batch_and_bumps_the_epoch() {
     let mut lab = Lab::new(&[], &[1]);
-    lab.send_alone(0);
-    lab.send_alone(0);
+    lab.send_batch(0);
+    lab.send_batch(0);
     let (first, second) = (lab.take(), lab.take());
-    lab.answer(&first, ErrorCode::INVALID_PRODUCER_EPOCH);
+    lab.respond_to_produce(&first, ErrorCode::INVALID_PRODUCER_EPOCH);
     assert_eq!((lab.client.failed(), lab.client.epoch()), (1, Some(1)));
-    lab.answer(&second, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+    lab.respond_to_produce(&second, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
     lab.run(2_000);
-    let again = lab.take();
-    assert_eq!(again.stamp(), (1, 0), "it was renumbered while it was in flight");
-    lab.answer(&again, ErrorCode::NONE);
+    let retry = lab.take();
+    assert_eq!(retry.epoch_and_sequence(), (1, 0), "it was renumbered while it was in flight");
+    lab.respond_to_produce(&retry, ErrorCode::NONE);
     assert_eq!((lab.client.acked(), lab.client.epoch()), (1, Some(1)));
 }
 
@@ -148,43 +148,43 @@ fn a_fenced_epoch_fails_the_batch_and_bumps_the_epoch() {
 fn bumps_the_epoch_when_the_leader_loses_the_producer_state() {
     for error in [ErrorCode::UNKNOWN_PRODUCER_ID, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER] {
         let mut lab = Lab::new(&[], &[1]);
-        lab.send_alone(0);
+        lab.send_batch(0);
         lab.settle();
-        lab.send_alone(0);
+        lab.send_batch(0);
         let produced = lab.take();
-        assert_eq!(produced.stamp(), (0, 1));
-        lab.answer(&produced, error);
+        assert_eq!(produced.epoch_and_sequence(), (0, 1));
+        lab.respond_to_produce(&produced, error);
         lab.run(2_000);
-        let again = lab.take();
-        assert_eq!(again.stamp(), (1, 0), "{error}");
-        lab.answer(&again, ErrorCode::NONE);
+        let retry = lab.take();
+        assert_eq!(retry.epoch_and_sequence(), (1, 0), "{error}");
+        lab.respond_to_produce(&retry, ErrorCode::NONE);
         assert_eq!((lab.client.acked(), lab.client.failed()), (2, 0));
     }
 }
 
 #[test]
 fn gets_a_new_producer_id_when_the_epoch_is_exhausted() {
-    let mut lab = Lab::with_answers(&[], &[1], vec![(ErrorCode::NONE, 4, i16::MAX)]);
-    lab.send_alone(0);
+    let mut lab = Lab::with_init_responses(&[], &[1], vec![(ErrorCode::NONE, 4, i16::MAX)]);
+    lab.send_batch(0);
     let produced = lab.take();
-    assert_eq!((produced.batches[0].1.producer_id, produced.stamp()), (4, (i16::MAX, 0)));
-    lab.answer(&produced, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert_eq!((produced.batches[0].1.producer_id, produced.epoch_and_sequence()), (4, (i16::MAX, 0)));
+    lab.respond_to_produce(&produced, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
     lab.run(2_000);
-    let again = lab.take();
+    let retry = lab.take();
     assert_eq!((lab.client.producer_id(), lab.init_requests.len()), (Some(8), 2));
-    assert_eq!((again.batches[0].1.record_count, lab.client.failed()), (1, 0));
+    assert_eq!((retry.batches[0].1.record_count, lab.client.failed()), (1, 0));
 }
 
 #[test]
 fn a_fatal_error_fails_all_current_and_future_records() {
     let mut lab = Lab::new(&[], &[1]);
-    lab.send_alone(0);
-    lab.send_alone(0);
+    lab.send_batch(0);
+    lab.send_batch(0);
     let first = lab.take();
-    lab.answer(&first, ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+    lab.respond_to_produce(&first, ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
     assert_eq!((lab.client.failed(), lab.client.pending()), (2, 0));
     assert_eq!(lab.client.buffer_available_bytes(), 33_554_432);
-    lab.send_alone(0);
+    lab.send_batch(0);
     assert_eq!((lab.client.failed(), lab.client.pending()), (3, 0));
 }
 
@@ -197,20 +197,20 @@ fn splits_an_oversized_batch_and_keeps_its_sequence() {
         (0..3).for_each(|_| lab.send(0, 10));
         lab.run(100);
         let produced = lab.take();
-        assert_eq!((produced.records(), produced.stamp()), (3, (0, 0)));
-        lab.answer(&produced, ErrorCode::MESSAGE_TOO_LARGE);
+        assert_eq!((produced.record_count(), produced.epoch_and_sequence()), (3, (0, 0)));
+        lab.respond_to_produce(&produced, ErrorCode::MESSAGE_TOO_LARGE);
         // The split still fits in `batch.size`, so the same batch is resent immediately, until it times out.
-        let again = lab.take();
-        assert_eq!((again.records(), again.stamp(), again.at), (3, (0, 0), produced.at));
-        lab.answer(&again, ErrorCode::NONE);
+        let retry = lab.take();
+        assert_eq!((retry.record_count(), retry.epoch_and_sequence(), retry.at), (3, (0, 0), produced.at));
+        lab.respond_to_produce(&retry, ErrorCode::NONE);
         assert_eq!((lab.client.acked(), lab.client.pending()), (3, 0));
         assert_eq!(lab.client.buffer_available_bytes(), 33_554_432);
     }
-    let record_alone = lab.client.failed();
+    let failed_before = lab.client.failed();
     lab.send(0, 300);
     lab.run(100);
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::MESSAGE_TOO_LARGE);
-    assert_eq!(lab.client.failed(), record_alone + 1, "one record cannot be split");
+    lab.respond_to_produce(&produced, ErrorCode::MESSAGE_TOO_LARGE);
+    assert_eq!(lab.client.failed(), failed_before + 1, "one record cannot be split");
     assert_eq!(lab.client.epoch(), Some(1), "the rejected batch left a sequence gap, so the epoch is bumped");
 }

@@ -8,17 +8,17 @@ use terrarium_protocol::wire::ErrorCode;
 use terrarium_protocol::wire::records;
 
 /// A buffer with room for three 1,000-byte batches.
-const SMALL: [(&str, &str); 3] = [("buffer.memory", "3000"), ("batch.size", "1000"), ("max.block.ms", "500")];
+const SMALL_BUFFER: [(&str, &str); 3] = [("buffer.memory", "3000"), ("batch.size", "1000"), ("max.block.ms", "500")];
 
 #[test]
 fn a_full_buffer_blocks_and_then_fails_the_send() {
-    let mut lab = Lab::new(&SMALL, &[1]);
+    let mut lab = Lab::new(&SMALL_BUFFER, &[1]);
     (0..3).for_each(|_| lab.send(0, 900));
     assert_eq!((lab.client.buffer_available_bytes(), lab.client.blocked()), (0, 0));
     lab.send(0, 900);
     assert_eq!(lab.client.blocked(), 1);
-    let made_ready = lab.produced.len();
-    assert_eq!(made_ready, 3, "a send that is blocked on memory makes all batches ready");
+    let ready_count = lab.produced.len();
+    assert_eq!(ready_count, 3, "a send that is blocked on memory makes all batches ready");
     lab.run(499);
     assert_eq!((lab.client.blocked(), lab.client.failed()), (1, 0));
     lab.run(1);
@@ -34,13 +34,13 @@ fn a_full_buffer_blocks_and_then_fails_the_send() {
 
 #[test]
 fn freed_memory_goes_to_blocked_sends_in_order() {
-    let mut lab = Lab::new(&SMALL, &[1, 1]);
+    let mut lab = Lab::new(&SMALL_BUFFER, &[1, 1]);
     (0..3).for_each(|_| lab.send(0, 900));
     lab.send(0, 900);
     lab.send(1, 10);
     assert_eq!(lab.client.blocked(), 2);
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::NONE);
+    lab.respond_to_produce(&produced, ErrorCode::NONE);
     assert_eq!(lab.client.blocked(), 1);
     lab.settle();
     lab.run(10);
@@ -55,7 +55,7 @@ fn a_batch_larger_than_the_buffer_fails_without_waiting_for_memory() {
     let text = "Attempt to allocate 16384 bytes, but there is a hard limit of 1000 on memory allocations.";
     lab.send(0, 10);
     assert_eq!(lab.client.last_error(), Some(text), "it waited for metadata first");
-    assert_eq!(lab.try_hand(Some(0), 10).as_deref(), Some(text));
+    assert_eq!(lab.try_send_keyless(Some(0), 10).as_deref(), Some(text));
     assert_eq!((lab.client.failed(), lab.client.pending()), (2, 0));
 }
 
@@ -64,11 +64,11 @@ fn a_batch_larger_than_the_buffer_fails_without_waiting_for_memory() {
 fn an_oversized_record_still_advances_the_partitioner() {
     let round_robin = ("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner");
     let mut lab = Lab::new(&[round_robin, ("max.request.size", "500")], &[1, 1, 1]);
-    (0..4).for_each(|_| lab.send_alone_anywhere(10));
+    (0..4).for_each(|_| lab.send_batch_anywhere(10));
     let text = "The message is 986 bytes when serialized which is larger than 500, which is the value of the \
                 max.request.size configuration.";
-    assert_eq!(lab.try_hand(None, 900).as_deref(), Some(text));
-    lab.send_alone_anywhere(10);
+    assert_eq!(lab.try_send_keyless(None, 900).as_deref(), Some(text));
+    lab.send_batch_anywhere(10);
     let partitions: Vec<i32> = lab.produced.iter().flat_map(super::lab::PendingProduceRequest::partitions).collect();
     let [first, _, third, fourth, after] = partitions[..] else { panic!("five were sent: {partitions:?}") };
     assert_eq!((fourth, after), (first, third), "the oversized record used up a turn");
@@ -78,8 +78,8 @@ fn an_oversized_record_still_advances_the_partitioner() {
 #[test]
 fn an_oversized_record_waits_for_metadata_first() {
     let mut lab = Lab::new(&[("max.request.size", "500"), ("max.block.ms", "300")], &[1]);
-    lab.silent = true;
-    assert_eq!(lab.try_hand(None, 900), None);
+    lab.holds_metadata = true;
+    assert_eq!(lab.try_send_keyless(None, 900), None);
     lab.run(299);
     assert_eq!((lab.client.blocked(), lab.client.failed()), (1, 0));
     lab.run(1);
@@ -115,24 +115,24 @@ fn timestamps_a_record_when_send_unblocks() {
     lab.leaders.push((1, 0));
     lab.run(1_000);
     let produced = lab.take();
-    let taken_ms = produced.batches[0].1.base_timestamp_ms - START_MS;
+    let timestamp_ms = produced.batches[0].1.base_timestamp_ms - START_MS;
     let sent_ms = (produced.at.0 / 1_000) as i64;
-    assert!((51..1_051).contains(&taken_ms) && sent_ms == taken_ms + 5, "{taken_ms} and {sent_ms}");
+    assert!((51..1_051).contains(&timestamp_ms) && sent_ms == timestamp_ms + 5, "{timestamp_ms} and {sent_ms}");
 }
 
 #[test]
 fn retries_a_timed_out_request_on_a_new_connection() {
     let mut lab = Lab::new(&[("request.timeout.ms", "1000")], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     let produced = lab.take();
     lab.run(1_500);
-    let again = lab.take();
-    assert_ne!(produced.conn, again.conn);
-    assert_eq!(produced.batches, again.batches, "the same bytes");
+    let retry = lab.take();
+    assert_ne!(produced.conn, retry.conn);
+    assert_eq!(produced.batches, retry.batches, "the same bytes");
     // The response to the first request arrives too late and is ignored.
-    lab.answer(&produced, ErrorCode::NONE);
+    lab.respond_to_produce(&produced, ErrorCode::NONE);
     assert_eq!(lab.client.acked(), 0);
-    lab.answer(&again, ErrorCode::NONE);
+    lab.respond_to_produce(&retry, ErrorCode::NONE);
     assert_eq!(lab.client.acked(), 1);
 }
 
@@ -140,42 +140,42 @@ fn retries_a_timed_out_request_on_a_new_connection() {
 fn without_retries_the_first_error_is_final() {
     let mut lab = Lab::new(&[("retries", "0")], &[1]);
     assert_eq!(lab.client.producer_id(), None);
-    lab.send_alone(0);
+    lab.send_batch(0);
     let produced = lab.take();
-    assert_eq!(produced.stamp(), (-1, -1));
+    assert_eq!(produced.epoch_and_sequence(), (-1, -1));
     lab.disconnect(produced.conn);
     assert_eq!((lab.client.failed(), lab.client.last_error().is_some()), (1, true));
 }
 
 #[test]
 fn one_request_in_flight_preserves_ordering_without_idempotence() {
-    let one = [("max.in.flight.requests.per.connection", "1"), ("enable.idempotence", "false")];
-    let mut lab = Lab::new(&one, &[1]);
+    let configs = [("max.in.flight.requests.per.connection", "1"), ("enable.idempotence", "false")];
+    let mut lab = Lab::new(&configs, &[1]);
     lab.send(0, 10);
     lab.run(5);
     lab.send(0, 20);
     lab.run(5);
     let first = lab.take();
     assert!(lab.produced.is_empty());
-    lab.answer(&first, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    lab.respond_to_produce(&first, ErrorCode::NOT_LEADER_OR_FOLLOWER);
     lab.run(30);
     assert!(lab.produced.is_empty(), "the second waits behind the first, which backs off");
     lab.run(1_000);
-    let again = lab.take();
-    assert_eq!(again.batches, first.batches);
-    lab.answer(&again, ErrorCode::NONE);
-    assert_eq!(lab.take().records(), 1);
+    let retry = lab.take();
+    assert_eq!(retry.batches, first.batches);
+    lab.respond_to_produce(&retry, ErrorCode::NONE);
+    assert_eq!(lab.take().record_count(), 1);
 }
 
 #[test]
 fn several_requests_in_flight_can_reorder_without_idempotence() {
     let mut lab = Lab::new(&[("enable.idempotence", "false")], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     lab.send(0, 20);
     lab.run(5);
     let (first, second) = (lab.take(), lab.take());
-    lab.answer(&first, ErrorCode::NOT_ENOUGH_REPLICAS);
-    lab.answer(&second, ErrorCode::NONE);
+    lab.respond_to_produce(&first, ErrorCode::NOT_ENOUGH_REPLICAS);
+    lab.respond_to_produce(&second, ErrorCode::NONE);
     lab.run(1_000);
     assert_eq!(lab.take().batches, first.batches, "the first comes after the second");
 }
@@ -183,7 +183,7 @@ fn several_requests_in_flight_can_reorder_without_idempotence() {
 #[test]
 fn with_acks_0_a_record_completes_when_it_is_sent() {
     let mut lab = Lab::new(&[("acks", "0")], &[1]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     assert_eq!((lab.client.acked(), lab.client.pending(), lab.produced.len()), (1, 0, 1));
     assert_eq!(lab.client.buffer_available_bytes(), 33_554_432);
 }
@@ -197,7 +197,7 @@ fn close_sends_lingering_batches_and_waits_for_them() {
     lab.close();
     let produced = lab.take();
     assert_eq!((produced.at, lab.exited), (SimTime(100_000), false));
-    lab.answer(&produced, ErrorCode::NONE);
+    lab.respond_to_produce(&produced, ErrorCode::NONE);
     assert!(lab.exited);
 }
 
@@ -207,7 +207,7 @@ fn flush_sends_lingering_batches_but_later_records_still_linger() {
     lab.send(0, 10);
     lab.flush();
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::NONE);
+    lab.respond_to_produce(&produced, ErrorCode::NONE);
     lab.send(0, 10);
     lab.run(900);
     assert!(lab.produced.is_empty());
@@ -215,19 +215,19 @@ fn flush_sends_lingering_batches_but_later_records_still_linger() {
 
 #[test]
 fn rebootstraps_when_no_broker_is_reachable() {
-    for (strategy, again) in [("rebootstrap", true), ("none", false)] {
+    for (strategy, rebootstraps) in [("rebootstrap", true), ("none", false)] {
         let mut lab = Lab::new(&[("metadata.recovery.strategy", strategy)], &[2]);
-        lab.send_alone(0);
+        lab.send_batch(0);
         lab.settle();
         assert_eq!(lab.connected_to[0], 9_009, "the bootstrap server first");
-        lab.refused.extend([9_001, 9_002, 9_003]);
+        lab.refused_ports.extend([9_001, 9_002, 9_003]);
         (0..3).for_each(|conn| lab.disconnect(terrarium_base::ConnId(conn)));
         lab.connected_to.clear();
-        lab.send_alone(0);
+        lab.send_batch(0);
         lab.run(3_000);
-        assert_eq!(lab.connected_to.contains(&9_009), again, "{strategy}: {:?}", lab.connected_to);
+        assert_eq!(lab.connected_to.contains(&9_009), rebootstraps, "{strategy}: {:?}", lab.connected_to);
         assert!(lab.connected_to.len() > 4);
-        lab.refused.clear();
+        lab.refused_ports.clear();
         lab.run(2_000);
         lab.settle();
         assert_eq!(lab.client.acked(), 2, "{strategy}");
@@ -237,13 +237,13 @@ fn rebootstraps_when_no_broker_is_reachable() {
 #[test]
 fn rebootstraps_after_too_long_without_metadata() {
     let mut lab = Lab::new(&[("metadata.recovery.rebootstrap.trigger.ms", "1000")], &[2]);
-    lab.send_alone(0);
+    lab.send_batch(0);
     lab.settle();
     lab.connected_to.clear();
-    lab.silent = true;
-    lab.send_alone(0);
+    lab.holds_metadata = true;
+    lab.send_batch(0);
     let produced = lab.take();
-    lab.answer(&produced, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    lab.respond_to_produce(&produced, ErrorCode::NOT_LEADER_OR_FOLLOWER);
     lab.run(900);
     assert!(!lab.connected_to.contains(&9_009), "the metadata request is still unanswered");
     lab.run(400);
@@ -270,7 +270,7 @@ fn wakes_up_only_when_something_is_due() {
     let mut lab = Lab::new(&[], &[1]);
     lab.run(1);
     lab.send(0, 10);
-    let woken = |lab: &mut Lab| {
+    let count_wakeups = |lab: &mut Lab| {
         let mut count = 0;
         while lab.client.next_deadline().is_some_and(|at| at <= SimTime(200_000)) {
             lab.now = lab.now.max(lab.client.next_deadline().expect("the producer has a deadline"));
@@ -279,5 +279,5 @@ fn wakes_up_only_when_something_is_due() {
         }
         count
     };
-    assert_eq!(woken(&mut lab), 1, "when the record has lingered");
+    assert_eq!(count_wakeups(&mut lab), 1, "when the record has lingered");
 }

@@ -1,6 +1,6 @@
 //! Parses one line of `kafka-topics.sh --describe`, and rejoins a line that a terminal or an email client wrapped.
 
-use super::number;
+use super::parse_non_negative;
 use crate::base::names::topic_name_error;
 use crate::cluster::PartitionState;
 use crate::cluster::config_defs::{list_parts, topic_config};
@@ -9,14 +9,14 @@ use crate::cluster::config_defs::{list_parts, topic_config};
 const MAX_CONFIGS: usize = 150;
 
 /// The most lines and bytes that one wrapped line can span.
-const MAX_PIECES: usize = 64;
-const MAX_JOINED: usize = 8 << 10;
+const MAX_WRAPPED_LINES: usize = 64;
+const MAX_JOINED_BYTES: usize = 8 << 10;
 
 /// The fields that the import uses. Only Confluent's tool prints the last two.
 const FIELDS: &str = "Topic TopicId PartitionCount ReplicationFactor Configs MarkedForDeletion Partition Leader \
     Replicas Isr Elr LastKnownElr Adding Removing Offline Observers";
 
-const DAMAGED: &str = "Check whether the line was wrapped or cut off.";
+const DAMAGED_HINT: &str = "Check whether the line was wrapped or cut off.";
 
 pub(super) struct TopicLine {
     pub(super) name: String,
@@ -50,16 +50,16 @@ pub(super) fn is_shortened(text: &str) -> bool {
     text.ends_with("...") || text.ends_with('…')
 }
 
-/// Parses the entry that starts at `lines[0]`, and returns it with the number of lines that it spans. `above` is the
+/// Parses the entry that starts at `lines[0]`, and returns it with the number of lines that it spans. `previous_topic` is the
 /// previous entry's topic.
 ///
 /// # Errors
 /// Returns the reason that the first line can't be read.
-pub(super) fn read(at: u32, lines: &[String], above: Option<&str>) -> Result<(TopicLine, usize), String> {
+pub(super) fn read(line_number: u32, lines: &[String], previous_topic: Option<&str>) -> Result<(TopicLine, usize), String> {
     let (mut pieces, mut text) = (1, lines[0].clone());
-    for line in lines[1..].iter().take(MAX_PIECES) {
+    for line in lines[1..].iter().take(MAX_WRAPPED_LINES) {
         let starts_another = line.starts_with("Topic:") || starts_entry(line) && text.contains("Partition");
-        if starts_another || !could_continue(line) || text.len() + line.len() > MAX_JOINED {
+        if starts_another || !could_continue(line) || text.len() + line.len() > MAX_JOINED_BYTES {
             break;
         }
         text += line;
@@ -67,10 +67,10 @@ pub(super) fn read(at: u32, lines: &[String], above: Option<&str>) -> Result<(To
     }
     // Prefer the longest reading, because a cut value is often valid too: `retention.ms=60` or `Isr: 1`.
     let rejoined = (2..=pieces).rev().find_map(|length| {
-        let entry = parse(at, &join(&lines[..length]), above).ok()?;
+        let entry = parse(line_number, &join(&lines[..length]), previous_topic).ok()?;
         (lines[length - 1].contains(['=', ':']) || entry.ends_plausibly()).then_some((entry, length))
     });
-    rejoined.map_or_else(|| Ok((parse(at, &lines[0], above)?, 1)), Ok)
+    rejoined.map_or_else(|| Ok((parse(line_number, &lines[0], previous_topic)?, 1)), Ok)
 }
 
 /// Returns `true` if a line looks like the rest of a value, followed by any number of fields.
@@ -94,11 +94,11 @@ fn could_continue(line: &str) -> bool {
 
 /// Joins the pieces of a wrapped line. The whitespace at each break is lost, but it only matters before a field.
 fn join(pieces: &[String]) -> String {
-    let all = pieces.concat();
+    let concatenated = pieces.concat();
     let (mut joined, mut offset) = (String::new(), 0);
     for piece in pieces {
         let starts_with = |field: &str| {
-            let rest = all[offset..].strip_prefix(field);
+            let rest = concatenated[offset..].strip_prefix(field);
             rest.is_some_and(|rest| rest.starts_with(':') || rest.trim_start().starts_with("Replicas:"))
         };
         if FIELDS.split(' ').any(starts_with) && !joined.ends_with("LastKnown") {
@@ -121,24 +121,24 @@ impl TopicLine {
     }
 }
 
-fn parse(line: u32, text: &str, above: Option<&str>) -> Result<TopicLine, String> {
-    let fields = fields(text);
+fn parse(line: u32, text: &str, previous_topic: Option<&str>) -> Result<TopicLine, String> {
+    let fields = split_fields(text);
     let get = |name: &str| fields.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str());
     let is_repeated = |field: &str| fields.iter().filter(|(name, _)| *name == field).count() > 1;
     if FIELDS.split(' ').any(is_repeated) || get("PartitionCount").and(get("Leader")).is_some() {
         return Err("Expected one topic or partition per line.".into());
     }
-    let name = get("Topic").or(above).ok_or("Expected a readable line with its topic above it.")?;
+    let name = get("Topic").or(previous_topic).ok_or("Expected a readable line with its topic above it.")?;
     if topic_name_error(name).is_some() {
         return Err("The topic's name is invalid.".into());
     }
     let partition = || {
-        let optional = |name: &str| ids(get(name).filter(|value| *value != "N/A").unwrap_or_default());
+        let optional = |name: &str| parse_ids(get(name).filter(|value| *value != "N/A").unwrap_or_default());
         let leader = get("Leader")?;
         let mut state = PartitionState {
-            leader: if matches!(leader, "none" | "-1") { None } else { Some(number(leader)?) },
-            replicas: ids(get("Replicas")?)?,
-            isr: ids(get("Isr")?)?,
+            leader: if matches!(leader, "none" | "-1") { None } else { Some(parse_non_negative(leader)?) },
+            replicas: parse_ids(get("Replicas")?)?,
+            isr: parse_ids(get("Isr")?)?,
             elr: optional("Elr")?,
             last_known_elr: optional("LastKnownElr")?,
             adding: optional("Adding")?,
@@ -147,24 +147,24 @@ fn parse(line: u32, text: &str, above: Option<&str>) -> Result<TopicLine, String
         };
         // A replica can stay in the ELR after a reassignment removes it.
         state.elr.retain(|id| state.replicas.contains(id));
-        Some(Partition { line, index: number(get("Partition")?)? as usize, state, observers: optional("Observers")? })
+        Some(Partition { line, index: parse_non_negative(get("Partition")?)? as usize, state, observers: optional("Observers")? })
     };
     let content = if get("PartitionCount").is_some() {
-        let size = |name: &str| get(name).and_then(number).filter(|n| *n > 0).map(|n| n as usize);
+        let size = |name: &str| get(name).and_then(parse_non_negative).filter(|n| *n > 0).map(|n| n as usize);
         let (partitions, factor) = size("PartitionCount")
             .zip(size("ReplicationFactor"))
-            .ok_or_else(|| format!("Expected a PartitionCount and a ReplicationFactor of at least 1. {DAMAGED}"))?;
-        let configs = configs(get("Configs").unwrap_or_default());
+            .ok_or_else(|| format!("Expected a PartitionCount and a ReplicationFactor of at least 1. {DAMAGED_HINT}"))?;
+        let configs = parse_configs(get("Configs").unwrap_or_default());
         if configs.len() > MAX_CONFIGS {
             return Err("It has more configs than Kafka defines.".into());
         }
         Content::Summary { partitions, factor, configs }
     } else {
         let row = partition().ok_or_else(|| {
-            format!("Expected a partition number, a Leader, distinct Replicas, and an Isr. {DAMAGED}")
+            format!("Expected a partition number, a Leader, distinct Replicas, and an Isr. {DAMAGED_HINT}")
         })?;
         if let Some(contradiction) = row.state.contradiction(&row.state.replicas) {
-            return Err(format!("It contradicts itself: {contradiction}. {DAMAGED}"));
+            return Err(format!("It contradicts itself: {contradiction}. {DAMAGED_HINT}"));
         }
         Content::Partition(Box::new(row))
     };
@@ -178,7 +178,7 @@ fn parse(line: u32, text: &str, above: Option<&str>) -> Result<TopicLine, String
 }
 
 /// Splits a line into its `Name: value` fields. Before Kafka 2.4, a summary line has no spaces after the colons.
-fn fields(text: &str) -> Vec<(&str, String)> {
+fn split_fields(text: &str) -> Vec<(&str, String)> {
     let is_name = |name: &str| name.starts_with(char::is_uppercase) && name.chars().all(|c| c.is_ascii_alphabetic());
     let mut fields: Vec<(&str, String)> = Vec::new();
     let mut words = text.split_whitespace().peekable();
@@ -196,13 +196,13 @@ fn fields(text: &str) -> Vec<(&str, String)> {
 }
 
 /// Parses a list of distinct broker IDs.
-fn ids(text: &str) -> Option<Vec<i32>> {
-    let ids: Vec<i32> = list_parts(text).map(number).collect::<Option<_>>()?;
-    (ids.len() <= super::BROKERS.0 && (1..ids.len()).all(|at| !ids[..at].contains(&ids[at]))).then_some(ids)
+fn parse_ids(text: &str) -> Option<Vec<i32>> {
+    let ids: Vec<i32> = list_parts(text).map(parse_non_negative).collect::<Option<_>>()?;
+    (ids.len() <= super::BROKER_LIMIT.0 && (1..ids.len()).all(|index| !ids[..index].contains(&ids[index]))).then_some(ids)
 }
 
 /// Splits `cleanup.policy=compact,delete,retention.ms=5` into configs. Commas also separate the items of a value.
-fn configs(text: &str) -> Vec<(String, String)> {
+fn parse_configs(text: &str) -> Vec<(String, String)> {
     let mut configs: Vec<(String, String)> = Vec::new();
     for part in list_parts(text) {
         match (part.split_once('='), configs.last_mut()) {

@@ -6,7 +6,7 @@
 
 use super::GroupLag;
 use super::topics::Topics;
-use super::{Report, count, flag, number};
+use super::{Report, pluralize, flag, parse_non_negative};
 use crate::base::names::{MAX_NAME_LENGTH, topic_name_error};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::assignor::Assignor;
@@ -15,9 +15,9 @@ use std::collections::BTreeMap;
 type Groups = SortedMap<String, Group>;
 
 /// The fallback name for a group that isn't named in its table or its command.
-const UNNAMED: &str = "my-group";
+const FALLBACK_GROUP_NAME: &str = "my-group";
 /// The length of a member ID in the consumer protocol (KIP-848): a UUID in Base64.
-const SHORT_ID: usize = 22;
+const CONSUMER_MEMBER_ID_LEN: usize = 22;
 
 #[derive(Default)]
 pub(super) struct Group {
@@ -63,12 +63,12 @@ pub(super) struct Table {
     kind: Kind,
     header: String,
     /// The group of the previous row.
-    pub(super) last: Option<String>,
+    pub(super) last_group: Option<String>,
 }
 
 impl Table {
     /// Returns the table that starts with this header.
-    pub(super) fn of(header: &str) -> Option<Self> {
+    pub(super) fn from_header(header: &str) -> Option<Self> {
         let mut titles = header.split_whitespace().skip_while(|title| *title == "GROUP");
         let kind = match titles.next()? {
             "TOPIC" if header.contains("START-OFFSET") => Kind::ShareOffsets,
@@ -77,10 +77,10 @@ impl Table {
             "COORDINATOR" if titles.any(|title| title == "ASSIGNMENT-STRATEGY" || title == "#MEMBERS") => Kind::State,
             _ => return None,
         };
-        Some(Self { kind, header: header.to_owned(), last: None }).filter(|_| header.len() < 4_096)
+        Some(Self { kind, header: header.to_owned(), last_group: None }).filter(|_| header.len() < 4_096)
     }
 
-    fn has(&self, title: &str) -> bool {
+    fn has_column(&self, title: &str) -> bool {
         self.header.contains(title)
     }
 
@@ -94,22 +94,22 @@ impl Table {
         aligned.or_else(|| line.split_once(char::is_whitespace)).map(|(name, cells)| (Some(name.trim()), cells))
     }
 
-    /// Reads a row into its group, or returns `None` if the line isn't a row. `named` is the group in the command.
-    pub(super) fn read(&mut self, at: u32, line: &str, named: &str, groups: &mut Groups) -> Option<()> {
+    /// Reads a row into its group, or returns `None` if the line isn't a row. `command_group` is the group in the command.
+    pub(super) fn read_row(&mut self, line_number: u32, line: &str, command_group: &str, groups: &mut Groups) -> Option<()> {
         let (cell, cells) = self.split_group(line)?;
-        let name = cell.or(Some(named).filter(|name| !name.is_empty()));
+        let name = cell.or(Some(command_group).filter(|name| !name.is_empty()));
         let words: Vec<&str> = cells.split_whitespace().collect();
         let mut row = Group::default();
         match self.kind {
-            Kind::Offsets => self.offsets(&words, &mut row),
-            Kind::ShareOffsets => self.share_offsets(&words, &mut row),
-            Kind::Members => self.member(&words, &mut row),
-            Kind::State => self.state(&words, &mut row),
+            Kind::Offsets => self.parse_offsets_row(&words, &mut row),
+            Kind::ShareOffsets => self.parse_share_offsets_row(&words, &mut row),
+            Kind::Members => self.parse_member_row(&words, &mut row),
+            Kind::State => self.parse_state_row(&words, &mut row),
         }?;
-        let key = Some(name.unwrap_or(UNNAMED)).filter(|name| is_plain(name))?;
-        let group = entry(at, key, groups);
+        let key = Some(name.unwrap_or(FALLBACK_GROUP_NAME)).filter(|name| is_valid_name(name))?;
+        let group = entry(line_number, key, groups);
         // Member IDs change when consumers restart, so a group's later table replaces its earlier one.
-        if self.last.replace(key.to_owned()).as_deref() != Some(key) {
+        if self.last_group.replace(key.to_owned()).as_deref() != Some(key) {
             match self.kind {
                 Kind::Offsets => group.owners.clear(),
                 Kind::Members => group.members.clear(),
@@ -117,28 +117,28 @@ impl Table {
             }
         }
         group.is_unnamed |= name.is_none();
-        group.add(row);
+        group.merge_row(row);
         Some(())
     }
 
     /// `TOPIC PARTITION [LEADER-EPOCH] CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID`
-    fn offsets(&self, words: &[&str], row: &mut Group) -> Option<()> {
+    fn parse_offsets_row(&self, words: &[&str], row: &mut Group) -> Option<()> {
         let (topic, words) = words.split_first()?;
-        let (numbers, owner) = words.split_at_checked(4 + usize::from(self.has("LEADER-EPOCH")))?;
+        let (numbers, owner) = words.split_at_checked(4 + usize::from(self.has_column("LEADER-EPOCH")))?;
         if !numbers.iter().all(|word| is_number(word)) || topic_name_error(topic).is_some() {
             return None;
         }
         // The last columns are often cut off, because they make the table so wide.
-        let is_owned = if self.has("CONSUMER-ID") { *owner.first()? != "-" } else { false };
+        let is_owned = if self.has_column("CONSUMER-ID") { *owner.first()? != "-" } else { false };
         if is_owned {
-            let host = owner.iter().skip(1).position(|word| is_host(word)).map(|at| at + 1);
-            let host = host.or((owner.len() == 3 || !self.has("HOST")).then_some(1))?;
+            let host = owner.iter().skip(1).position(|word| is_host(word)).map(|index| index + 1);
+            let host = host.or((owner.len() == 3 || !self.has_column("HOST")).then_some(1))?;
             let id = owner.get(..host)?.join(" ");
             let client_id = owner.get(host + 1..).unwrap_or_default().join(" ");
             // A classic member's ID starts with its `group.instance.id` if it has one, or else with its `client.id`.
             let instance_id = classic_prefix(&id).filter(|prefix| !prefix.starts_with(&client_id));
-            let member = row.member(&id, client_id, instance_id.filter(|id| topic_name_error(id).is_none()))?;
-            row.assignment.extend(number(numbers[0]).map(|index| (((*topic).to_owned(), index as usize), id.clone())));
+            let member = row.new_member(&id, client_id, instance_id.filter(|id| topic_name_error(id).is_none()))?;
+            row.assignment.extend(parse_non_negative(numbers[0]).map(|index| (((*topic).to_owned(), index as usize), id.clone())));
             row.owners.insert(id, member);
         }
         // Older versions list a member without partitions as a row of dashes.
@@ -151,9 +151,9 @@ impl Table {
     }
 
     /// `TOPIC PARTITION [LEADER-EPOCH] START-OFFSET [LAG]`
-    fn share_offsets(&self, words: &[&str], row: &mut Group) -> Option<()> {
+    fn parse_share_offsets_row(&self, words: &[&str], row: &mut Group) -> Option<()> {
         let (topic, numbers) = words.split_first()?;
-        let columns = 2 + usize::from(self.has("LEADER-EPOCH")) + usize::from(self.has("LAG"));
+        let columns = 2 + usize::from(self.has_column("LEADER-EPOCH")) + usize::from(self.has_column("LAG"));
         if numbers.len() != columns || !numbers.iter().all(|word| is_number(word)) || topic_name_error(topic).is_some()
         {
             return None;
@@ -161,73 +161,73 @@ impl Table {
         row.topics.insert((*topic).to_owned(), false);
         row.is_share = true;
         row.has_offsets = true;
-        row.add_lag(topic, numbers[0], numbers.last().copied().filter(|_| self.has("LAG")))
+        row.add_lag(topic, numbers[0], numbers.last().copied().filter(|_| self.has_column("LAG")))
     }
 
     /// `CONSUMER-ID [GROUP-INSTANCE-ID] HOST CLIENT-ID #PARTITIONS`. With `--verbose`, these are followed by
     /// `ASSIGNMENT`, or in Kafka 4 by `CURRENT-EPOCH CURRENT-ASSIGNMENT TARGET-EPOCH TARGET-ASSIGNMENT [UPGRADED]`.
-    fn member(&self, words: &[&str], row: &mut Group) -> Option<()> {
+    fn parse_member_row(&self, words: &[&str], row: &mut Group) -> Option<()> {
         let host = words.iter().skip(1).position(|word| is_host(word))? + 1;
         let (mut id, mut rest) = (&words[..host], &words[host + 1..]);
         let mut instance_id = None;
         if let [first, .., last] = id
-            && self.has("GROUP-INSTANCE-ID")
+            && self.has_column("GROUP-INSTANCE-ID")
             && (first.starts_with(last) || classic_prefix(last).is_none())
         {
             instance_id = Some(*last).filter(|id| *id != "-");
             id = &id[..host - 1];
         }
         let mut topics: Vec<&str> = Vec::new();
-        if self.has("CURRENT-EPOCH") {
+        if self.has_column("CURRENT-EPOCH") {
             let verbose;
-            (rest, verbose) = rest.split_at(rest.len().checked_sub(4 + usize::from(self.has("UPGRADED")))?);
-            row.has_consumer_protocol = number(verbose[0]).is_some();
+            (rest, verbose) = rest.split_at(rest.len().checked_sub(4 + usize::from(self.has_column("UPGRADED")))?);
+            row.has_consumer_protocol = parse_non_negative(verbose[0]).is_some();
             row.has_classic_members = verbose.last() == Some(&"false");
             // `orders:0,1;payments:2`
             for part in [verbose[1], verbose[3]].into_iter().filter(|it| *it != "-").flat_map(|it| it.split(';')) {
                 topics.push(part.split_once(':')?.0);
             }
-        } else if self.has("MEMBER-EPOCH") || self.has("ASSIGNMENT") && rest.last()?.contains(':') {
+        } else if self.has_column("MEMBER-EPOCH") || self.has_column("ASSIGNMENT") && rest.last()?.contains(':') {
             // A share group's member has `[MEMBER-EPOCH] orders:0,1;payments:2`.
             topics.extend(rest.last()?.split(';').filter_map(|part| Some(part.split_once(':')?.0)));
-            rest = &rest[..rest.len().checked_sub(1 + usize::from(self.has("MEMBER-EPOCH")))?];
+            rest = &rest[..rest.len().checked_sub(1 + usize::from(self.has_column("MEMBER-EPOCH")))?];
             row.is_share = true;
-        } else if self.has("ASSIGNMENT") {
+        } else if self.has_column("ASSIGNMENT") {
             // `orders(0,1), payments(2)`
             while let [others @ .., last] = rest
-                && number(last).is_none()
+                && parse_non_negative(last).is_none()
             {
                 topics.extend(if *last == "-" { None } else { Some(last.split_once('(')?.0) });
                 rest = others;
             }
         }
         let (partitions, client_id) = rest.split_last()?;
-        number(partitions)?;
+        parse_non_negative(partitions)?;
         if topics.iter().copied().chain(instance_id).any(|name| topic_name_error(name).is_some()) {
             return None;
         }
         row.topics = topics.into_iter().map(|topic| (topic.to_owned(), true)).collect();
         let id = id.join(" ");
-        let member = row.member(&id, client_id.join(" "), instance_id)?;
+        let member = row.new_member(&id, client_id.join(" "), instance_id)?;
         row.members.insert(id, member);
         Some(())
     }
 
     /// `COORDINATOR (ID) ASSIGNMENT-STRATEGY STATE [GROUP-EPOCH TARGET-ASSIGNMENT-EPOCH] #MEMBERS`. An empty group's
     /// strategy is blank or `-`.
-    fn state(&self, words: &[&str], row: &mut Group) -> Option<()> {
+    fn parse_state_row(&self, words: &[&str], row: &mut Group) -> Option<()> {
         let [_, coordinator, rest @ .., size] = words else { return None };
         let coordinator: i32 = coordinator.strip_prefix('(')?.strip_suffix(')')?.parse().ok()?;
-        let (rest, epochs) = rest.split_at(rest.len().checked_sub(if self.has("GROUP-EPOCH") { 2 } else { 0 })?);
+        let (rest, epochs) = rest.split_at(rest.len().checked_sub(if self.has_column("GROUP-EPOCH") { 2 } else { 0 })?);
         let (state, assignor) = rest.split_last()?;
         row.coordinator = Some(coordinator).filter(|id| *id >= 0);
-        row.is_share = !self.has("ASSIGNMENT-STRATEGY");
-        row.stated_size = Some(number(size)? as usize);
+        row.is_share = !self.has_column("ASSIGNMENT-STRATEGY");
+        row.stated_size = Some(parse_non_negative(size)? as usize);
         row.assignor = Some(assignor.join(" ")).filter(|name| !matches!(name.as_str(), "" | "-"));
         let is_converging = matches!(*state, "Assigning" | "Reconciling");
         row.is_rebalancing = is_converging || state.ends_with("Rebalance");
         row.has_consumer_protocol =
-            is_converging || assignor == ["uniform"] || epochs.first().is_some_and(|epoch| number(epoch).is_some());
+            is_converging || assignor == ["uniform"] || epochs.first().is_some_and(|epoch| parse_non_negative(epoch).is_some());
         Some(())
     }
 }
@@ -237,11 +237,11 @@ fn is_number(word: &str) -> bool {
 }
 
 fn is_host(word: &str) -> bool {
-    word.starts_with('/') || word.split('.').count() == 4 && word.split('.').all(|part| number(part).is_some())
+    word.starts_with('/') || word.split('.').count() == 4 && word.split('.').all(|part| parse_non_negative(part).is_some())
 }
 
 /// Returns `true` if a script can use the text as a group's or a client's name.
-fn is_plain(name: &str) -> bool {
+fn is_valid_name(name: &str) -> bool {
     name.len() <= MAX_NAME_LENGTH && name.chars().all(|c| c == ' ' || c.is_ascii_graphic() || c.is_alphanumeric())
 }
 
@@ -256,29 +256,29 @@ fn entry<'a>(line: u32, name: &str, groups: &'a mut Groups) -> &'a mut Group {
 }
 
 /// Returns the group's name from a message saying that the group is empty or rebalancing.
-pub(super) fn in_message(line: &str) -> Option<&str> {
+pub(super) fn group_in_message(line: &str) -> Option<&str> {
     let line = line.trim_start_matches("Warning: ");
     let rest = line.strip_prefix("Consumer group '").or(line.strip_prefix("Share group '"))?;
     let name = rest.strip_suffix("' has no active members.").or(rest.strip_suffix("' is rebalancing."));
-    name.filter(|name| !name.is_empty() && is_plain(name))
+    name.filter(|name| !name.is_empty() && is_valid_name(name))
 }
 
-pub(super) fn read_message(at: u32, name: &str, line: &str, groups: &mut Groups) {
-    entry(at, name, groups).is_rebalancing |= line.ends_with("rebalancing.");
+pub(super) fn read_message(line_number: u32, name: &str, line: &str, groups: &mut Groups) {
+    entry(line_number, name, groups).is_rebalancing |= line.ends_with("rebalancing.");
 }
 
 impl Group {
     /// Creates a member, and records the protocol that its ID reveals.
-    fn member(&mut self, id: &str, client_id: String, instance_id: Option<&str>) -> Option<Member> {
+    fn new_member(&mut self, id: &str, client_id: String, instance_id: Option<&str>) -> Option<Member> {
         // An ID that someone shortened still starts with its client ID.
-        self.has_consumer_protocol |= id.len() == SHORT_ID && !id.starts_with(&format!("{client_id}-"));
+        self.has_consumer_protocol |= id.len() == CONSUMER_MEMBER_ID_LEN && !id.starts_with(&format!("{client_id}-"));
         self.has_classic_members |= classic_prefix(id).is_some();
-        is_plain(&client_id).then(|| Member { client_id, instance_id: instance_id.map(str::to_owned) })
+        is_valid_name(&client_id).then(|| Member { client_id, instance_id: instance_id.map(str::to_owned) })
     }
 
     fn add_lag(&mut self, topic: &str, partition: &str, lag: Option<&str>) -> Option<()> {
         let lag = lag.and_then(|lag| lag.parse::<i64>().ok()).map(|lag| lag.max(0) as u64);
-        self.lags.insert((topic.to_owned(), number(partition)? as usize), lag);
+        self.lags.insert((topic.to_owned(), parse_non_negative(partition)? as usize), lag);
         Some(())
     }
 
@@ -293,23 +293,23 @@ impl Group {
 
     /// Sums up the partitions of all the topics that it's reading. It may have old offsets for others.
     pub(super) fn lag(&self) -> GroupLag {
-        let (mut all, mut by_owner) = (GroupLag::default(), BTreeMap::<&str, u64>::new());
+        let (mut summary, mut by_owner) = (GroupLag::default(), BTreeMap::<&str, u64>::new());
         for (tp, lag) in self
             .lags
             .iter()
             .filter(|((topic, _), _)| self.assignment.is_empty() || self.topics.get(topic) == Some(&true))
         {
             let lag = lag.unwrap_or(0);
-            all.partitions += 1;
-            all.total = all.total.saturating_add(lag);
-            all.largest_partition = all.largest_partition.max(lag);
+            summary.partitions += 1;
+            summary.total = summary.total.saturating_add(lag);
+            summary.largest_partition = summary.largest_partition.max(lag);
             if let Some(owner) = self.assignment.get(tp) {
                 let sum = by_owner.entry(owner).or_default();
                 *sum = sum.saturating_add(lag);
-                all.largest_consumer = all.largest_consumer.max(*sum);
+                summary.largest_consumer = summary.largest_consumer.max(*sum);
             }
         }
-        all
+        summary
     }
 
     /// Returns whether it's a share group without a table that counts its members.
@@ -318,16 +318,16 @@ impl Group {
     }
 
     /// Adds what one row says.
-    fn add(&mut self, row: Self) {
+    fn merge_row(&mut self, row: Self) {
         self.lags.extend(row.lags);
         self.assignment.extend(row.assignment);
         self.is_share |= row.is_share;
         for (topic, is_owned) in row.topics {
             *self.topics.entry(topic).or_default() |= is_owned;
         }
-        for (all, new) in [(&mut self.owners, row.owners), (&mut self.members, row.members)] {
+        for (members, new) in [(&mut self.owners, row.owners), (&mut self.members, row.members)] {
             for (id, member) in new {
-                all.insert(id, member);
+                members.insert(id, member);
             }
         }
         self.stated_size = row.stated_size.or(self.stated_size);
@@ -340,7 +340,7 @@ impl Group {
     }
 
     /// Returns the number of topics and of members in its tables.
-    pub(super) fn listed(&self) -> (usize, usize) {
+    pub(super) fn listed_counts(&self) -> (usize, usize) {
         (self.topics.len(), self.owners.len().max(self.members.len()))
     }
 
@@ -361,12 +361,12 @@ impl Group {
             // The output doesn't name the group's topics, but there may be only one candidate.
             let created =
                 topics.iter().filter(|(name, topic)| topic.is_user_topic(name)).map(|(name, _)| name.as_str());
-            return Some(created.take(2).collect::<Vec<_>>()).filter(|all| all.len() == 1).unwrap_or_default();
+            return Some(created.take(2).collect::<Vec<_>>()).filter(|names| names.len() == 1).unwrap_or_default();
         }
         // During an eager rebalance, no partition has an owner.
         let has_owners = self.topics.values().any(|is_owned| *is_owned);
-        let read = self.topics.iter().filter(|(name, is_owned)| (**is_owned || !has_owners) && exists(name, topics));
-        read.map(|(name, _)| name.as_str()).collect()
+        let subscribed = self.topics.iter().filter(|(name, is_owned)| (**is_owned || !has_owners) && is_user_topic(name, topics));
+        subscribed.map(|(name, _)| name.as_str()).collect()
     }
 
     /// Returns the flags that select the group's protocol and assignor.
@@ -376,7 +376,7 @@ impl Group {
         }
         let mut flags = String::new();
         if self.has_consumer_protocol {
-            flags += &property("group.protocol", "consumer");
+            flags += &property_flag("group.protocol", "consumer");
             if self.has_classic_members {
                 let reason = "In the model, all of its members use the consumer protocol.";
                 report.note(self.line, format!("Group {name} is migrating between protocols."), reason, None);
@@ -385,9 +385,9 @@ impl Group {
         let reason = "The model uses the default assignor.";
         match (self.assignor.as_deref(), self.has_consumer_protocol) {
             (Some("uniform"), true) | (Some("range"), false) => {}
-            (Some("range"), true) => flags += &property("group.remote.assignor", "range"),
+            (Some("range"), true) => flags += &property_flag("group.remote.assignor", "range"),
             (Some(assignor), is_remote) => match Assignor::from_name(assignor).filter(|_| !is_remote) {
-                Some(known) => flags += &property("partition.assignment.strategy", known.class_name()),
+                Some(known) => flags += &property_flag("partition.assignment.strategy", known.class_name()),
                 None => report.warn(self.line, format!("The assignor of group {name} isn't simulated."), reason, None),
             },
             (None, _) => {
@@ -399,11 +399,11 @@ impl Group {
     }
 
     /// Returns the commands that start the members. `taken` has the names of the consumers so far.
-    fn consumers(
+    fn consumer_commands(
         &self,
         name: &str,
-        reads: &[&str],
-        work: &str,
+        subscription: &[&str],
+        work_flag: &str,
         taken: &mut SortedSet<String>,
         report: &mut Report,
     ) -> String {
@@ -429,7 +429,7 @@ impl Group {
         if self.is_rebalancing {
             report.warn(self.line, format!("Group {name} is rebalancing."), "In the model, it's stable.", None);
         }
-        let common = flag("topic", &reads.join(",")) + &flag("group", name) + work + &self.protocol_flags(name, report);
+        let common = flag("topic", &subscription.join(",")) + &flag("group", name) + work_flag + &self.protocol_flags(name, report);
         let stem: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || "._-".contains(*c)).take(40).collect();
         let stem = Some(stem.trim_start_matches(['.', '-'])).filter(|stem| !stem.is_empty()).unwrap_or("consumer");
         let mut known = if self.members.is_empty() { &self.owners } else { &self.members }.values();
@@ -440,11 +440,11 @@ impl Group {
             let consumer = (1..).map(|n: u32| format!("{stem}-{n}")).find(|it| taken.insert(it.clone()));
             text += &format!("consumer {}{common}", consumer.expect("a name is always available"));
             if !client_id.is_empty() {
-                text += &property("client.id", &client_id);
+                text += &property_flag("client.id", &client_id);
             }
             // Members with the same instance ID would fence each other.
             if let Some(id) = instance_id.filter(|id| !self.is_share && !instances.contains(id)) {
-                text += &property("group.instance.id", &id);
+                text += &property_flag("group.instance.id", &id);
                 instances.push(id);
             }
             text += "\n";
@@ -453,11 +453,11 @@ impl Group {
     }
 }
 
-fn exists(name: &str, topics: &Topics) -> bool {
+fn is_user_topic(name: &str, topics: &Topics) -> bool {
     topics.get(name).is_some_and(|topic| topic.is_user_topic(name))
 }
 
-fn property(name: &str, value: &str) -> String {
+fn property_flag(name: &str, value: &str) -> String {
     flag("command-property", &format!("{name}={value}"))
 }
 
@@ -466,26 +466,26 @@ pub(super) fn commands(groups: &Groups, topics: &Topics, text: &mut String, repo
     let (mut started, mut taken, mut consumers) = (0, SortedSet::new(), String::new());
     for (name, group) in groups {
         let line = group.line;
-        let reads = group.subscription(topics);
+        let subscription = group.subscription(topics);
         let (known, unknown): (Vec<&str>, Vec<&str>) =
-            group.topics.keys().map(String::as_str).partition(|topic| exists(topic, topics));
+            group.topics.keys().map(String::as_str).partition(|topic| is_user_topic(topic, topics));
         if let Some(first) = unknown.first() {
             let others =
-                Some(unknown.len() - 1).filter(|n| *n > 0).map(|n| format!(" and {}", count(n, "other topic")));
+                Some(unknown.len() - 1).filter(|n| *n > 0).map(|n| format!(" and {}", pluralize(n, "other topic")));
             let message =
                 format!("Group {name} uses {first}{}, which the model doesn't have.", others.unwrap_or_default());
             report.warn(line, message, "Include every topic in the output of kafka-topics.sh --describe.", None);
         }
         if group.is_unnamed {
-            let reason = format!("The model calls it {UNNAMED}. Include the command with its --group flag.");
+            let reason = format!("The model calls it {FALLBACK_GROUP_NAME}. Include the command with its --group flag.");
             report.warn(line, "The output doesn't name this group.".into(), &reason, None);
         }
         if group.is_rebalancing && group.size() == 0 {
             let message = format!("Group {name} is rebalancing, so the output doesn't show its members.");
             report.warn(line, message, "Describe it again, or add the output of --members.", None);
         }
-        let idle: String = known.iter().filter(|topic| !reads.contains(topic)).map(|it| flag("topic", it)).collect();
-        if idle.is_empty() && reads.is_empty() {
+        let idle: String = known.iter().filter(|topic| !subscription.contains(topic)).map(|it| flag("topic", it)).collect();
+        if idle.is_empty() && subscription.is_empty() {
             let reason = if !unknown.is_empty() {
                 "The model has none of its topics."
             } else if group.is_rebalancing {
@@ -510,9 +510,9 @@ pub(super) fn commands(groups: &Groups, topics: &Topics, text: &mut String, repo
             let (kind, group) = (if group.is_share { "share" } else { "consumer" }, flag("group", name));
             *text += &format!("kafka-{kind}-groups.sh --reset-offsets{group}{idle} --to-latest --execute\n");
         }
-        if !reads.is_empty() {
+        if !subscription.is_empty() {
             consumers +=
-                &group.consumers(name, &reads, if has_lag { super::lag::WORK } else { "" }, &mut taken, report);
+                &group.consumer_commands(name, &subscription, if has_lag { super::lag::WORK_FLAG } else { "" }, &mut taken, report);
         }
     }
     if !consumers.is_empty() {

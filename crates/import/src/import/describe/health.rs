@@ -1,17 +1,17 @@
 //! Reports what's unhealthy in the described cluster, and writes the commands that put the model in the same state.
 
 use super::fields::Partition;
-use super::topics::{OFFSETS_TOPIC, Topic, Topics, filled};
-use super::{Report, count};
+use super::topics::{OFFSETS_TOPIC, Topic, Topics, fill_replicas};
+use super::{Report, pluralize};
 use crate::base::SortedSet;
 use crate::cluster::PartitionState;
-use crate::import::listed;
+use crate::import::comma_separated;
 
 /// If more topics than this have the same problem, they share one warning.
-const MAX_SEPARATE: usize = 5;
+const MAX_SEPARATE_WARNINGS: usize = 5;
 
 /// The most partitions that one warning names.
-const MAX_NAMED: usize = 5;
+const MAX_NAMED_PARTITIONS: usize = 5;
 
 /// Something that's wrong with a partition now.
 #[derive(Clone, Copy, PartialEq)]
@@ -51,7 +51,7 @@ impl Problem {
 }
 
 /// An imported topic, with the last row for each of its partitions.
-struct Described<'a> {
+struct DescribedTopic<'a> {
     name: &'a str,
     topic: &'a Topic,
     rows: Vec<&'a Partition>,
@@ -64,8 +64,8 @@ fn min_isr(topic: &Topic) -> usize {
 /// Returns the commands that give the partitions their described state, and reports the problems.
 pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) -> String {
     let imported = topics.iter().filter(|(name, topic)| topic.is_imported(name));
-    let topics: Vec<Described<'_>> = imported
-        .map(|(name, topic)| Described { name, topic, rows: topic.placed().into_iter().flatten().collect() })
+    let topics: Vec<DescribedTopic<'_>> = imported
+        .map(|(name, topic)| DescribedTopic { name, topic, rows: topic.rows_by_index().into_iter().flatten().collect() })
         .collect();
     for problem in [Problem::NoLeader, Problem::BelowMinIsr, Problem::UnderReplicated, Problem::Reassigning] {
         report_problem(problem, &topics, report);
@@ -76,18 +76,18 @@ pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) ->
     }
     report_roles(&topics, report);
     let mut text = String::new();
-    for Described { name, topic, .. } in &topics {
-        let (factor, created) = (topic.replication_factor(), topic.most_replicas());
-        for (index, row) in topic.placed().into_iter().enumerate() {
-            let mut state = row.map_or_else(|| healthy(filled(&[], index, factor, brokers)), |row| row.state.clone());
+    for DescribedTopic { name, topic, .. } in &topics {
+        let (factor, created) = (topic.replication_factor(), topic.max_replicas());
+        for (index, row) in topic.rows_by_index().into_iter().enumerate() {
+            let mut state = row.map_or_else(|| healthy_state(fill_replicas(&[], index, factor, brokers)), |row| row.state.clone());
             let is_offline = |id: &i32| state.offline.contains(id) || suspects.contains(id) && !state.is_in_sync(*id);
             state.offline = state.replicas.iter().copied().filter(is_offline).collect();
             if let Some(row) = row.filter(|_| !state.elr.is_empty() && state.isr.len() >= min_isr(topic)) {
                 let reason = "An ELR means that the ISR is below min.insync.replicas, but the output doesn't show a value that high.";
-                report.not_understood(row.line, &format!("The Elr field of {name}"), reason);
+                report.warn_ignored(row.line, &format!("The Elr field of {name}"), reason);
                 state.elr.clear();
             }
-            text.extend(flags(state, created).map(|flags| format!("partition {name}-{index}{flags}\n")));
+            text.extend(partition_flags(state, created).map(|flags| format!("partition {name}-{index}{flags}\n")));
         }
     }
     if text.is_empty() {
@@ -98,13 +98,13 @@ pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) ->
 }
 
 /// Returns the state of a new partition.
-fn healthy(replicas: Vec<i32>) -> PartitionState {
+fn healthy_state(replicas: Vec<i32>) -> PartitionState {
     PartitionState { leader: Some(replicas[0]), isr: replicas.clone(), replicas, ..PartitionState::default() }
 }
 
 /// Returns the flags of the `partition` command, or `None` if a partition that's created with `created` replicas is
 /// already in this state. The order of an ISR has no effect, so it doesn't need a command.
-fn flags(state: PartitionState, created: usize) -> Option<String> {
+fn partition_flags(state: PartitionState, created: usize) -> Option<String> {
     let PartitionState { leader, mut replicas, isr, elr, last_known_elr, adding, removing, offline } = state;
     if isr.len() == created && leader == Some(replicas[0]) && adding.is_empty() && removing.is_empty() {
         return None;
@@ -112,7 +112,7 @@ fn flags(state: PartitionState, created: usize) -> Option<String> {
     if replicas.len() == created {
         replicas.clear();
     }
-    let list = |ids: &[i32]| if ids.is_empty() { "none".into() } else { listed(ids.iter()).replace(' ', "") };
+    let list = |ids: &[i32]| if ids.is_empty() { "none".into() } else { comma_separated(ids.iter()).replace(' ', "") };
     let mut flags = format!(" --leader {} --isr {}", list(leader.as_slice()), list(&isr));
     let optional = [
         ("replicas", replicas),
@@ -129,8 +129,8 @@ fn flags(state: PartitionState, created: usize) -> Option<String> {
 }
 
 /// Returns the topics that have matching partitions, each with only those partitions.
-fn matching<'a>(topics: &[Described<'a>], matches: impl Fn(&Partition, &Topic) -> bool) -> Vec<Described<'a>> {
-    let narrowed = topics.iter().map(|described| Described {
+fn filter_partitions<'a>(topics: &[DescribedTopic<'a>], matches: impl Fn(&Partition, &Topic) -> bool) -> Vec<DescribedTopic<'a>> {
+    let narrowed = topics.iter().map(|described| DescribedTopic {
         rows: described.rows.iter().copied().filter(|row| matches(row, described.topic)).collect(),
         ..*described
     });
@@ -138,26 +138,26 @@ fn matching<'a>(topics: &[Described<'a>], matches: impl Fn(&Partition, &Topic) -
 }
 
 /// Splits topics into the groups that get one warning each.
-fn per_warning<T>(topics: &[T]) -> impl Iterator<Item = &[T]> {
-    topics.chunks(if topics.len() > MAX_SEPARATE { topics.len() } else { 1 })
+fn group_for_warnings<T>(topics: &[T]) -> impl Iterator<Item = &[T]> {
+    topics.chunks(if topics.len() > MAX_SEPARATE_WARNINGS { topics.len() } else { 1 })
 }
 
 /// Returns a sentence such as "Topic orders has 2 partitions without a leader: orders-0, orders-3."
-fn sentence(topics: &[Described<'_>], condition: &str) -> String {
+fn describe_partitions(topics: &[DescribedTopic<'_>], condition: &str) -> String {
     let total = topics.iter().map(|topic| topic.rows.len()).sum();
-    let partitions = count(total, "partition");
-    let [Described { name, rows, .. }] = topics else {
-        let names = listed(topics.iter().map(|topic| format!("{} ({})", topic.name, topic.rows.len())));
+    let partitions = pluralize(total, "partition");
+    let [DescribedTopic { name, rows, .. }] = topics else {
+        let names = comma_separated(topics.iter().map(|topic| format!("{} ({})", topic.name, topic.rows.len())));
         return format!("{} topics have {partitions} {condition}: {names}.", topics.len());
     };
-    let names = listed(rows.iter().take(MAX_NAMED).map(|row| format!("{name}-{}", row.index)));
-    let more = if total > MAX_NAMED { format!(", and {} more", total - MAX_NAMED) } else { String::new() };
+    let names = comma_separated(rows.iter().take(MAX_NAMED_PARTITIONS).map(|row| format!("{name}-{}", row.index)));
+    let more = if total > MAX_NAMED_PARTITIONS { format!(", and {} more", total - MAX_NAMED_PARTITIONS) } else { String::new() };
     format!("Topic {name} has {partitions} {condition}: {names}{more}.")
 }
 
-fn report_problem(problem: Problem, topics: &[Described<'_>], report: &mut Report) {
+fn report_problem(problem: Problem, topics: &[DescribedTopic<'_>], report: &mut Report) {
     let (condition, effect) = problem.description();
-    for topics in per_warning(&matching(topics, |row, topic| Problem::of(row, topic) == Some(problem))) {
+    for topics in group_for_warnings(&filter_partitions(topics, |row, topic| Problem::of(row, topic) == Some(problem))) {
         let (name, row) = (topics[0].name, topics[0].rows[0]);
         let blocks_groups = matches!(problem, Problem::NoLeader | Problem::BelowMinIsr)
             && topics.iter().any(|topic| topic.name == OFFSETS_TOPIC);
@@ -167,12 +167,12 @@ fn report_problem(problem: Problem, topics: &[Described<'_>], report: &mut Repor
              run `heal partition {name}-{}`.",
             row.index
         );
-        report.warn(row.line, sentence(topics, condition), &reason, None);
+        report.warn(row.line, describe_partitions(topics, condition), &reason, None);
     }
 }
 
 /// Returns the brokers that may be down, because none of their replicas is in sync, and warns about them.
-fn suspect_brokers(topics: &[Described<'_>], report: &mut Report) -> SortedSet<i32> {
+fn suspect_brokers(topics: &[DescribedTopic<'_>], report: &mut Report) -> SortedSet<i32> {
     let replicas = || {
         topics.iter().flat_map(|topic| &topic.rows).flat_map(|row| row.state.replicas.iter().map(move |id| (row, *id)))
     };
@@ -185,7 +185,7 @@ fn suspect_brokers(topics: &[Described<'_>], report: &mut Report) -> SortedSet<i
     if let Some((row, id)) = missing().next() {
         let message = match suspects.len() {
             1 => format!("Broker {id} has no replica in sync, so it may be down."),
-            _ => format!("Brokers {} have no replica in sync, so they may be down.", listed(suspects.iter())),
+            _ => format!("Brokers {} have no replica in sync, so they may be down.", comma_separated(suspects.iter())),
         };
         let reason = format!(
             "In the model, every broker is running, but these replicas can't catch up or be elected until you run \
@@ -197,13 +197,13 @@ fn suspect_brokers(topics: &[Described<'_>], report: &mut Report) -> SortedSet<i
 }
 
 /// Warns about topics that can't spare a replica.
-fn report_fragile(topics: &[Described<'_>], report: &mut Report) {
-    let is_fragile = |Described { topic, rows, .. }: &&Described<'_>| {
+fn report_fragile(topics: &[DescribedTopic<'_>], report: &mut Report) {
+    let is_fragile = |DescribedTopic { topic, rows, .. }: &&DescribedTopic<'_>| {
         let fewest = rows.iter().map(|row| row.state.replicas.len() - row.state.removing.len()).min();
         min_isr(topic) >= fewest.unwrap_or_else(|| topic.replication_factor())
     };
-    for topics in per_warning(&topics.iter().filter(is_fragile).collect::<Vec<_>>()) {
-        let (plural, names) = (if topics.len() > 1 { "s" } else { "" }, listed(topics.iter().map(|topic| topic.name)));
+    for topics in group_for_warnings(&topics.iter().filter(is_fragile).collect::<Vec<_>>()) {
+        let (plural, names) = (if topics.len() > 1 { "s" } else { "" }, comma_separated(topics.iter().map(|topic| topic.name)));
         let message = format!("Topic{plural} {names} can't accept acks=all writes while a replica is down.");
         let mut reason = "The replication factor isn't higher than min.insync.replicas.".to_owned();
         if topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
@@ -214,20 +214,20 @@ fn report_fragile(topics: &[Described<'_>], report: &mut Report) {
 }
 
 /// Reports offline replicas, observers, and leaders that aren't preferred.
-fn report_roles(topics: &[Described<'_>], report: &mut Report) {
-    for topics in per_warning(&matching(topics, |row, _| !row.state.offline.is_empty())) {
+fn report_roles(topics: &[DescribedTopic<'_>], report: &mut Report) {
+    for topics in group_for_warnings(&filter_partitions(topics, |row, _| !row.state.offline.is_empty())) {
         let reason = "Their brokers or disks are down. In the model, they can't be elected until you run `heal`.";
-        report.warn(topics[0].rows[0].line, sentence(topics, "with Offline replicas"), reason, None);
+        report.warn(topics[0].rows[0].line, describe_partitions(topics, "with Offline replicas"), reason, None);
     }
-    for topics in per_warning(&matching(topics, |row, _| !row.observers.is_empty())) {
+    for topics in group_for_warnings(&filter_partitions(topics, |row, _| !row.observers.is_empty())) {
         let reason = "Apache Kafka doesn't have observers. In the model, they're ordinary replicas, and those outside \
             the ISR stay out until you run `heal`. They're never promoted automatically.";
-        report.warn(topics[0].rows[0].line, sentence(topics, "with Observers"), reason, None);
+        report.warn(topics[0].rows[0].line, describe_partitions(topics, "with Observers"), reason, None);
     }
     let has_moved = |row: &Partition, _: &Topic| row.state.leader.is_some_and(|id| id != row.state.replicas[0]);
-    for topics in per_warning(&matching(topics, has_moved)) {
+    for topics in group_for_warnings(&filter_partitions(topics, has_moved)) {
         let reason = "The model starts with the same leaders. Every 5 minutes, its controller moves leadership back to \
             the preferred replicas that are in sync.";
-        report.note(topics[0].rows[0].line, sentence(topics, "whose leader isn't the preferred replica"), reason, None);
+        report.note(topics[0].rows[0].line, describe_partitions(topics, "whose leader isn't the preferred replica"), reason, None);
     }
 }

@@ -8,7 +8,7 @@ use crate::base::reports::Unit;
 const MAX_BACKLOG: u64 = 100_000;
 
 /// How long an imported consumer takes for a record. Without any work, its lag would be gone in an instant.
-pub(super) const WORK: &str = " --work 10ms";
+pub(super) const WORK_FLAG: &str = " --work 10ms";
 
 /// Adds the topics that the groups' tables name, if there are no others.
 pub(super) fn infer_topics(description: &mut Description) {
@@ -27,14 +27,14 @@ pub(super) fn infer_topics(description: &mut Description) {
 pub(super) fn commands(Description { topics, groups, .. }: &Description, report: &mut Report) -> String {
     let mut backlogs = Vec::new();
     for (name, topic) in topics.iter().filter(|(_, topic)| topic.is_inferred) {
-        let readers = || groups.values().filter(|group| group.topics().any(|own| own == name));
-        let lag = |partition| readers().filter_map(|group| *group.lags.get(&(name.clone(), partition))?).max();
+        let consumer_groups = || groups.values().filter(|group| group.topics().any(|topic| topic == name));
+        let lag = |partition| consumer_groups().filter_map(|group| *group.lags.get(&(name.clone(), partition))?).max();
         let lags: Vec<Option<u64>> = (0..topic.partitions).map(lag).collect();
         if lags.contains(&None) {
             let message = format!("The output doesn't show the lag of every partition of {name}.");
             report.warn(topic.line, message, "In the model, those partitions start with none.", None);
         }
-        if readers().count() > 1 {
+        if consumer_groups().count() > 1 {
             let reason = "In the model, they all start with the largest lag in each partition.";
             report.warn(topic.line, format!("Several groups read {name}."), reason, None);
         }

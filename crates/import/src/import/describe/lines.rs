@@ -1,7 +1,7 @@
 //! Sorts the lines of pasted output into topics, groups, prompts, logs, and lines that can't be read.
 
 use super::groups::{self, Group, Table};
-use super::{CONSUMERS, Description, GROUPS, TOPICS, count, error, fields, plain, too_large, topics};
+use super::{CONSUMER_LIMIT, Description, GROUP_LIMIT, TOPIC_LIMIT, pluralize, error, fields, without_code_fences, too_large, topics};
 use crate::base::syntax::bare_line;
 use crate::script::Error;
 
@@ -11,10 +11,10 @@ const MAX_BYTES: usize = 4 << 20;
 const MAX_LARGE_BYTES: usize = 32 << 20;
 /// Reading stops at this many topics, groups, or members, because each new one takes longer to add.
 const MAX_NAMES: usize = 5_000;
-const MAX_UNREADABLE: usize = 1_000;
+const MAX_UNREADABLE_LINES: usize = 1_000;
 
 /// Prefixes of the lines that the JVM, its libraries, and container tools print.
-const NOISE: &str = "SLF4J|log4j:|Picked up |OpenJDK |Java HotSpot|WARNING:|Note: This will |Defaulted container|\
+const NOISE_PREFIXES: &str = "SLF4J|log4j:|Picked up |OpenJDK |Java HotSpot|WARNING:|Note: This will |Defaulted container|\
     Defaulting container|Unable to use a TTY|(org.apache.|(kafka.|at org.|at java.|at kafka.|at scala.";
 
 /// How lines start when a tool dies partway through its output.
@@ -35,7 +35,7 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
         return Err(too_large(1, &text.len().to_string(), (max_bytes, "bytes")));
     }
     let mut description = Description::default();
-    let Description { topics, groups, report, damaged } = &mut description;
+    let Description { topics, groups, report, first_damaged_line: damaged } = &mut description;
     let mut table: Option<Table> = None;
     // Before Kafka 2.3, only the command names the group.
     let mut group = String::new();
@@ -44,15 +44,15 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
     // The topic of the previous entry, and the index of the first line that hasn't been read.
     let (mut topic, mut next): (Option<String>, usize) = (None, 0);
     // Text from a web page can have non-breaking spaces.
-    let lines: Vec<String> = plain(text).replace('\u{a0}', " ").split('\n').map(bare_line).collect();
+    let lines: Vec<String> = without_code_fences(text).replace('\u{a0}', " ").split('\n').map(bare_line).collect();
     while let Some(line) = lines.get(next) {
         let rest = &lines[next..];
         next += 1;
-        let at = next as u32;
+        let line_number = next as u32;
         let words: Vec<&str> = line.split_whitespace().collect();
         let was_continued = std::mem::take(&mut continues);
-        if table.is_none() && INTERRUPTIONS.iter().any(|sign| line.starts_with(sign)) {
-            damaged.get_or_insert(at);
+        if table.is_none() && INTERRUPTIONS.iter().any(|prefix| line.starts_with(prefix)) {
+            damaged.get_or_insert(line_number);
         }
         let rejection;
         let result = if words.is_empty() || words.len() == 1 && (line == "`" || line.starts_with("```")) {
@@ -61,12 +61,12 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
             table = None;
             // Rows must not fall through to an earlier topic if their own is unreadable.
             topic.take_if(|_| line.starts_with("Topic:"));
-            match fields::read(at, rest, topic.as_deref()) {
+            match fields::read(line_number, rest, topic.as_deref()) {
                 Ok((entry, length)) => {
-                    wrapped.extend((length > 1).then_some(at));
+                    wrapped.extend((length > 1).then_some(line_number));
                     next += length - 1;
                     topic = Some(entry.name.clone());
-                    topics::add(at, entry, topics, report);
+                    topics::add(line_number, entry, topics, report);
                     Ok(())
                 }
                 Err(reason) => {
@@ -74,24 +74,24 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
                     Err(rejection.as_str())
                 }
             }
-        } else if let Some(length) = wrapped_table(rest) {
+        } else if let Some(length) = wrapped_table_len(rest) {
             table = None;
             next += length - 1;
             Err("This table's lines were wrapped, so it was skipped. Redirect the tool's output to a file instead.")
         } else if words.len() == 1 && fields::is_shortened(line) {
             Err("The output was shortened here, so the model may be missing topics, partitions, or groups.")
         } else if words[0] == "GROUP" && words.iter().all(|word| *word == word.to_ascii_uppercase())
-            || Table::of(line).is_some()
+            || Table::from_header(line).is_some()
         {
-            table = Table::of(line).filter(|_| !is_other_tool);
+            table = Table::from_header(line).filter(|_| !is_other_tool);
             table.as_ref().map(|_| ()).ok_or(
                 "Only the tables of kafka-consumer-groups.sh and kafka-share-groups.sh with --describe are imported.",
             )
-        } else if let Some(name) = groups::in_message(line) {
-            groups::read_message(at, name, line, groups);
+        } else if let Some(name) = groups::group_in_message(line) {
+            groups::read_message(line_number, name, line, groups);
             group = name.to_owned();
             Ok(())
-        } else if table.as_mut().is_some_and(|table| table.read(at, line, &group, groups).is_some()) {
+        } else if table.as_mut().is_some_and(|table| table.read_row(line_number, line, &group, groups).is_some()) {
             Ok(())
         } else if was_continued || is_command(&words) {
             if line.contains("kafka-") && (line.contains("-groups") || line.contains("-topics")) {
@@ -103,12 +103,12 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
                 group = rest.split_whitespace().next().unwrap_or_default().trim_matches(['"', '\'']).to_owned();
             }
             continues = line.ends_with(['\\', '^', '`']);
-            skipped.push(at);
+            skipped.push(line_number);
             Ok(())
         } else if words[0].starts_with("Error") || words.iter().take(4).any(|word| *word == "ERROR") {
             Err("A tool reported an error, so its output may be incomplete.")
         } else if is_log(line, &words) {
-            skipped.push(at);
+            skipped.push(line_number);
             Ok(())
         } else if table.is_some() {
             Err("It doesn't match the columns of the table above it. Check whether it was wrapped or cut off.")
@@ -121,20 +121,20 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
             topic.take_if(|_| line.contains("Topic"));
             let is_topic_error = line.contains("topic command") || words.iter().take(4).any(|word| *word == "ERROR");
             if line.contains("Topic:") || line.contains("Isr:") || is_topic_error || fields::is_shortened(words[0]) {
-                damaged.get_or_insert(at);
+                damaged.get_or_insert(line_number);
             }
             unreadable += 1;
-            if unreadable > MAX_UNREADABLE {
-                return Err(error(at, format!("cannot import more than {MAX_UNREADABLE} unreadable lines")));
+            if unreadable > MAX_UNREADABLE_LINES {
+                return Err(error(line_number, format!("cannot import more than {MAX_UNREADABLE_LINES} unreadable lines")));
             }
-            report.not_understood(at, &format!("`{}`", excerpt(&words)), reason);
+            report.warn_ignored(line_number, &format!("`{}`", excerpt(&words)), reason);
         }
-        let current = table.as_ref().and_then(|table| groups.get(table.last.as_deref()?));
-        let (its_topics, members) = current.map_or((0, 0), Group::listed);
-        let most_topics = if topics.len() > max_topics { topics.len() } else { its_topics };
-        let sizes = [(most_topics, TOPICS), (groups.len(), GROUPS), (members, CONSUMERS)];
+        let current = table.as_ref().and_then(|table| groups.get(table.last_group.as_deref()?));
+        let (group_topics, members) = current.map_or((0, 0), Group::listed_counts);
+        let topic_count = if topics.len() > max_topics { topics.len() } else { group_topics };
+        let sizes = [(topic_count, TOPIC_LIMIT), (groups.len(), GROUP_LIMIT), (members, CONSUMER_LIMIT)];
         if let Some((_, limit)) = sizes.into_iter().find(|(size, _)| *size > MAX_NAMES) {
-            return Err(too_large(at, &format!("more than {MAX_NAMES}"), limit));
+            return Err(too_large(line_number, &format!("more than {MAX_NAMES}"), limit));
         }
     }
     // If other rows have fields after the ISR, a last row without them was cut off.
@@ -146,11 +146,11 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
         damaged.get_or_insert(lines.len() as u32);
     }
     if let Some(first) = skipped.first() {
-        let message = format!("Skipped {} of prompts and logs.", count(skipped.len(), "line"));
+        let message = format!("Skipped {} of prompts and logs.", pluralize(skipped.len(), "line"));
         report.note(*first, message, "They don't describe the cluster.", None);
     }
     if let Some(first) = wrapped.first() {
-        let message = format!("Rejoined {}.", count(wrapped.len(), "wrapped line"));
+        let message = format!("Rejoined {}.", pluralize(wrapped.len(), "wrapped line"));
         report.note(*first, message, "Kafka prints one line for each topic and partition.", None);
     }
     Ok(description)
@@ -158,11 +158,11 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
 
 /// Returns the number of lines in a group's table, if its header continues on the next line. Its cells have no labels,
 /// so there's no safe way to rejoin them.
-fn wrapped_table(lines: &[String]) -> Option<usize> {
+fn wrapped_table_len(lines: &[String]) -> Option<usize> {
     let is_uppercase =
         |line: &str| !line.is_empty() && line.chars().all(|c| c.is_ascii_uppercase() || " \t-#()".contains(c));
     let [header, second, ..] = lines else { return None };
-    let starts_table = |line: &str| line.starts_with("GROUP ") || Table::of(line).is_some();
+    let starts_table = |line: &str| line.starts_with("GROUP ") || Table::from_header(line).is_some();
     let is_wrapped = is_uppercase(header)
         && starts_table(header)
         && is_uppercase(second)
@@ -186,7 +186,7 @@ fn is_log(line: &str, words: &[&str]) -> bool {
     let is_level = |word: &&str| matches!(word.trim_matches(['[', ']', ':']), "TRACE" | "DEBUG" | "INFO" | "WARN");
     words.iter().take(4).any(is_level)
         || words.get(1) == Some(&"=") && words[0].starts_with(|c: char| c.is_ascii_lowercase())
-        || NOISE.split('|').any(|start| line.starts_with(start))
+        || NOISE_PREFIXES.split('|').any(|start| line.starts_with(start))
 }
 
 /// Returns the start of a line, to quote in a warning.

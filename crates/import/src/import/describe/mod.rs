@@ -19,7 +19,7 @@ mod lines;
 pub mod risk;
 mod topics;
 
-use super::{Imported, Report, count, error, plain};
+use super::{Imported, Report, pluralize, error, without_code_fences};
 use crate::base::{SortedMap, SortedSet};
 use crate::script::{Error, Script, quoted};
 use crate::sim::FIRST_CONTROLLER_ID;
@@ -31,12 +31,12 @@ use topics::{Topic, Topics};
 type Limit = (usize, &'static str);
 
 // These keep the cluster's startup time well under a minute.
-const BROKERS: Limit = (100, "brokers");
-const TOPICS: Limit = (200, "topics");
-const PARTITIONS: Limit = (5_000, "partitions");
-const REPLICAS: Limit = (20_000, "replicas");
-const GROUPS: Limit = (100, "groups");
-const CONSUMERS: Limit = (300, "consumers");
+const BROKER_LIMIT: Limit = (100, "brokers");
+const TOPIC_LIMIT: Limit = (200, "topics");
+const PARTITION_LIMIT: Limit = (5_000, "partitions");
+const REPLICA_LIMIT: Limit = (20_000, "replicas");
+const GROUP_LIMIT: Limit = (100, "groups");
+const CONSUMER_LIMIT: Limit = (300, "consumers");
 
 /// The highest ID that `cluster --first-id` accepts.
 const MAX_FIRST_ID: i32 = 1_000_000;
@@ -78,7 +78,7 @@ struct Description {
     groups: SortedMap<String, Group>,
     report: Report,
     /// The first unreadable line that may stand for missing topics or partitions.
-    damaged: Option<u32>,
+    first_damaged_line: Option<u32>,
 }
 
 /// Returns the shape of the largest topic that a group reads, or else of the largest topic. Internal topics don't
@@ -94,22 +94,22 @@ pub fn main_topic(text: &str) -> Option<MainTopic> {
     lag::infer_topics(&mut description);
     let is_inferred = description.topics.values().any(|topic| topic.is_inferred);
     let rank = |group: &Group, topic: &str| (if is_inferred { group.lag_in(topic) } else { 0 }, group.size());
-    let mut readers: SortedMap<&str, &Group> = SortedMap::new();
+    let mut group_by_topic: SortedMap<&str, &Group> = SortedMap::new();
     for group in description.groups.values() {
         for topic in if is_inferred { group.topics().collect() } else { group.subscription(&description.topics) } {
-            if readers.get(topic).is_none_or(|known| rank(known, topic) < rank(group, topic)) {
-                readers.insert(topic, group);
+            if group_by_topic.get(topic).is_none_or(|known| rank(known, topic) < rank(group, topic)) {
+                group_by_topic.insert(topic, group);
             }
         }
     }
     let topics: Vec<_> = description.topics.iter().filter(|(name, topic)| topic.is_user_topic(name)).collect();
     let &(name, topic) = topics.iter().max_by_key(|(name, topic)| {
-        let (lag, consumers) = readers.get(name.as_str()).map_or((0, 0), |group| rank(group, name));
+        let (lag, consumers) = group_by_topic.get(name.as_str()).map_or((0, 0), |group| rank(group, name));
         (lag, consumers > 0, topic.partitions, consumers)
     })?;
-    let (group, known) = (readers.get(name.as_str()), |value: usize| if is_inferred { 0 } else { value as u32 });
+    let (group, known) = (group_by_topic.get(name.as_str()), |value: usize| if is_inferred { 0 } else { value as u32 });
     let shape = Shape {
-        brokers: known(description.brokers().len().max(description.widest())),
+        brokers: known(description.brokers().len().max(description.max_replication_factor())),
         partitions: topic.partitions as u32,
         replication_factor: known(topic.replication_factor()),
         min_insync_replicas: known(topic.min_insync_replicas().unwrap_or(1)),
@@ -133,17 +133,17 @@ pub(super) fn import(name: &str, text: &str) -> Result<Imported, Error> {
 /// # Errors
 /// Fails if the text describes no topics, or more than can be simulated.
 pub fn import_with_racks(name: &str, text: &str, racks: &Racks) -> Result<Imported, Error> {
-    cluster(name, lines::read(text)?, racks)
+    import_description(name, lines::read(text)?, racks)
 }
 
-fn cluster(name: &str, mut description: Description, racks: &Racks) -> Result<Imported, Error> {
+fn import_description(name: &str, mut description: Description, racks: &Racks) -> Result<Imported, Error> {
     lag::infer_topics(&mut description);
-    topics::complete_internal(&mut description.topics);
-    let unread = std::mem::take(&mut description.report);
-    let mut report = Report { notes: unread.notes, ..Report::default() };
+    topics::fill_internal_topic_defaults(&mut description.topics);
+    let parse_report = std::mem::take(&mut description.report);
+    let mut report = Report { notes: parse_report.notes, ..Report::default() };
     let Description { topics, groups, .. } = &description;
     let Some(line) = topics.values().map(|topic| topic.line).min() else {
-        return Err(match unread.warnings.first() {
+        return Err(match parse_report.warnings.first() {
             Some(first) if groups.is_empty() => {
                 let reason = first.reason.trim_end_matches('.');
                 error(first.line, format!("cannot read this line, and found no other topics. {reason}"))
@@ -154,7 +154,7 @@ fn cluster(name: &str, mut description: Description, racks: &Racks) -> Result<Im
     let mut brokers = description.brokers();
     brokers.extend(racks.brokers());
     if let Some((size, limit)) =
-        description.excess().or((brokers.len() > BROKERS.0).then_some((brokers.len(), BROKERS)))
+        description.exceeded_limit().or((brokers.len() > BROKER_LIMIT.0).then_some((brokers.len(), BROKER_LIMIT)))
     {
         return Err(too_large(line, &size.to_string(), limit));
     }
@@ -165,19 +165,19 @@ fn cluster(name: &str, mut description: Description, racks: &Racks) -> Result<Im
             return Err(error(topic.line, format!("cannot import both {other} and {name}: their names collide")));
         }
     }
-    let missing = description.widest().saturating_sub(brokers.len());
+    let missing = description.max_replication_factor().saturating_sub(brokers.len());
     if missing > 0 && !topics.values().any(|topic| topic.is_inferred) {
-        let message = format!("The model adds {} that the output doesn't name.", count(missing, "broker"));
+        let message = format!("The model adds {} that the output doesn't name.", pluralize(missing, "broker"));
         report.warn(line, message, "The replication factor requires that many.", None);
     }
     let free: Vec<i32> = (1..).filter(|id| !brokers.contains(id)).take(missing).collect();
     brokers.extend(free);
     let brokers: Vec<i32> = brokers.into_iter().collect();
     let title: String = name.rsplit(['/', '\\']).next().unwrap_or(name).chars().filter(|c| !c.is_control()).collect();
-    let set_up = format!("> # {title}\n{}", set_up(&brokers, racks, topics, line, &mut report));
+    let setup = format!("> # {title}\n{}", setup_script(&brokers, racks, topics, line, &mut report));
     // These warnings go first, because a report has limited room.
     let states = health::commands(topics, &brokers, &mut report);
-    for warning in unread.warnings {
+    for warning in parse_report.warnings {
         report.add(warning);
     }
     let mut commands = topics::commands(topics, &brokers, &mut report);
@@ -185,30 +185,30 @@ fn cluster(name: &str, mut description: Description, racks: &Racks) -> Result<Im
     // The groups form first, as they did in the real cluster, because an unhealthy partition could block them.
     commands += &states;
     commands += &lag::commands(&description, &mut report);
-    Script::parse(&format!("{set_up}{commands}")).map_err(|wrong| error(line, wrong.message))?;
+    Script::parse(&format!("{setup}{commands}")).map_err(|parse_error| error(line, parse_error.message))?;
     let created = || topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
     let partitions = created().map(|(_, topic)| topic.partitions).sum();
-    let mut parts = vec![count(brokers.len(), "broker"), count(created().count(), "topic")];
-    parts.push(count(partitions, "partition"));
+    let mut parts = vec![pluralize(brokers.len(), "broker"), pluralize(created().count(), "topic")];
+    parts.push(pluralize(partitions, "partition"));
     if started > 0 {
-        parts.extend([count(started, "group"), count(members, "consumer")]);
+        parts.extend([pluralize(started, "group"), pluralize(members, "consumer")]);
     }
     let summary = parts.join(", ") + ".";
-    Ok(Imported { summary, report: report.in_order(), set_up, on_host: String::new(), commands })
+    Ok(Imported { summary, report: report.sorted_by_line(), setup, host_port_setup: String::new(), commands })
 }
 
 impl Description {
     /// Returns the first size that is over its limit.
-    fn excess(&self) -> Option<(usize, Limit)> {
+    fn exceeded_limit(&self) -> Option<(usize, Limit)> {
         let Self { topics, groups, .. } = self;
-        let sum = |of: fn(&Topic) -> usize| topics.values().map(of).fold(0, usize::saturating_add);
+        let sum = |size_of: fn(&Topic) -> usize| topics.values().map(size_of).fold(0, usize::saturating_add);
         let sizes = [
-            (self.brokers().len().max(self.widest()), BROKERS),
-            (topics.len(), TOPICS),
-            (sum(|topic| topic.partitions), PARTITIONS),
-            (sum(|topic| topic.partitions.saturating_mul(topic.most_replicas())), REPLICAS),
-            (groups.len(), GROUPS),
-            (groups.values().map(Group::size).fold(0, usize::saturating_add), CONSUMERS),
+            (self.brokers().len().max(self.max_replication_factor()), BROKER_LIMIT),
+            (topics.len(), TOPIC_LIMIT),
+            (sum(|topic| topic.partitions), PARTITION_LIMIT),
+            (sum(|topic| topic.partitions.saturating_mul(topic.max_replicas())), REPLICA_LIMIT),
+            (groups.len(), GROUP_LIMIT),
+            (groups.values().map(Group::size).fold(0, usize::saturating_add), CONSUMER_LIMIT),
         ];
         sizes.into_iter().find(|(size, limit)| *size > limit.0)
     }
@@ -219,21 +219,20 @@ impl Description {
         self.topics.values().flat_map(Topic::brokers).chain(coordinators).collect()
     }
 
-    /// Returns the highest replication factor.
-    fn widest(&self) -> usize {
+    fn max_replication_factor(&self) -> usize {
         self.topics.values().map(Topic::replication_factor).max().unwrap_or(0)
     }
 }
 
-fn too_large(line: u32, size: &str, (most, what): Limit) -> Error {
+fn too_large(line: u32, size: &str, (limit, noun): Limit) -> Error {
     let advice = "Describe only the topics and groups that you need, with `--topic` and `--group`";
-    error(line, format!("cannot import {size} {what}: the limit is {most}. {advice}"))
+    error(line, format!("cannot import {size} {noun}: the limit is {limit}. {advice}"))
 }
 
-fn set_up(brokers: &[i32], racks: &Racks, topics: &Topics, line: u32, report: &mut Report) -> String {
+fn setup_script(brokers: &[i32], racks: &Racks, topics: &Topics, line: u32, report: &mut Report) -> String {
     // Dedicated controllers have fixed IDs.
-    let clashes = brokers.iter().any(|id| (FIRST_CONTROLLER_ID..FIRST_CONTROLLER_ID + 3).contains(id));
-    let (controllers, reason) = match clashes {
+    let has_id_clash = brokers.iter().any(|id| (FIRST_CONTROLLER_ID..FIRST_CONTROLLER_ID + 3).contains(id));
+    let (controllers, reason) = match has_id_clash {
         true => ("combined", "The model runs Kafka 4.1 with default broker configs. Brokers also act as controllers."),
         false => ("3", "The model runs Kafka 4.1 with default broker configs, and 3 dedicated controllers."),
     };
@@ -244,9 +243,9 @@ fn set_up(brokers: &[i32], racks: &Racks, topics: &Topics, line: u32, report: &m
     let consecutive = first.map_or(0, |first| (first..).zip(brokers).take_while(|(next, id)| next == *id).count());
     let mut text = format!("cluster --brokers {consecutive}");
     text.extend(first.filter(|id| *id != 1).map(|id| format!(" --first-id {id}")));
-    text += &format!(" --controllers {controllers}{}\n", topics::internal_configs(topics));
+    text += &format!(" --controllers {controllers}{}\n", topics::internal_topic_flags(topics));
     for (index, id) in brokers.iter().enumerate() {
-        match racks.of(*id) {
+        match racks.rack_of(*id) {
             Some(rack) => text += &format!("broker {id} --rack {rack}\n"),
             None if index >= consecutive => text += &format!("broker {id}\n"),
             None => {}
@@ -261,6 +260,6 @@ fn flag(name: &str, value: &str) -> String {
 }
 
 /// Parses a number that isn't negative and fits in Kafka's `int`.
-fn number(text: &str) -> Option<i32> {
+fn parse_non_negative(text: &str) -> Option<i32> {
     text.trim().parse().ok().filter(|n| *n >= 0)
 }

@@ -1,9 +1,9 @@
 //! Collects the topics in the output of `kafka-topics.sh --describe`, and writes the commands that create them.
 
 use super::fields::{Content, Partition, TopicLine, is_shortened};
-use super::{Report, count, flag};
+use super::{Report, pluralize, flag};
 use crate::base::Sort;
-use crate::cluster::config_defs::{is_built_for_topics, topic_config};
+use crate::cluster::config_defs::{is_simulated_topic_config, topic_config};
 use std::collections::BTreeMap;
 
 pub(super) type Topics = BTreeMap<String, Topic>;
@@ -11,7 +11,7 @@ pub(super) type Topics = BTreeMap<String, Topic>;
 pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The coordinators' topics, each with the prefix of the broker configs that size it.
-const OF_COORDINATORS: [(&str, &str); 3] = [
+const COORDINATOR_TOPICS: [(&str, &str); 3] = [
     (OFFSETS_TOPIC, "offsets.topic"),
     ("__transaction_state", "transaction.state.log"),
     ("__share_group_state", "share.coordinator.state.topic"),
@@ -23,7 +23,7 @@ const COORDINATOR_PARTITIONS: usize = 50;
 /// The metadata log, which can't be created as a topic.
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
-const CUT_OFF: &str = "The line looks shortened or cut off, so other configs may be missing too.";
+const TRUNCATED_REASON: &str = "The line looks shortened or cut off, so other configs may be missing too.";
 
 #[derive(Default)]
 pub(super) struct Topic {
@@ -43,7 +43,7 @@ pub(super) struct Topic {
 /// Adds what a line says to its topic.
 pub(super) fn add(line: u32, entry: TopicLine, topics: &mut Topics, report: &mut Report) {
     for field in &entry.unknown {
-        report.not_understood(line, &format!("The {field} field"), "Apache Kafka doesn't print it.");
+        report.warn_ignored(line, &format!("The {field} field"), "Apache Kafka doesn't print it.");
     }
     let topic = topics.entry(entry.name).or_insert_with(|| Topic { line, ..Topic::default() });
     topic.is_deleted = entry.is_deleted;
@@ -63,8 +63,8 @@ pub(super) fn add(line: u32, entry: TopicLine, topics: &mut Topics, report: &mut
 }
 
 /// Gives Kafka's defaults to each coordinator's topic that has rows but no summary line.
-pub(super) fn complete_internal(topics: &mut Topics) {
-    for (name, _) in OF_COORDINATORS {
+pub(super) fn fill_internal_topic_defaults(topics: &mut Topics) {
+    for (name, _) in COORDINATOR_TOPICS {
         let Some(topic) = topics.get_mut(name).filter(|topic| topic.stated_factor.is_none()) else { continue };
         let defaults = match name {
             OFFSETS_TOPIC => [("cleanup.policy", "compact"), ("compression.type", "producer")],
@@ -81,7 +81,7 @@ impl Topic {
         Self { line, stated_factor: Some(3), is_inferred: true, ..Self::default() }
     }
 
-    /// Returns each listed partition's last line, in order. Unlike [`Self::placed`], this works for any partition count.
+    /// Returns each listed partition's last line, in order. Unlike [`Self::rows_by_index`], this works for any partition count.
     pub(super) fn latest_rows(&self) -> Vec<&Partition> {
         let mut rows: Vec<&Partition> = self.rows.iter().collect();
         rows.order_by_key(|row| (row.index, u32::MAX - row.line));
@@ -105,7 +105,7 @@ impl Topic {
                 Some(format!("The configs of {name} are cut off, so its min.insync.replicas is unknown."))
             }
             0 => None,
-            missing => Some(format!("The output is missing {} of {name}.", count(missing, "partition"))),
+            missing => Some(format!("The output is missing {} of {name}.", pluralize(missing, "partition"))),
         }
     }
 
@@ -116,7 +116,7 @@ impl Topic {
 
     /// Returns `true` if the script creates this topic, and it isn't one of Kafka's internal topics.
     pub(super) fn is_user_topic(&self, name: &str) -> bool {
-        self.is_imported(name) && name != "__remote_log_metadata" && OF_COORDINATORS.iter().all(|it| it.0 != name)
+        self.is_imported(name) && name != "__remote_log_metadata" && COORDINATOR_TOPICS.iter().all(|it| it.0 != name)
     }
 
     pub(super) fn brokers(&self) -> impl Iterator<Item = i32> {
@@ -125,7 +125,7 @@ impl Topic {
 
     /// Returns the number of replicas that each partition is created with. Kafka requires the same number for all of
     /// them, so the script removes the extra ones afterward.
-    pub(super) fn most_replicas(&self) -> usize {
+    pub(super) fn max_replicas(&self) -> usize {
         self.rows.iter().map(|row| row.state.replicas.len()).max().or(self.stated_factor).unwrap_or(1)
     }
 
@@ -146,25 +146,25 @@ impl Topic {
     }
 
     /// Returns each partition's last line, by index.
-    pub(super) fn placed(&self) -> Vec<Option<&Partition>> {
-        let mut placed = vec![None; self.partitions];
-        self.rows.iter().for_each(|row| placed[row.index] = Some(row));
-        placed
+    pub(super) fn rows_by_index(&self) -> Vec<Option<&Partition>> {
+        let mut rows = vec![None; self.partitions];
+        self.rows.iter().for_each(|row| rows[row.index] = Some(row));
+        rows
     }
 
     /// Returns the value for `--replica-assignment`.
     fn assignment(&self, name: &str, brokers: &[i32], report: &mut Report) -> String {
-        let placed = self.placed();
+        let rows = self.rows_by_index();
         if self.stated_factor.is_none() {
-            let reason = &format!("The model gives it default configs and {}.", count(self.partitions, "partition"));
+            let reason = &format!("The model gives it default configs and {}.", pluralize(self.partitions, "partition"));
             report.warn(self.line, format!("Topic {name} has no line with its PartitionCount."), reason, None);
         }
-        let missing = placed.iter().filter(|row| row.is_none()).count();
+        let missing = rows.iter().filter(|row| row.is_none()).count();
         if self.is_inferred {
             let reason = "The model has three brokers, and gives each partition in the table three replicas.";
             report.note(self.line, "The output doesn't describe any topics.".into(), reason, None);
         } else if missing > 0 {
-            let message = format!("The output is missing {} of {name}.", count(missing, "partition"));
+            let message = format!("The output is missing {} of {name}.", pluralize(missing, "partition"));
             report.warn(
                 self.line,
                 message,
@@ -172,10 +172,10 @@ impl Topic {
                 None,
             );
         }
-        let size = self.most_replicas();
-        let lists = placed.iter().enumerate().map(|(index, row)| {
-            let given = row.map_or(&[][..], |row| &row.state.replicas[..]);
-            filled(given, index, size, brokers).iter().map(i32::to_string).collect::<Vec<_>>().join(":")
+        let size = self.max_replicas();
+        let lists = rows.iter().enumerate().map(|(index, row)| {
+            let replicas = row.map_or(&[][..], |row| &row.state.replicas[..]);
+            fill_replicas(replicas, index, size, brokers).iter().map(i32::to_string).collect::<Vec<_>>().join(":")
         });
         lists.collect::<Vec<_>>().join(",")
     }
@@ -186,22 +186,22 @@ impl Topic {
         let lags = self.config("min.compaction.lag.ms").zip(self.config("max.compaction.lag.ms"));
         for (name, value) in &self.configs {
             let rejection = match topic_config(name).map(|key| (key.check(value), key.default)) {
-                _ if is_shortened(name) || is_shortened(value) => CUT_OFF.to_owned(),
-                None if value.is_empty() => CUT_OFF.to_owned(),
+                _ if is_shortened(name) || is_shortened(value) => TRUNCATED_REASON.to_owned(),
+                None if value.is_empty() => TRUNCATED_REASON.to_owned(),
                 None => "Kafka 4.1 doesn't have it.".to_owned(),
                 Some((_, Some(""))) if value.is_empty() => continue,
                 // An empty value, or the start of the next config's name, which reads as a second value.
-                Some((Err(_), _)) if value.is_empty() || value.contains(',') => CUT_OFF.to_owned(),
-                Some((Err(why), _)) => format!("Kafka 4.1 rejects it: {}.", why.trim_end_matches('.')),
+                Some((Err(_), _)) if value.is_empty() || value.contains(',') => TRUNCATED_REASON.to_owned(),
+                Some((Err(error), _)) => format!("Kafka 4.1 rejects it: {}.", error.trim_end_matches('.')),
                 _ if value.is_empty() || value.len() > i16::MAX as usize => "Its value is empty or too long.".into(),
                 _ if name == "remote.storage.enable" && value.trim().eq_ignore_ascii_case("true") => {
                     "Tiered storage isn't simulated.".into()
                 }
-                _ if name == "min.compaction.lag.ms" && lags.is_some_and(|(least, most)| least > most) => {
+                _ if name == "min.compaction.lag.ms" && lags.is_some_and(|(min, max)| min > max) => {
                     "It's higher than max.compaction.lag.ms.".into()
                 }
                 _ => {
-                    if !is_built_for_topics(name) {
+                    if !is_simulated_topic_config(name) {
                         let message = format!("{name} has no effect in the simulation.");
                         report.note(self.line, message, "The topic only stores it.", None);
                     }
@@ -209,22 +209,22 @@ impl Topic {
                     continue;
                 }
             };
-            report.not_understood(self.line, &format!("Config `{name}`"), &rejection);
+            report.warn_ignored(self.line, &format!("Config `{name}`"), &rejection);
         }
         flags
     }
 }
 
 /// Adds brokers to a partition's replicas, round-robin, until there are `size` of them.
-pub(super) fn filled(given: &[i32], index: usize, size: usize, brokers: &[i32]) -> Vec<i32> {
-    let others = brokers.iter().cycle().skip(index % brokers.len()).filter(|id| !given.contains(id));
-    given.iter().chain(others).take(size).copied().collect()
+pub(super) fn fill_replicas(replicas: &[i32], index: usize, size: usize, brokers: &[i32]) -> Vec<i32> {
+    let others = brokers.iter().cycle().skip(index % brokers.len()).filter(|id| !replicas.contains(id));
+    replicas.iter().chain(others).take(size).copied().collect()
 }
 
 /// Returns the `--set` flags that make the brokers' configs agree with the coordinators' topics.
-pub(super) fn internal_configs(topics: &Topics) -> String {
+pub(super) fn internal_topic_flags(topics: &Topics) -> String {
     let mut flags = String::new();
-    for (name, prefix) in OF_COORDINATORS {
+    for (name, prefix) in COORDINATOR_TOPICS {
         let Some(topic) = topics.get(name) else { continue };
         let (partitions, factor) = (topic.partitions, topic.replication_factor());
         flags += &format!(" --set {prefix}.num.partitions={partitions} --set {prefix}.replication.factor={factor}");
@@ -255,8 +255,8 @@ pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) ->
             report.note(topic.line, format!("Topic {name} is left out."), reason, None);
         }
     }
-    let mut own = topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
-    if let Some((name, row)) = own.find_map(|(name, topic)| Some((name, topic.rows.first()?))) {
+    let mut user_topics = topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
+    if let Some((name, row)) = user_topics.find_map(|(name, topic)| Some((name, topic.rows.first()?))) {
         let reason = format!("The topics start empty. To add traffic, run `producer p1 --topic {name} --rate 10/s`.");
         report.note(row.line, "The output doesn't show records or producers.".into(), &reason, None);
         if !topics.contains_key(OFFSETS_TOPIC) {

@@ -5,20 +5,20 @@ use crate::base::TopicPartition;
 use crate::scene::{GroupView, Scene, ShareRun, ShareState, Tone};
 
 /// The maximum number of rows in a table of records.
-const ROWS: usize = 20;
+const MAX_ROWS: usize = 20;
 
 /// Adds a share group's progress in each partition, and its records.
-pub(super) fn group(out: &mut Sheet, scene: &Scene, view: &GroupView, now: f64) {
-    out.row("Acquired records", view.locks(None));
+pub(super) fn add_group_tables(out: &mut Sheet, scene: &Scene, view: &GroupView, now: f64) {
+    out.add_row("Acquired records", view.locks(None));
     if let Some(share) = view.shares.iter().flatten().find(|it| it.limit > 0) {
-        out.row("share.delivery.count.limit", share.limit);
+        out.add_row("share.delivery.count.limit", share.limit);
     }
-    out.tables.extend(offsets(scene, view));
+    out.tables.extend(start_offsets_table(scene, view));
     out.tables.extend(records(view, now, &|_, _| true));
 }
 
-fn offsets(scene: &Scene, view: &GroupView) -> Option<Table> {
-    let table = super::committed(scene, view)?;
+fn start_offsets_table(scene: &Scene, view: &GroupView) -> Option<Table> {
+    let table = super::committed_offsets_table(scene, view)?;
     Some(Table { title: "Start offsets", head: vec!["", "offset", "lag"], ..table })
 }
 
@@ -33,7 +33,7 @@ pub fn records(view: &GroupView, now: f64, wanted: &dyn Fn(&TopicPartition, &Sha
                     ShareState::Acknowledged => Tone::Quiet,
                     ShareState::Archived | ShareState::DeadLettered => Tone::Bad,
                 };
-                if is_finished != run.state.is_finished() || rows.len() == ROWS || !wanted(&share.partition, run) {
+                if is_finished != run.state.is_finished() || rows.len() == MAX_ROWS || !wanted(&share.partition, run) {
                     continue;
                 }
                 let last = if run.last > run.first { format!("–{}", run.last) } else { String::new() };
@@ -43,8 +43,8 @@ pub fn records(view: &GroupView, now: f64, wanted: &dyn Fn(&TopicPartition, &Sha
                     }
                     None => run.state.name().into(),
                 };
-                let place = format!("{} @{}{last}", share.partition, run.first);
-                rows.push((vec![place, run.deliveries.to_string(), state], tone));
+                let location = format!("{} @{}{last}", share.partition, run.first);
+                rows.push((vec![location, run.deliveries.to_string(), state], tone));
             }
         }
     }

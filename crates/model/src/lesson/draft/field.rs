@@ -60,22 +60,22 @@ impl Field {
             Answer, Chain, Commands, Deed, Explanation, Figure, Goal, Hint, Holds, Look, Minutes, New, Old, Outcome,
             Question, Reached, Reason, Reply, Says, Stage, Text, Title, Watch,
         };
-        let mut all = vec![Title, Minutes, Stage, Text, Commands, Question];
-        all.extend((0..options).flat_map(|n| [Answer(n), Reason(n), Holds(n), Reply(n), New(n), Old(n), Says(n)]));
-        all.extend([Deed, Watch, Look, Figure, Outcome, Chain, Explanation, Goal, Reached, Hint]);
-        all
+        let mut fields = vec![Title, Minutes, Stage, Text, Commands, Question];
+        fields.extend((0..options).flat_map(|n| [Answer(n), Reason(n), Holds(n), Reply(n), New(n), Old(n), Says(n)]));
+        fields.extend([Deed, Watch, Look, Figure, Outcome, Chain, Explanation, Goal, Reached, Hint]);
+        fields
     }
 
     /// Returns the prompt for a required field, or `None` for an optional one.
-    pub(super) fn question(self) -> Option<String> {
-        let of = |question: &str, n: usize| question.replace('#', &letter(n).to_string());
+    pub(super) fn prompt(self) -> Option<String> {
+        let with_letter = |question: &str, n: usize| question.replace('#', &letter(n).to_string());
         Some(match self {
             Self::Title => "What question does this lesson answer?".into(),
             Self::Text => "What does the learner need to know first?".into(),
             Self::Question => "What should the learner predict?".into(),
-            Self::Answer(n) => of("What is answer #?", n),
-            Self::Reason(n) => of("Why might a learner choose #?", n),
-            Self::Holds(n) => of("When is # correct?", n),
+            Self::Answer(n) => with_letter("What is answer #?", n),
+            Self::Reason(n) => with_letter("Why might a learner choose #?", n),
+            Self::Holds(n) => with_letter("When is # correct?", n),
             Self::Deed => "What is the label of the button that starts the action?".into(),
             Self::Watch => "What should the learner watch for?".into(),
             Self::Look => "What do you ask the learner afterward?".into(),
@@ -89,7 +89,7 @@ impl Field {
 
     /// Returns the keyword of the field's line, the line's index among those with that keyword, and the field's slot in
     /// it.
-    pub(super) fn place(self) -> (&'static str, usize, Slot) {
+    pub(super) fn location(self) -> (&'static str, usize, Slot) {
         use Slot::{Commands, Flag, Quoted, Texts};
         match self {
             Self::Title => ("lesson", 0, Quoted(0)),

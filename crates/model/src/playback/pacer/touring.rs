@@ -8,13 +8,13 @@ use crate::playback::time::{Rate, RealSpan, SimInstant, SimSpan};
 use crate::tour::Tour;
 
 /// How far the worker stays ahead of playback.
-const LEAD: RealSpan = RealSpan::from_millis(600.0);
+const WORKER_LEAD: RealSpan = RealSpan::from_millis(600.0);
 
 /// The worker makes a frame for every turn only this close to the time that it was asked for.
-const DETAILED: SimSpan = SimSpan::from_micros(390_000.0);
+const DETAILED_SPAN: SimSpan = SimSpan::from_micros(390_000.0);
 
 /// A hop that takes less than this on screen is too fast to follow.
-const BLUR: RealSpan = RealSpan::from_millis(100.0);
+const MIN_VISIBLE_HOP: RealSpan = RealSpan::from_millis(100.0);
 
 impl Pacer {
     /// The tour, while it sets the pace.
@@ -41,7 +41,7 @@ impl Pacer {
         let factor = self.speed.factor() * if is_stepping { 1.0 } else { tour.reading_factor(now.as_micros()) };
         let (_, rate) = piece_at(tour, now)?;
         let target = time_after(tour, now, elapsed * factor).max(now);
-        let pace = if SimSpan::from(self.hop) / rate < BLUR { Pace::Hurries } else { Pace::Chosen };
+        let pace = if SimSpan::from(self.hop) / rate < MIN_VISIBLE_HOP { Pace::Hurries } else { Pace::Chosen };
         self.tempo.follow(rate * factor, pace);
         Some(target)
     }
@@ -56,12 +56,12 @@ impl Pacer {
         now: SimInstant,
         computed: SimInstant,
     ) -> Option<SimInstant> {
-        let lead = LEAD * self.speed.factor().max(1.0);
+        let lead = WORKER_LEAD * self.speed.factor().max(1.0);
         let (piece_end, _) = piece_at(tour, computed.max(now))?;
         if screen_time(tour, computed) - screen_time(tour, now) > lead * 0.5 {
             return None;
         }
-        Some(time_after(tour, now, lead).min(piece_end.max(computed + DETAILED)))
+        Some(time_after(tour, now, lead).min(piece_end.max(computed + DETAILED_SPAN)))
     }
 }
 

@@ -51,7 +51,7 @@ pub struct Source {
 }
 
 impl Logger {
-    pub fn about(&'static self, subject: &dyn ToValue) -> Source {
+    pub fn with_subject(&'static self, subject: &dyn ToValue) -> Source {
         Source { logger: self, subject: subject.to_value() }
     }
 }

@@ -44,11 +44,11 @@ impl Value {
     }
 
     /// Estimates the size in bytes, with the same result on every platform.
-    pub fn memory(&self) -> u64 {
+    pub fn estimated_size(&self) -> u64 {
         48 + match self {
             Self::Number(_) | Self::Id(_) => 0,
             Self::Text(text) => text.len() as u64,
-            Self::Pattern(_, values) | Self::List(_, values) => values.iter().map(Self::memory).sum(),
+            Self::Pattern(_, values) | Self::List(_, values) => values.iter().map(Self::estimated_size).sum(),
         }
     }
 }

@@ -63,118 +63,118 @@ impl fmt::Display for Incompatibility {
 impl Schema {
     /// Returns the reasons why this schema can't read everything that `writer` writes. The result is empty if it can.
     pub fn cannot_read(&self, writer: &Self) -> Vec<Incompatibility> {
-        let mut check = Check { reader: self, writer, known: OrdMap::new(), depth: 0 };
-        let all = check.pair(self.root, writer.root, "");
-        if check.known.len() < MAX_PAIRS {
-            return all;
+        let mut checker = Checker { reader: self, writer, cache: OrdMap::new(), depth: 0 };
+        let problems = checker.check_pair(self.root, writer.root, "");
+        if checker.cache.len() < MAX_PAIRS {
+            return problems;
         }
-        found(Mismatch::Type, "", format!("the simulator can't compare more than {MAX_PAIRS} pairs of types"))
+        incompatibility(Mismatch::Type, "", format!("the simulator can't compare more than {MAX_PAIRS} pairs of types"))
     }
 }
 
-struct Check<'a> {
+struct Checker<'a> {
     reader: &'a Schema,
     writer: &'a Schema,
     /// The result for each pair of types. A pair that is still being checked counts as compatible, because records can
     /// be recursive.
-    known: OrdMap<(usize, usize), Vec<Incompatibility>>,
+    cache: OrdMap<(usize, usize), Vec<Incompatibility>>,
     depth: usize,
 }
 
-fn found(kind: Mismatch, path: &str, message: String) -> Vec<Incompatibility> {
+fn incompatibility(kind: Mismatch, path: &str, message: String) -> Vec<Incompatibility> {
     vec![Incompatibility { kind, path: if path.is_empty() { "/".into() } else { path.into() }, message }]
 }
 
-impl Check<'_> {
-    fn pair(&mut self, reader: usize, writer: usize, path: &str) -> Vec<Incompatibility> {
-        if let Some(known) = self.known.get(&(reader, writer)) {
-            return known.clone();
+impl Checker<'_> {
+    fn check_pair(&mut self, reader: usize, writer: usize, path: &str) -> Vec<Incompatibility> {
+        if let Some(cached) = self.cache.get(&(reader, writer)) {
+            return cached.clone();
         }
-        if self.known.len() == MAX_PAIRS {
+        if self.cache.len() == MAX_PAIRS {
             // This ends the search quickly, and `cannot_read` reports the limit.
             return Vec::new();
         }
         if self.depth == MAX_DEPTH {
-            return found(Mismatch::Type, path, format!("types are nested more than {MAX_DEPTH} levels deep"));
+            return incompatibility(Mismatch::Type, path, format!("types are nested more than {MAX_DEPTH} levels deep"));
         }
-        self.known.insert((reader, writer), Vec::new());
+        self.cache.insert((reader, writer), Vec::new());
         self.depth += 1;
-        let mut all = self.compare(reader, writer, path);
+        let mut problems = self.compare(reader, writer, path);
         self.depth -= 1;
         // If each level refers to a type twice, the list would double at every level.
-        all.truncate(100);
-        self.known.insert((reader, writer), all.clone());
-        all
+        problems.truncate(100);
+        self.cache.insert((reader, writer), problems.clone());
+        problems
     }
 
-    fn compare(&mut self, reads: usize, writes: usize, path: &str) -> Vec<Incompatibility> {
-        let (reader, writer) = (&self.reader.types[reads], &self.writer.types[writes]);
-        let mut all = match (reader.name(), writer.name()) {
-            (Some(own), Some(other)) if reader.kind() == writer.kind() && !is_named(own, other) => {
-                found(Mismatch::Name, &format!("{path}/name"), format!("expected: {}", other.full))
+    fn compare(&mut self, reader_index: usize, writer_index: usize, path: &str) -> Vec<Incompatibility> {
+        let (reader, writer) = (&self.reader.types[reader_index], &self.writer.types[writer_index]);
+        let mut problems = match (reader.name(), writer.name()) {
+            (Some(reader_name), Some(writer_name)) if reader.kind() == writer.kind() && !names_match(reader_name, writer_name) => {
+                incompatibility(Mismatch::Name, &format!("{path}/name"), format!("expected: {}", writer_name.full))
             }
             _ => Vec::new(),
         };
-        all.extend(match (reader, writer) {
-            (Type::Array(reader), Type::Array(writer)) => self.pair(*reader, *writer, &format!("{path}/items")),
-            (Type::Map(reader), Type::Map(writer)) => self.pair(*reader, *writer, &format!("{path}/values")),
-            (Type::Fixed(_, own), Type::Fixed(_, other)) if own != other => {
-                found(Mismatch::FixedSize, &format!("{path}/size"), format!("expected: {other}, found: {own}"))
+        problems.extend(match (reader, writer) {
+            (Type::Array(reader), Type::Array(writer)) => self.check_pair(*reader, *writer, &format!("{path}/items")),
+            (Type::Map(reader), Type::Map(writer)) => self.check_pair(*reader, *writer, &format!("{path}/values")),
+            (Type::Fixed(_, reader_size), Type::Fixed(_, writer_size)) if reader_size != writer_size => {
+                incompatibility(Mismatch::FixedSize, &format!("{path}/size"), format!("expected: {writer_size}, found: {reader_size}"))
             }
-            (Type::Enum(_, own, None), Type::Enum(_, other, _)) => missing_symbols(own, other, path),
-            (Type::Record(_, own), Type::Record(_, other)) => self.fields(own, other, writes, path),
-            (_, Type::Union(branches)) => self.branches(reads, branches, path),
-            (Type::Union(own), _) if own.iter().any(|branch| self.pair(*branch, writes, "").is_empty()) => Vec::new(),
-            (Type::Union(_), _) => lacking(writer, path),
-            _ if reader.kind() == writer.kind() || is_promoted(reader, writer) => Vec::new(),
+            (Type::Enum(_, reader_symbols, None), Type::Enum(_, writer_symbols, _)) => missing_symbols(reader_symbols, writer_symbols, path),
+            (Type::Record(_, reader_fields), Type::Record(_, writer_fields)) => self.check_fields(reader_fields, writer_fields, writer_index, path),
+            (_, Type::Union(branches)) => self.check_branches(reader_index, branches, path),
+            (Type::Union(branches), _) if branches.iter().any(|branch| self.check_pair(*branch, writer_index, "").is_empty()) => Vec::new(),
+            (Type::Union(_), _) => missing_union_branch(writer, path),
+            _ if reader.kind() == writer.kind() || is_promotable(reader, writer) => Vec::new(),
             _ => {
-                let (own, other) = (reader.kind().to_uppercase(), writer.kind().to_uppercase());
-                found(Mismatch::Type, path, format!("reader type: {own} not compatible with writer type: {other}"))
+                let (reader_kind, writer_kind) = (reader.kind().to_uppercase(), writer.kind().to_uppercase());
+                incompatibility(Mismatch::Type, path, format!("reader type: {reader_kind} not compatible with writer type: {writer_kind}"))
             }
         });
-        all
+        problems
     }
 
     /// Each branch of the writer's union must be readable.
-    fn branches(&mut self, reads: usize, branches: &[usize], path: &str) -> Vec<Incompatibility> {
-        let mut all = Vec::new();
+    fn check_branches(&mut self, reader_index: usize, branches: &[usize], path: &str) -> Vec<Incompatibility> {
+        let mut problems = Vec::new();
         for (n, branch) in branches.iter().enumerate() {
-            if !matches!(self.reader.types[reads], Type::Union(_)) {
+            if !matches!(self.reader.types[reader_index], Type::Union(_)) {
                 // Java drops the path here.
-                all.extend(self.pair(reads, *branch, ""));
-            } else if !self.pair(reads, *branch, "").is_empty() {
-                all.extend(lacking(&self.writer.types[*branch], &format!("{path}/{n}")));
+                problems.extend(self.check_pair(reader_index, *branch, ""));
+            } else if !self.check_pair(reader_index, *branch, "").is_empty() {
+                problems.extend(missing_union_branch(&self.writer.types[*branch], &format!("{path}/{n}")));
             }
         }
-        all
+        problems
     }
 
-    fn fields(&mut self, own: &[Field], other: &[Field], writes: usize, path: &str) -> Vec<Incompatibility> {
-        let mut all = Vec::new();
-        let types: OrdMap<&str, usize> = other.iter().map(|written| (&*written.name, written.of)).collect();
-        for (n, field) in own.iter().enumerate() {
+    fn check_fields(&mut self, reader_fields: &[Field], writer_fields: &[Field], writer_index: usize, path: &str) -> Vec<Incompatibility> {
+        let mut problems = Vec::new();
+        let types: OrdMap<&str, usize> = writer_fields.iter().map(|written| (&*written.name, written.type_index)).collect();
+        for (n, field) in reader_fields.iter().enumerate() {
             let path = format!("{path}/fields/{n}");
             let mut names = std::iter::once(&field.name).chain(&field.aliases);
-            all.extend(match names.find_map(|name| types.get(name.as_str())) {
-                Some(written) => self.pair(field.of, *written, &format!("{path}/type")),
+            problems.extend(match names.find_map(|name| types.get(name.as_str())) {
+                Some(written) => self.check_pair(field.type_index, *written, &format!("{path}/type")),
                 None if field.default.is_some() => continue,
                 // Java compares an enum that has a default against the writer's record, so it reports a type mismatch.
-                None if matches!(self.reader.types[field.of], Type::Enum(_, _, Some(_))) => {
-                    self.pair(field.of, writes, &format!("{path}/type"))
+                None if matches!(self.reader.types[field.type_index], Type::Enum(_, _, Some(_))) => {
+                    self.check_pair(field.type_index, writer_index, &format!("{path}/type"))
                 }
-                None => found(Mismatch::MissingDefault, &path, field.name.clone()),
+                None => incompatibility(Mismatch::MissingDefault, &path, field.name.clone()),
             });
         }
-        all
+        problems
     }
 }
 
 /// Returns whether two names match. Namespaces are ignored, except in aliases.
-fn is_named(reader: &Name, writer: &Name) -> bool {
+fn names_match(reader: &Name, writer: &Name) -> bool {
     split_name(&reader.full).1 == split_name(&writer.full).1 || reader.aliases.contains(&writer.full)
 }
 
-fn is_promoted(reader: &Type, writer: &Type) -> bool {
+fn is_promotable(reader: &Type, writer: &Type) -> bool {
     matches!(
         (reader, writer),
         (Type::Long, Type::Int)
@@ -185,16 +185,16 @@ fn is_promoted(reader: &Type, writer: &Type) -> bool {
     )
 }
 
-fn lacking(writer: &Type, path: &str) -> Vec<Incompatibility> {
-    found(Mismatch::UnionBranch, path, format!("reader union lacking writer type: {}", writer.kind().to_uppercase()))
+fn missing_union_branch(writer: &Type, path: &str) -> Vec<Incompatibility> {
+    incompatibility(Mismatch::UnionBranch, path, format!("reader union lacking writer type: {}", writer.kind().to_uppercase()))
 }
 
-fn missing_symbols(own: &[String], other: &[String], path: &str) -> Vec<Incompatibility> {
-    let own: OrdSet<String> = own.iter().cloned().collect();
-    let mut missing: Vec<&str> = other.iter().filter(|symbol| !own.contains(*symbol)).map(String::as_str).collect();
+fn missing_symbols(reader_symbols: &[String], writer_symbols: &[String], path: &str) -> Vec<Incompatibility> {
+    let reader_symbols: OrdSet<String> = reader_symbols.iter().cloned().collect();
+    let mut missing: Vec<&str> = writer_symbols.iter().filter(|symbol| !reader_symbols.contains(*symbol)).map(String::as_str).collect();
     missing.order();
     match missing.is_empty() {
         true => Vec::new(),
-        false => found(Mismatch::EnumSymbols, &format!("{path}/symbols"), format!("[{}]", missing.join(", "))),
+        false => incompatibility(Mismatch::EnumSymbols, &format!("{path}/symbols"), format!("[{}]", missing.join(", "))),
     }
 }

@@ -8,7 +8,7 @@ const MAX_DEPTH: usize = 100;
 
 /// How many nested values are allowed on top of the per-byte budget. A null takes no space, so a few bytes could
 /// otherwise declare billions of values.
-const SPARE_PARTS: usize = 10_000;
+const EXTRA_VALUE_BUDGET: usize = 10_000;
 
 /// How to render union values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ impl Schema {
     /// # Errors
     /// Fails if the bytes aren't a valid value for this schema.
     pub fn decode(&self, bytes: &[u8], unions: Unions) -> Result<(Json, usize), String> {
-        let mut decoder = Decoder { schema: self, rest: bytes, unions, parts: 4 * bytes.len() + SPARE_PARTS };
+        let mut decoder = Decoder { schema: self, rest: bytes, unions, value_budget: 4 * bytes.len() + EXTRA_VALUE_BUDGET };
         let value = decoder.value(self.root, 0)?;
         Ok((value, bytes.len() - decoder.rest.len()))
     }
@@ -36,22 +36,22 @@ struct Decoder<'a> {
     rest: &'a [u8],
     unions: Unions,
     /// How many more values the decoder is allowed to read.
-    parts: usize,
+    value_budget: usize,
 }
 
 impl<'a> Decoder<'a> {
-    fn value(&mut self, of: usize, depth: usize) -> Result<Json, String> {
-        self.parts =
-            self.parts.checked_sub(1).filter(|_| depth < MAX_DEPTH).ok_or("the value is too large or too deep")?;
+    fn value(&mut self, type_index: usize, depth: usize) -> Result<Json, String> {
+        self.value_budget =
+            self.value_budget.checked_sub(1).filter(|_| depth < MAX_DEPTH).ok_or("the value is too large or too deep")?;
         let schema = self.schema;
-        Ok(match &schema.types[of] {
+        Ok(match &schema.types[type_index] {
             Type::Null => Json::Null,
             Type::Boolean => Json::Bool(self.take(1)? == [1]),
             Type::Int => Json::from(i32::try_from(self.long()?).map_err(|_| "Invalid int encoding")?),
             Type::Long => Json::Number(self.long()?),
             Type::Float => {
                 let number = f32::from_le_bytes(self.array()?);
-                real(number.into(), format!("{number:?}"), &format!("{number:E}"))
+                format_java_float(number.into(), format!("{number:?}"), &format!("{number:E}"))
             }
             Type::Double => {
                 let number = f64::from_le_bytes(self.array()?);
@@ -60,11 +60,11 @@ impl<'a> Decoder<'a> {
             Type::String => self.string()?.into(),
             Type::Bytes => latin1(self.bytes()?),
             Type::Fixed(_, size) => latin1(self.take(*size)?),
-            Type::Enum(_, symbols, _) => self.one_of(symbols)?.as_str().into(),
-            Type::Array(of) => Json::Array(self.blocks(*of, false, depth)?.into_iter().map(|(_, item)| item).collect()),
-            Type::Map(of) => Json::Object(self.blocks(*of, true, depth)?),
+            Type::Enum(_, symbols, _) => self.select_by_index(symbols)?.as_str().into(),
+            Type::Array(item_type) => Json::Array(self.blocks(*item_type, false, depth)?.into_iter().map(|(_, item)| item).collect()),
+            Type::Map(value_type) => Json::Object(self.blocks(*value_type, true, depth)?),
             Type::Union(branches) => {
-                let branch = *self.one_of(branches)?;
+                let branch = *self.select_by_index(branches)?;
                 match self.value(branch, depth + 1)? {
                     value if self.unions == Unions::Bare || value == Json::Null => value,
                     value => Json::object([(schema.types[branch].label(), value)]),
@@ -73,7 +73,7 @@ impl<'a> Decoder<'a> {
             Type::Record(_, fields) => {
                 let mut record = Vec::new();
                 for field in fields {
-                    record.push((field.name.clone(), self.value(field.of, depth + 1)?));
+                    record.push((field.name.clone(), self.value(field.type_index, depth + 1)?));
                 }
                 Json::Object(record)
             }
@@ -81,27 +81,27 @@ impl<'a> Decoder<'a> {
     }
 
     /// Reads an array's items or a map's entries.
-    fn blocks(&mut self, of: usize, has_keys: bool, depth: usize) -> Result<Vec<(String, Json)>, String> {
-        let mut all = Vec::new();
+    fn blocks(&mut self, type_index: usize, has_keys: bool, depth: usize) -> Result<Vec<(String, Json)>, String> {
+        let mut entries = Vec::new();
         loop {
             let count = self.long()?;
             match count {
-                0 => return Ok(all),
+                0 => return Ok(entries),
                 // A negative count is followed by the block's size, so that readers can skip the block.
                 ..0 => drop(self.long()?),
                 _ => {}
             }
             for _ in 0..count.unsigned_abs() {
                 let key = if has_keys { self.string()? } else { String::new() };
-                all.push((key, self.value(of, depth + 1)?));
+                entries.push((key, self.value(type_index, depth + 1)?));
             }
         }
     }
 
-    fn one_of<'b, T>(&mut self, all: &'b [T]) -> Result<&'b T, String> {
+    fn select_by_index<'b, T>(&mut self, choices: &'b [T]) -> Result<&'b T, String> {
         let index = self.long()?;
-        let found = usize::try_from(index).ok().and_then(|index| all.get(index));
-        found.ok_or_else(|| format!("Index {index} out of bounds for length {}", all.len()))
+        let found = usize::try_from(index).ok().and_then(|index| choices.get(index));
+        found.ok_or_else(|| format!("Index {index} out of bounds for length {}", choices.len()))
     }
 
     fn long(&mut self) -> Result<i64, String> {
@@ -142,11 +142,11 @@ fn latin1(bytes: &[u8]) -> Json {
 
 /// Formats a number like Java's `Double.toString`.
 pub fn java_double(number: f64) -> Json {
-    real(number, format!("{number:?}"), &format!("{number:E}"))
+    format_java_float(number, format!("{number:?}"), &format!("{number:E}"))
 }
 
 /// Formats a number like Java does, given Rust's plain and scientific forms.
-fn real(number: f64, plain: String, scientific: &str) -> Json {
+fn format_java_float(number: f64, plain: String, scientific: &str) -> Json {
     if !number.is_finite() {
         return plain.replace("inf", "Infinity").into();
     }

@@ -13,12 +13,12 @@ impl Schema {
     /// Fails if the value doesn't match this schema.
     pub fn encode(&self, value: &Json) -> Result<Vec<u8>, String> {
         let mut out = Vec::new();
-        self.put(self.root, value, &mut out).map(|()| out)
+        self.put_value(self.root, value, &mut out).map(|()| out)
     }
 
-    fn put(&self, of: usize, value: &Json, out: &mut Vec<u8>) -> Result<(), String> {
-        let it = &self.types[of];
-        match (it, value) {
+    fn put_value(&self, type_index: usize, value: &Json, out: &mut Vec<u8>) -> Result<(), String> {
+        let avro_type = &self.types[type_index];
+        match (avro_type, value) {
             (Type::Null, Json::Null) => {}
             (Type::Boolean, Json::Bool(value)) => out.push(u8::from(*value)),
             (Type::Int, Json::Number(number)) if i32::try_from(*number).is_err() => {
@@ -27,15 +27,15 @@ impl Schema {
             (Type::Int | Type::Long, Json::Number(number)) => put_long(*number, out),
             // Java drops the fraction.
             (Type::Int | Type::Long, Json::Decimal(text)) => {
-                let least = if *it == Type::Int { i32::MIN.into() } else { i64::MIN as f64 };
-                let most = if *it == Type::Int { i32::MAX.into() } else { i64::MAX as f64 };
-                if !(least..=most).contains(&real(value)) || !text.contains(['.', 'e', 'E']) {
-                    return Err(format!("Numeric value ({text}) out of range of {}", it.kind()));
+                let min = if *avro_type == Type::Int { i32::MIN.into() } else { i64::MIN as f64 };
+                let max = if *avro_type == Type::Int { i32::MAX.into() } else { i64::MAX as f64 };
+                if !(min..=max).contains(&to_f64(value)) || !text.contains(['.', 'e', 'E']) {
+                    return Err(format!("Numeric value ({text}) out of range of {}", avro_type.kind()));
                 }
-                put_long(real(value) as i64, out);
+                put_long(to_f64(value) as i64, out);
             }
-            (Type::Float, Json::Number(_) | Json::Decimal(_)) => out.extend((real(value) as f32).to_le_bytes()),
-            (Type::Double, Json::Number(_) | Json::Decimal(_)) => out.extend(real(value).to_le_bytes()),
+            (Type::Float, Json::Number(_) | Json::Decimal(_)) => out.extend((to_f64(value) as f32).to_le_bytes()),
+            (Type::Double, Json::Number(_) | Json::Decimal(_)) => out.extend(to_f64(value).to_le_bytes()),
             (Type::String, Json::Text(text)) => put_bytes(text.as_bytes(), out),
             (Type::Bytes, Json::Text(text)) => put_bytes(&latin1(text), out),
             (Type::Fixed(_, size), Json::Text(text)) => match latin1(text) {
@@ -46,25 +46,25 @@ impl Schema {
                 let index = symbols.iter().position(|symbol| symbol == text);
                 put_long(index.ok_or_else(|| format!("Unknown symbol in enum {text}"))? as i64, out);
             }
-            (Type::Array(of), Json::Array(items)) => {
+            (Type::Array(item_type), Json::Array(items)) => {
                 put_count(items.len(), out);
-                items.iter().try_for_each(|item| self.put(*of, item, out))?;
+                items.iter().try_for_each(|item| self.put_value(*item_type, item, out))?;
                 out.push(0);
             }
-            (Type::Map(of), Json::Object(entries)) => {
+            (Type::Map(value_type), Json::Object(entries)) => {
                 put_count(entries.len(), out);
                 for (key, value) in entries {
                     put_bytes(key.as_bytes(), out);
-                    self.put(*of, value, out)?;
+                    self.put_value(*value_type, value, out)?;
                 }
                 out.push(0);
             }
             (Type::Union(branches), Json::Null) => self.put_branch(branches, "null", value, out)?,
-            (Type::Union(branches), Json::Object(named)) if named.len() == 1 => {
-                self.put_branch(branches, &named[0].0, &named[0].1, out)?;
+            (Type::Union(branches), Json::Object(tagged)) if tagged.len() == 1 => {
+                self.put_branch(branches, &tagged[0].0, &tagged[0].1, out)?;
             }
             (Type::Record(_, fields), Json::Object(_)) => self.put_fields(fields, value, out)?,
-            _ => return Err(format!("Expected {}. Got {}", expected(it), token(value))),
+            _ => return Err(format!("Expected {}. Got {}", expected_token(avro_type), token_name(value))),
         }
         Ok(())
     }
@@ -73,7 +73,7 @@ impl Schema {
         let index = branches.iter().position(|branch| self.types[*branch].label() == label);
         let index = index.ok_or_else(|| format!("Unknown union branch {label}"))?;
         put_long(index as i64, out);
-        self.put(branches[index], value, out)
+        self.put_value(branches[index], value, out)
     }
 
     /// Encodes a record's fields, ignoring any that aren't in the schema.
@@ -86,13 +86,13 @@ impl Schema {
         for field in fields {
             let mut names = std::iter::once(&field.name).chain(&field.aliases);
             let value = names.find_map(|name| positions.get(name.as_str())).map(|position| &given[*position].1);
-            self.put(field.of, value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?, out)?;
+            self.put_value(field.type_index, value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?, out)?;
         }
         Ok(())
     }
 }
 
-fn real(number: &Json) -> f64 {
+fn to_f64(number: &Json) -> f64 {
     number.to_string().parse().unwrap_or(f64::NAN)
 }
 
@@ -121,8 +121,8 @@ fn put_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-fn expected(of: &Type) -> &'static str {
-    match of {
+fn expected_token(avro_type: &Type) -> &'static str {
+    match avro_type {
         Type::Array(_) => "array-start",
         Type::Map(_) => "map-start",
         Type::Record(..) => "record-start",
@@ -134,7 +134,7 @@ fn expected(of: &Type) -> &'static str {
 }
 
 /// Returns Jackson's name for a value's first token.
-fn token(value: &Json) -> &'static str {
+fn token_name(value: &Json) -> &'static str {
     match value {
         Json::Null => "VALUE_NULL",
         Json::Bool(true) => "VALUE_TRUE",

@@ -54,7 +54,7 @@ struct Name {
 struct Field {
     name: String,
     aliases: Vec<String>,
-    of: usize,
+    type_index: usize,
     default: Option<Json>,
 }
 
@@ -106,17 +106,17 @@ impl Schema {
     /// Summarizes each field, as in `note: null | string = null`. The result is empty if the schema isn't a record.
     pub fn fields(&self) -> Vec<String> {
         let Type::Record(_, fields) = &self.types[self.root] else { return Vec::new() };
-        let words = |field: &Field| {
+        let describe_field = |field: &Field| {
             let default = field.default.as_ref().map(|default| format!(" = {default}")).unwrap_or_default();
-            format!("{}: {}{default}", field.name, self.words(field.of))
+            format!("{}: {}{default}", field.name, self.describe_type(field.type_index))
         };
-        fields.iter().map(words).collect()
+        fields.iter().map(describe_field).collect()
     }
 
-    fn words(&self, of: usize) -> String {
-        match &self.types[of] {
-            Type::Union(branches) => branches.iter().map(|of| self.words(*of)).collect::<Vec<_>>().join(" | "),
-            it @ (Type::Array(of) | Type::Map(of)) => format!("{}<{}>", it.kind(), self.words(*of)),
+    fn describe_type(&self, type_index: usize) -> String {
+        match &self.types[type_index] {
+            Type::Union(branches) => branches.iter().map(|branch| self.describe_type(*branch)).collect::<Vec<_>>().join(" | "),
+            container @ (Type::Array(inner) | Type::Map(inner)) => format!("{}<{}>", container.kind(), self.describe_type(*inner)),
             other => split_name(other.label()).1.to_owned(),
         }
     }

@@ -9,11 +9,11 @@ const PRIMITIVES: [Type; 8] =
     [Type::Null, Type::Boolean, Type::Int, Type::Long, Type::Float, Type::Double, Type::Bytes, Type::String];
 
 /// The reserved attributes of a type. Any other attribute is a property, and is preserved.
-const OF_TYPES: [&str; 10] =
+const RESERVED_TYPE_ATTRIBUTES: [&str; 10] =
     ["doc", "fields", "items", "name", "namespace", "size", "symbols", "values", "type", "aliases"];
 
 /// The reserved attributes of a field.
-const OF_FIELDS: [&str; 6] = ["default", "doc", "name", "order", "type", "aliases"];
+const RESERVED_FIELD_ATTRIBUTES: [&str; 6] = ["default", "doc", "name", "order", "type", "aliases"];
 
 /// An object's attributes, in the form that is printed.
 type Attributes = Vec<(String, Json)>;
@@ -29,9 +29,9 @@ impl Schema {
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut parser = Parser { types: Vec::new(), names: OrdMap::new() };
         let mut json = Json::parse(&without_comments(text)?)?;
-        respell_numbers(&mut json);
-        let (root, written) = parser.any(&json, "")?;
-        Ok(Self { types: parser.types, root, text: written.to_string() })
+        normalize_numbers(&mut json);
+        let (root, normalized) = parser.parse_type(&json, "")?;
+        Ok(Self { types: parser.types, root, text: normalized.to_string() })
     }
 }
 
@@ -41,14 +41,14 @@ fn without_comments(text: &str) -> Result<String, String> {
     let (mut out, mut rest) = (String::new(), text);
     let (mut in_string, mut is_escaped, mut depth, mut has_started) = (false, false, 0, false);
     while let Some(c) = rest.chars().next() {
-        let comment = match rest.get(..2).filter(|_| !in_string && (depth > 0 || !has_started)) {
+        let comment_len = match rest.get(..2).filter(|_| !in_string && (depth > 0 || !has_started)) {
             Some("//") => rest.find(['\r', '\n']).unwrap_or(rest.len()),
             Some("/*") => rest[2..].find("*/").ok_or("Unexpected end-of-input in a comment")? + 4,
             _ => 0,
         };
-        if comment > 0 {
-            out += &" ".repeat(comment);
-            rest = &rest[comment..];
+        if comment_len > 0 {
+            out += &" ".repeat(comment_len);
+            rest = &rest[comment_len..];
             continue;
         }
         match c {
@@ -66,11 +66,11 @@ fn without_comments(text: &str) -> Result<String, String> {
 }
 
 /// Spells each floating-point number the way Java prints it, so that `1.50` and `1.5` give the same schema.
-fn respell_numbers(json: &mut Json) {
+fn normalize_numbers(json: &mut Json) {
     match json {
         Json::Decimal(text) if text.contains(['.', 'e', 'E']) => *json = java_double(text.parse().unwrap_or(f64::NAN)),
-        Json::Array(all) => all.iter_mut().for_each(respell_numbers),
-        Json::Object(fields) => fields.iter_mut().for_each(|(_, value)| respell_numbers(value)),
+        Json::Array(elements) => elements.iter_mut().for_each(normalize_numbers),
+        Json::Object(fields) => fields.iter_mut().for_each(|(_, value)| normalize_numbers(value)),
         _ => {}
     }
 }
@@ -82,103 +82,103 @@ struct Parser {
 }
 
 impl Parser {
-    fn add(&mut self, new: Type) -> usize {
-        if let Some(name) = new.name() {
+    fn add(&mut self, avro_type: Type) -> usize {
+        if let Some(name) = avro_type.name() {
             self.names.insert(name.full.clone(), self.types.len());
         }
-        self.types.push(new);
+        self.types.push(avro_type);
         self.types.len() - 1
     }
 
-    fn named(&self, full: &str) -> Option<usize> {
+    fn find_named(&self, full: &str) -> Option<usize> {
         self.names.get(full).copied()
     }
 
-    /// Parses a type in the namespace `space`.
-    fn any(&mut self, json: &Json, space: &str) -> Parsed {
+    /// Parses a type in the namespace `namespace`.
+    fn parse_type(&mut self, json: &Json, namespace: &str) -> Parsed {
         match json {
-            Json::Text(name) => self.reference(name, space).ok_or_else(|| format!("Undefined name: {json}")),
-            Json::Array(branches) => self.union(branches, space),
-            Json::Object(_) => self.object(json, space),
+            Json::Text(name) => self.resolve_reference(name, namespace).ok_or_else(|| format!("Undefined name: {json}")),
+            Json::Array(branches) => self.parse_union(branches, namespace),
+            Json::Object(_) => self.parse_object(json, namespace),
             _ => Err(format!("Schema not yet supported: {json}")),
         }
     }
 
-    fn reference(&mut self, name: &str, space: &str) -> Option<(usize, Json)> {
+    fn resolve_reference(&mut self, name: &str, namespace: &str) -> Option<(usize, Json)> {
         if let Some(primitive) = PRIMITIVES.into_iter().find(|primitive| primitive.kind() == name) {
             return Some((self.add(primitive), name.into()));
         }
-        let of = self.named(&full_name(name, space)).or_else(|| self.named(name))?;
-        Some((of, relative(self.types[of].label(), space).into()))
+        let type_index = self.find_named(&full_name(name, namespace)).or_else(|| self.find_named(name))?;
+        Some((type_index, relative_name(self.types[type_index].label(), namespace).into()))
     }
 
-    fn union(&mut self, branches: &[Json], space: &str) -> Parsed {
-        let (mut all, mut written) = (Vec::<usize>::new(), Vec::new());
+    fn parse_union(&mut self, branches: &[Json], namespace: &str) -> Parsed {
+        let (mut indexes, mut normalized) = (Vec::<usize>::new(), Vec::new());
         let mut labels = OrdSet::default();
         for branch in branches {
-            let (of, text) = self.any(branch, space)?;
-            let label = self.types[of].label();
-            if matches!(self.types[of], Type::Union(_)) {
+            let (type_index, text) = self.parse_type(branch, namespace)?;
+            let label = self.types[type_index].label();
+            if matches!(self.types[type_index], Type::Union(_)) {
                 return Err(format!("Nested union: {}", Json::Array(branches.to_vec())));
             }
             if !labels.insert(label.to_owned()) {
                 return Err(format!("Duplicate in union:{label}"));
             }
-            all.push(of);
-            written.push(text);
+            indexes.push(type_index);
+            normalized.push(text);
         }
-        Ok((self.add(Type::Union(all)), Json::Array(written)))
+        Ok((self.add(Type::Union(indexes)), Json::Array(normalized)))
     }
 
-    fn object(&mut self, json: &Json, space: &str) -> Parsed {
-        let kind = text_of(json, "type").ok_or_else(|| format!("No type: {json}"))?;
+    fn parse_object(&mut self, json: &Json, namespace: &str) -> Parsed {
+        let kind = text_attribute(json, "type").ok_or_else(|| format!("No type: {json}"))?;
         let mut out: Attributes = vec![("type".into(), kind.into())];
-        let of = match kind {
-            "record" | "error" | "enum" | "fixed" => return self.definition(kind, json, space),
+        let type_index = match kind {
+            "record" | "error" | "enum" | "fixed" => return self.parse_named_type(kind, json, namespace),
             "array" | "map" => {
-                let (key, word) = if kind == "array" { ("items", "Array") } else { ("values", "Map") };
-                let inner = json.field(key).ok_or_else(|| format!("{word} has no {key} type: {json}"))?;
-                let (inner, written) = self.any(inner, space)?;
-                out.push((key.into(), written));
+                let (key, label) = if kind == "array" { ("items", "Array") } else { ("values", "Map") };
+                let inner = json.field(key).ok_or_else(|| format!("{label} has no {key} type: {json}"))?;
+                let (inner, normalized) = self.parse_type(inner, namespace)?;
+                out.push((key.into(), normalized));
                 self.add(if kind == "array" { Type::Array(inner) } else { Type::Map(inner) })
             }
             _ => {
-                let (of, written) = self.reference(kind, space).ok_or_else(|| format!("Type not supported: {kind}"))?;
-                if self.types[of].name().is_some() || properties(json, &OF_TYPES).is_empty() {
-                    return Ok((of, written));
+                let (type_index, normalized) = self.resolve_reference(kind, namespace).ok_or_else(|| format!("Type not supported: {kind}"))?;
+                if self.types[type_index].name().is_some() || properties(json, &RESERVED_TYPE_ATTRIBUTES).is_empty() {
+                    return Ok((type_index, normalized));
                 }
-                of
+                type_index
             }
         };
-        out.extend(properties(json, &OF_TYPES));
-        Ok((of, Json::Object(out)))
+        out.extend(properties(json, &RESERVED_TYPE_ATTRIBUTES));
+        Ok((type_index, Json::Object(out)))
     }
 
     /// Parses a record, enum, or fixed type.
-    fn definition(&mut self, kind: &str, json: &Json, outer: &str) -> Parsed {
-        let given = text_of(json, "name").ok_or_else(|| format!("No name in schema: {json}"))?;
-        let full = full_name(given, text_of(json, "namespace").unwrap_or(outer));
-        let (space, short) = split_name(&full);
+    fn parse_named_type(&mut self, kind: &str, json: &Json, outer_namespace: &str) -> Parsed {
+        let given = text_attribute(json, "name").ok_or_else(|| format!("No name in schema: {json}"))?;
+        let full = full_name(given, text_attribute(json, "namespace").unwrap_or(outer_namespace));
+        let (namespace, short) = split_name(&full);
         check_name(short)?;
         if PRIMITIVES.iter().any(|primitive| primitive.kind() == full) {
             return Err(format!("Schemas may not be named after primitives: {full}"));
         }
-        if self.named(&full).is_some() {
+        if self.find_named(&full).is_some() {
             return Err(format!("Can't redefine: {full}"));
         }
         let mut out: Attributes = vec![("type".into(), kind.into()), ("name".into(), short.into())];
-        out.extend((space != outer).then(|| ("namespace".into(), space.into())));
-        out.extend(text_of(json, "doc").map(|doc| ("doc".into(), doc.into())));
-        let aliases: Vec<String> = aliases(json)?.iter().map(|alias| full_name(alias, space)).collect();
+        out.extend((namespace != outer_namespace).then(|| ("namespace".into(), namespace.into())));
+        out.extend(text_attribute(json, "doc").map(|doc| ("doc".into(), doc.into())));
+        let aliases: Vec<String> = parse_aliases(json)?.iter().map(|alias| full_name(alias, namespace)).collect();
         aliases.iter().try_for_each(|alias| check_name(split_name(alias).1))?;
-        let written: Vec<&str> = aliases.iter().map(|alias| relative(alias, space)).collect();
-        let written = (!written.is_empty()).then(|| ("aliases".into(), Json::array(written)));
+        let relative_aliases: Vec<&str> = aliases.iter().map(|alias| relative_name(alias, namespace)).collect();
+        let aliases_attribute = (!relative_aliases.is_empty()).then(|| ("aliases".into(), Json::array(relative_aliases)));
         let name = Name { full: full.clone(), aliases };
-        let mut known = OF_TYPES.to_vec();
-        let of = match kind {
+        let mut reserved = RESERVED_TYPE_ATTRIBUTES.to_vec();
+        let type_index = match kind {
             "enum" => {
-                known.push("default");
-                self.add(enumeration(name, json, &mut out)?)
+                reserved.push("default");
+                self.add(parse_enum(name, json, &mut out)?)
             }
             "fixed" => {
                 let size = json.field("size").and_then(Json::integer).and_then(|size| u32::try_from(size).ok());
@@ -186,66 +186,66 @@ impl Parser {
                 out.push(("size".into(), i64::from(size).into()));
                 self.add(Type::Fixed(name, size as usize))
             }
-            _ => self.record(name, json, &mut out)?,
+            _ => self.parse_record(name, json, &mut out)?,
         };
-        out.extend(properties(json, &known).into_iter().chain(written));
-        Ok((of, Json::Object(out)))
+        out.extend(properties(json, &reserved).into_iter().chain(aliases_attribute));
+        Ok((type_index, Json::Object(out)))
     }
 
-    fn record(&mut self, name: Name, json: &Json, out: &mut Attributes) -> Result<usize, String> {
+    fn parse_record(&mut self, name: Name, json: &Json, out: &mut Attributes) -> Result<usize, String> {
         let given = json.field("fields").and_then(Json::elements);
         let given = given.ok_or_else(|| format!("Record has no fields: {json}"))?;
         // Register the record first, because its fields can refer to it.
-        let of = self.add(Type::Record(name.clone(), Vec::new()));
-        let (mut fields, mut written) = (Vec::<Field>::new(), Vec::new());
+        let type_index = self.add(Type::Record(name.clone(), Vec::new()));
+        let (mut fields, mut normalized) = (Vec::<Field>::new(), Vec::new());
         let mut names = OrdSet::default();
         for field in given {
-            let (field, text) = self.field(field, split_name(&name.full).0)?;
+            let (field, text) = self.parse_field(field, split_name(&name.full).0)?;
             if !names.insert(field.name.clone()) {
                 return Err(format!("Duplicate field {} in record {}", field.name, name.full));
             }
             fields.push(field);
-            written.push(text);
+            normalized.push(text);
         }
-        self.types[of] = Type::Record(name, fields);
-        out.push(("fields".into(), Json::Array(written)));
-        Ok(of)
+        self.types[type_index] = Type::Record(name, fields);
+        out.push(("fields".into(), Json::Array(normalized)));
+        Ok(type_index)
     }
 
-    fn field(&mut self, json: &Json, space: &str) -> Result<(Field, Json), String> {
-        let name = text_of(json, "name").ok_or_else(|| format!("No field name: {json}"))?;
-        let (of, written) = match json.field("type").ok_or_else(|| format!("No field type: {json}"))? {
-            text @ Json::Text(other) => self.reference(other, space).ok_or_else(|| {
-                let must = "field must be a defined name or a {\"type\": ...} expression.";
-                format!("{text} is not a defined name. The type of the \"{name}\" {must}")
+    fn parse_field(&mut self, json: &Json, namespace: &str) -> Result<(Field, Json), String> {
+        let name = text_attribute(json, "name").ok_or_else(|| format!("No field name: {json}"))?;
+        let (type_index, normalized) = match json.field("type").ok_or_else(|| format!("No field type: {json}"))? {
+            text @ Json::Text(other) => self.resolve_reference(other, namespace).ok_or_else(|| {
+                let requirement = "field must be a defined name or a {\"type\": ...} expression.";
+                format!("{text} is not a defined name. The type of the \"{name}\" {requirement}")
             })?,
-            other => self.any(other, space)?,
+            other => self.parse_type(other, namespace)?,
         };
         check_name(name)?;
-        let mut out: Attributes = vec![("name".into(), name.into()), ("type".into(), written)];
-        out.extend(text_of(json, "doc").map(|doc| ("doc".into(), doc.into())));
-        let default = match (json.field("default"), &self.types[of]) {
+        let mut out: Attributes = vec![("name".into(), name.into()), ("type".into(), normalized)];
+        out.extend(text_attribute(json, "doc").map(|doc| ("doc".into(), doc.into())));
+        let default = match (json.field("default"), &self.types[type_index]) {
             (Some(Json::Text(text)), Type::Float | Type::Double) => {
                 Some(java_double(text.trim().parse().map_err(|_| format!("For input string: \"{text}\""))?))
             }
             (default, _) => default.cloned(),
         };
         out.extend(default.clone().map(|default| ("default".into(), default)));
-        match text_of(json, "order").map(str::to_ascii_lowercase).as_deref() {
+        match text_attribute(json, "order").map(str::to_ascii_lowercase).as_deref() {
             None | Some("ascending") => {}
             Some(order @ ("descending" | "ignore")) => out.push(("order".into(), order.into())),
             Some(other) => {
                 return Err(format!("No enum constant org.apache.avro.Schema.Field.Order.{}", other.to_uppercase()));
             }
         }
-        let aliases = aliases(json)?;
+        let aliases = parse_aliases(json)?;
         out.extend((!aliases.is_empty()).then(|| ("aliases".into(), Json::array(aliases.clone()))));
-        out.extend(properties(json, &OF_FIELDS));
-        Ok((Field { name: name.into(), aliases, of, default }, Json::Object(out)))
+        out.extend(properties(json, &RESERVED_FIELD_ATTRIBUTES));
+        Ok((Field { name: name.into(), aliases, type_index, default }, Json::Object(out)))
     }
 }
 
-fn enumeration(name: Name, json: &Json, out: &mut Attributes) -> Result<Type, String> {
+fn parse_enum(name: Name, json: &Json, out: &mut Attributes) -> Result<Type, String> {
     let given = json.field("symbols").and_then(Json::elements).ok_or_else(|| format!("Enum has no symbols: {json}"))?;
     let mut symbols: Vec<String> = Vec::new();
     let mut seen = OrdSet::default();
@@ -257,7 +257,7 @@ fn enumeration(name: Name, json: &Json, out: &mut Attributes) -> Result<Type, St
         }
         symbols.push(symbol.into());
     }
-    let default = text_of(json, "default").map(str::to_owned);
+    let default = text_attribute(json, "default").map(str::to_owned);
     if let Some(default) = default.as_ref().filter(|default| !symbols.contains(default)) {
         return Err(format!("The Enum Default: {default} is not in the enum symbol set: [{}]", symbols.join(", ")));
     }
@@ -266,41 +266,41 @@ fn enumeration(name: Name, json: &Json, out: &mut Attributes) -> Result<Type, St
     Ok(Type::Enum(name, symbols, default))
 }
 
-fn text_of<'a>(json: &'a Json, key: &str) -> Option<&'a str> {
+fn text_attribute<'a>(json: &'a Json, key: &str) -> Option<&'a str> {
     json.field(key)?.text()
 }
 
-fn aliases(json: &Json) -> Result<Vec<String>, String> {
+fn parse_aliases(json: &Json) -> Result<Vec<String>, String> {
     let Some(given) = json.field("aliases") else { return Ok(Vec::new()) };
     let given = given.elements().ok_or_else(|| format!("aliases not an array: {json}"))?;
-    let mut all: Vec<String> = Vec::new();
+    let mut aliases: Vec<String> = Vec::new();
     let mut seen = OrdSet::default();
     for alias in given {
         let alias = alias.text().ok_or_else(|| format!("alias must be a string: {alias}"))?;
         if seen.insert(alias.to_owned()) {
-            all.push(alias.into());
+            aliases.push(alias.into());
         }
     }
-    Ok(all)
+    Ok(aliases)
 }
 
 /// Returns the attributes that Avro doesn't reserve.
-fn properties(json: &Json, known: &[&str]) -> Attributes {
-    let Json::Object(all) = json else { return Vec::new() };
-    all.iter().filter(|(key, _)| !known.contains(&key.as_str())).cloned().collect()
+fn properties(json: &Json, reserved: &[&str]) -> Attributes {
+    let Json::Object(attributes) = json else { return Vec::new() };
+    attributes.iter().filter(|(key, _)| !reserved.contains(&key.as_str())).cloned().collect()
 }
 
-fn full_name(name: &str, space: &str) -> String {
-    match name.contains('.') || space.is_empty() {
+fn full_name(name: &str, namespace: &str) -> String {
+    match name.contains('.') || namespace.is_empty() {
         true => name.strip_prefix('.').unwrap_or(name).to_owned(),
-        false => format!("{space}.{name}"),
+        false => format!("{namespace}.{name}"),
     }
 }
 
-/// Shortens a full name for use in the namespace `space`.
-fn relative<'a>(full: &'a str, space: &str) -> &'a str {
-    let (own, short) = split_name(full);
-    if own == space && PRIMITIVES.iter().all(|primitive| primitive.kind() != short) { short } else { full }
+/// Shortens a full name for use in the namespace `namespace`.
+fn relative_name<'a>(full: &'a str, namespace: &str) -> &'a str {
+    let (name_namespace, short) = split_name(full);
+    if name_namespace == namespace && PRIMITIVES.iter().all(|primitive| primitive.kind() != short) { short } else { full }
 }
 
 fn check_name(name: &str) -> Result<(), String> {

@@ -4,17 +4,17 @@ use super::{Schema, Type};
 use crate::base::Json;
 
 /// Limits the size of a value. A record that must contain itself would otherwise recurse forever.
-const MAX_PARTS: usize = 200;
+const MAX_VALUES: usize = 200;
 
 impl Schema {
     /// Generates sample value `number` in Avro's JSON encoding. Nullable fields are null, and collections are empty.
     pub fn sample(&self, number: u64) -> Json {
-        self.make_up(self.root, "value", (number % 1_000_000_000) as i64, &mut { MAX_PARTS })
+        self.generate(self.root, "value", (number % 1_000_000_000) as i64, &mut { MAX_VALUES })
     }
 
-    fn make_up(&self, of: usize, name: &str, number: i64, parts: &mut usize) -> Json {
-        *parts = parts.saturating_sub(1);
-        match &self.types[of] {
+    fn generate(&self, type_index: usize, name: &str, number: i64, budget: &mut usize) -> Json {
+        *budget = budget.saturating_sub(1);
+        match &self.types[type_index] {
             Type::Boolean => (number % 2 == 0).into(),
             Type::Int | Type::Long | Type::Float | Type::Double => number.into(),
             Type::String | Type::Bytes => format!("{name} #{number}").into(),
@@ -25,12 +25,12 @@ impl Schema {
             Type::Array(_) => Json::Array(Vec::new()),
             Type::Map(_) => Json::Object(Vec::new()),
             Type::Union(branches)
-                if !branches.is_empty() && branches.iter().all(|of| self.types[*of] != Type::Null) =>
+                if !branches.is_empty() && branches.iter().all(|branch| self.types[*branch] != Type::Null) =>
             {
-                Json::object([(self.types[branches[0]].label(), self.make_up(branches[0], name, number, parts))])
+                Json::object([(self.types[branches[0]].label(), self.generate(branches[0], name, number, budget))])
             }
-            Type::Record(_, fields) if *parts > 0 => Json::object(
-                fields.iter().map(|field| (&*field.name, self.make_up(field.of, &field.name, number, parts))),
+            Type::Record(_, fields) if *budget > 0 => Json::object(
+                fields.iter().map(|field| (&*field.name, self.generate(field.type_index, &field.name, number, budget))),
             ),
             _ => Json::Null,
         }

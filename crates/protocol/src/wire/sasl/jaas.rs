@@ -21,7 +21,7 @@ pub struct Jaas {
 enum Token {
     /// A word or a quoted string.
     Text(String),
-    Sign(char),
+    Symbol(char),
 }
 
 impl Jaas {
@@ -32,8 +32,8 @@ impl Jaas {
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut chars = text.chars().peekable();
         let mut modules = Vec::new();
-        while let Some(module) = token(&mut chars) {
-            modules.push((module, Self::after_module(&mut chars)?));
+        while let Some(module) = next_token(&mut chars) {
+            modules.push((module, Self::parse_flag_and_options(&mut chars)?));
         }
         match (modules.len(), modules.pop()) {
             (1, Some((Token::Text(module), jaas))) if MODULES.contains(&&*module) => Ok(jaas),
@@ -43,21 +43,21 @@ impl Jaas {
         }
     }
 
-    fn after_module(chars: &mut Peekable<Chars<'_>>) -> Result<Self, String> {
-        match token(chars).ok_or("Login module control flag not specified in JAAS config")? {
+    fn parse_flag_and_options(chars: &mut Peekable<Chars<'_>>) -> Result<Self, String> {
+        match next_token(chars).ok_or("Login module control flag not specified in JAAS config")? {
             Token::Text(flag) if FLAGS.contains(&&*flag.to_ascii_lowercase()) => {}
             Token::Text(flag) => return Err(format!("Invalid login module control flag '{flag}' in JAAS config")),
-            Token::Sign(_) => return Err("Login module control flag is not available in the JAAS config".into()),
+            Token::Symbol(_) => return Err("Login module control flag is not available in the JAAS config".into()),
         }
         let mut options = Vec::new();
         loop {
-            let key = match token(chars).ok_or("JAAS config entry not terminated by semi-colon")? {
-                Token::Sign(';') => return Ok(Self { options }),
-                Token::Sign(_) => "null".into(),
+            let key = match next_token(chars).ok_or("JAAS config entry not terminated by semi-colon")? {
+                Token::Symbol(';') => return Ok(Self { options }),
+                Token::Symbol(_) => "null".into(),
                 Token::Text(key) => key,
             };
-            match (token(chars), token(chars)) {
-                (Some(Token::Sign('=')), Some(Token::Text(value))) => options.push((key, value)),
+            match (next_token(chars), next_token(chars)) {
+                (Some(Token::Symbol('=')), Some(Token::Text(value))) => options.push((key, value)),
                 _ => return Err(format!("Value not specified for key '{key}' in JAAS config")),
             }
         }
@@ -70,27 +70,27 @@ impl Jaas {
 }
 
 /// Reads the next token. As in Java, a word can't start with a digit, so a password that does must be quoted.
-fn token(chars: &mut Peekable<Chars<'_>>) -> Option<Token> {
-    let begins_word = |c: char| c.is_alphabetic() || matches!(c, '_' | '$');
+fn next_token(chars: &mut Peekable<Chars<'_>>) -> Option<Token> {
+    let is_word_start = |c: char| c.is_alphabetic() || matches!(c, '_' | '$');
     let mut text = String::new();
     match chars.find(|c| !c.is_whitespace())? {
         quote @ ('"' | '\'') => {
             while let Some(c) = chars.next().filter(|c| *c != quote) {
-                text.extend(if c == '\\' { chars.next().map(unescaped) } else { Some(c) });
+                text.extend(if c == '\\' { chars.next().map(unescape) } else { Some(c) });
             }
         }
-        first if begins_word(first) => {
+        first if is_word_start(first) => {
             text.push(first);
-            while let Some(c) = chars.next_if(|c| begins_word(*c) || matches!(c, '0'..='9' | '.' | '-')) {
+            while let Some(c) = chars.next_if(|c| is_word_start(*c) || matches!(c, '0'..='9' | '.' | '-')) {
                 text.push(c);
             }
         }
-        sign => return Some(Token::Sign(sign)),
+        symbol => return Some(Token::Symbol(symbol)),
     }
     Some(Token::Text(text))
 }
 
-fn unescaped(c: char) -> char {
+fn unescape(c: char) -> char {
     match c {
         'n' => '\n',
         'r' => '\r',

@@ -65,13 +65,13 @@ impl Scram {
     }
 
     fn hmac(self, key: &[u8], text: &str) -> Vec<u8> {
-        fn with<M: Mac + hmac::digest::KeyInit>(key: &[u8], text: &str) -> Vec<u8> {
+        fn compute<M: Mac + hmac::digest::KeyInit>(key: &[u8], text: &str) -> Vec<u8> {
             let mac = <M as Mac>::new_from_slice(key).expect("HMAC takes keys of any length");
             mac.chain_update(text).finalize().into_bytes().to_vec()
         }
         match self {
-            Self::Sha256 => with::<Hmac<Sha256>>(key, text),
-            Self::Sha512 => with::<Hmac<Sha512>>(key, text),
+            Self::Sha256 => compute::<Hmac<Sha256>>(key, text),
+            Self::Sha512 => compute::<Hmac<Sha512>>(key, text),
         }
     }
 
@@ -129,19 +129,19 @@ impl ClientFirst {
     pub fn parse(message: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(message).ok().filter(|text| text.is_ascii() && !text.contains('\0'))?;
         let (acts_as, bare) = text.strip_prefix("n,")?.split_once(',')?;
-        let acts_as = if acts_as.is_empty() { None } else { Some(user_name(acts_as.strip_prefix("a=")?)?) };
+        let acts_as = if acts_as.is_empty() { None } else { Some(unescape_user_name(acts_as.strip_prefix("a=")?)?) };
         let mut parts = bare.split(',');
-        let user = user_name(parts.next()?.strip_prefix("n=")?)?;
+        let user = unescape_user_name(parts.next()?.strip_prefix("n=")?)?;
         let nonce = parts.next()?.strip_prefix("r=").filter(|nonce| !nonce.is_empty())?;
-        let is_sound = nonce.bytes().all(|c| c.is_ascii_graphic()) && parts.clone().all(|part| part.contains('='));
+        let is_valid = nonce.bytes().all(|c| c.is_ascii_graphic()) && parts.clone().all(|part| part.contains('='));
         let has_token = parts.any(|part| part == "tokenauth=true");
-        is_sound.then(|| Self { user, acts_as, has_token, nonce: nonce.into(), bare: bare.into() })
+        is_valid.then(|| Self { user, acts_as, has_token, nonce: nonce.into(), bare: bare.into() })
     }
 }
 
-fn user_name(escaped: &str) -> Option<String> {
-    let is_sound = escaped.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
-    (is_sound && !escaped.is_empty()).then(|| escaped.replace("=2C", ",").replace("=3D", "="))
+fn unescape_user_name(escaped: &str) -> Option<String> {
+    let is_valid = escaped.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
+    (is_valid && !escaped.is_empty()).then(|| escaped.replace("=2C", ",").replace("=3D", "="))
 }
 
 /// The state of a login after both sides' first messages.

@@ -80,7 +80,7 @@ impl Jute {
             }
             ZkMessage::Connected { session, timeout } => self.int(0).int(timeout.as_millis() as i32).session(*session),
             ZkMessage::Request { xid, call } => match call {
-                Call::Op(op) => self.int(*xid).int(code(op)).op(op),
+                Call::Op(op) => self.int(*xid).int(opcode(op)).op(op),
                 Call::Ping => self.int(*xid).int(11),
                 Call::Close => self.int(*xid).int(-11),
                 Call::SetWatches(watches, zxid) => {
@@ -93,8 +93,8 @@ impl Jute {
                 self.int(*xid).long(*zxid);
                 match (call, reply) {
                     (Call::Op(op), _) if matches!(**op, Op::Multi(_)) => self.int(0).multi_reply(op.parts(), reply),
-                    (_, Ok(answer)) => self.int(0).answer(answer),
-                    (_, Err(refusal)) => self.int(refusal.error as i32),
+                    (_, Ok(result)) => self.int(0).op_result(result),
+                    (_, Err(rejection)) => self.int(rejection.error as i32),
                 }
             }
             ZkMessage::Event(event) => {
@@ -115,7 +115,7 @@ impl Jute {
             Op::Exists { path, watch } | Op::GetData { path, watch } | Op::GetChildren { path, watch } => {
                 self.text(path).flag(*watch)
             }
-            Op::Multi(ops) => ops.iter().fold(self, |out, op| out.int(code(op)).flag(false).int(-1).op(op)).multi_end(),
+            Op::Multi(ops) => ops.iter().fold(self, |out, op| out.int(opcode(op)).flag(false).int(-1).op(op)).multi_end(),
         }
     }
 
@@ -125,17 +125,17 @@ impl Jute {
 
     fn multi_reply(&mut self, ops: &[Op], reply: &Reply) -> &mut Self {
         match reply {
-            Ok(ZkOpResult::Multi(answers)) => {
-                for (op, answer) in ops.iter().zip(answers) {
-                    self.int(code(op)).flag(false).int(0).answer(answer);
+            Ok(ZkOpResult::Multi(results)) => {
+                for (op, result) in ops.iter().zip(results) {
+                    self.int(opcode(op)).flag(false).int(0).op_result(result);
                 }
             }
             Ok(_) => {}
-            Err(refusal) => {
+            Err(rejection) => {
                 for index in 0..ops.len() {
-                    let error = match index.cmp(&refusal.at) {
+                    let error = match index.cmp(&rejection.at) {
                         std::cmp::Ordering::Less => 0,
-                        std::cmp::Ordering::Equal => refusal.error as i32,
+                        std::cmp::Ordering::Equal => rejection.error as i32,
                         std::cmp::Ordering::Greater => RUNTIME_INCONSISTENCY,
                     };
                     self.int(NO_OP).flag(false).int(error).int(error);
@@ -145,7 +145,7 @@ impl Jute {
         self.multi_end()
     }
 
-    fn answer(&mut self, answer: &ZkOpResult) -> &mut Self {
+    fn op_result(&mut self, answer: &ZkOpResult) -> &mut Self {
         match answer {
             ZkOpResult::Created(path) => self.text(path),
             ZkOpResult::Stat(stat) => self.stat(stat),
@@ -158,7 +158,7 @@ impl Jute {
     fn peer(&mut self, peer: &Peer) -> &mut Self {
         match peer {
             Peer::Request(session, xid, change) => self.change(*session, *xid, change),
-            Peer::Proposal(it) => self.long(it.zxid).long(it.time_ms).change(it.session, it.xid, &it.change),
+            Peer::Proposal(proposal) => self.long(proposal.zxid).long(proposal.time_ms).change(proposal.session, proposal.xid, &proposal.change),
             Peer::Sync(tree, _) => tree.znodes.iter().fold(self.long(tree.zxid), |out, (path, znode)| {
                 out.text(path).data(znode.data.as_deref()).stat(&znode.stat)
             }),
@@ -180,13 +180,13 @@ impl Jute {
         match change {
             Change::Open(timeout) => self.int(-10).int(timeout.as_millis() as i32),
             Change::Close | Change::Expire(_) => self.int(-11),
-            Change::Write(op) => self.int(code(op)).op(op),
+            Change::Write(op) => self.int(opcode(op)).op(op),
         }
     }
 }
 
 /// Returns ZooKeeper's opcode. Children are read with `getChildren2`, whose response includes the stat.
-fn code(op: &Op) -> i32 {
+fn opcode(op: &Op) -> i32 {
     match op {
         Op::Create { .. } => 1,
         Op::Delete { .. } => 2,

@@ -181,8 +181,8 @@ impl ZkMessage {
                 format!("setWatches since zxid {zxid:x} data=[{data}] exist=[{exist}] child=[{child}]")
             }
             Self::Response { call: Call::Op(op), zxid, reply, .. } => {
-                let path = reply.as_ref().err().and_then(|refusal| op.parts().get(refusal.at)).unwrap_or(op).path();
-                format!("{} {path} -> {}", op.name(), outcome(op, *zxid, reply))
+                let path = reply.as_ref().err().and_then(|rejection| op.parts().get(rejection.at)).unwrap_or(op).path();
+                format!("{} {path} -> {}", op.name(), describe_reply(op, *zxid, reply))
             }
             Self::Request { .. } => self.name().into(),
             Self::Response { .. } => format!("{} -> ok", self.name()),
@@ -192,9 +192,9 @@ impl ZkMessage {
     }
 }
 
-fn outcome(op: &Op, zxid: i64, reply: &Reply) -> String {
+fn describe_reply(op: &Op, zxid: i64, reply: &Reply) -> String {
     match reply {
-        Err(refusal) => refusal.error.to_string(),
+        Err(rejection) => rejection.error.to_string(),
         Ok(ZkOpResult::Stat(stat)) if op.is_write() => format!("ok zxid {zxid:x} v{}", stat.version),
         Ok(ZkOpResult::Stat(stat)) => format!("yes v{}", stat.version),
         Ok(ZkOpResult::Data(data, stat)) => format!("{} v{}", data.as_deref().unwrap_or("null"), stat.version),

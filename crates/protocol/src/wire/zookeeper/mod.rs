@@ -8,8 +8,6 @@ mod jute;
 mod message;
 mod peer;
 
-#[deprecated(note = "renamed to `ZkElectionState`")]
-pub use self::ZkElectionState as Stance;
 pub use crate::base::names::ZOOKEEPER_API;
 pub use message::{Call, Watches, ZkMessage, kind_name};
 pub use peer::{Change, Peer, Snapshot, Transaction, Vote, ZkElectionState, Znode};
@@ -136,8 +134,6 @@ pub enum ZkOpResult {
     /// From `multi`: one result per operation.
     Multi(Vec<ZkOpResult>),
 }
-#[deprecated(note = "renamed to `ZkOpResult`")]
-pub use self::ZkOpResult as Answer;
 
 /// Why an operation failed. The discriminants are ZooKeeper's codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -182,8 +178,6 @@ pub struct ZkOpFailure {
     /// The index of the failed operation in a multi, or 0 otherwise.
     pub at: usize,
 }
-#[deprecated(note = "renamed to `ZkOpFailure`")]
-pub type Refusal = ZkOpFailure;
 
 impl From<ZkError> for ZkOpFailure {
     fn from(error: ZkError) -> Self {

@@ -15,47 +15,47 @@ use std::sync::Arc;
 
 impl Shard for GroupShard {
     const TOPIC: &'static str = "__consumer_offsets";
-    const LOADS_AGAIN: bool = false;
+    const RELOADS_ON_REELECTION: bool = false;
     type Record = GroupRecord;
     type Answer = GroupResponse;
     type Event = GroupEvent;
     type PartialResponse = PartialGroupResponse;
 
-    fn begin(broker: &Broker, _leader_epoch: i32) -> Self {
-        let mut shard = Self::new(broker.config.group.clone()).with_file(broker.file.clone());
+    fn for_leader_epoch(broker: &Broker, _leader_epoch: i32) -> Self {
+        let mut shard = Self::new(broker.config.group.clone()).with_static_configs(broker.static_configs.clone());
         let image = ClusterImage::new(&broker.metadata, broker.metadata_offset());
         shard.cluster_changed(image, [].into_iter(), true);
         shard
     }
 
-    fn take(&mut self, producer_id: Option<i64>, record: &GroupRecord) {
+    fn replay_record(&mut self, producer_id: Option<i64>, record: &GroupRecord) {
         match producer_id {
             None => self.replay(record),
             Some(producer_id) => self.replay_in_transaction(record, producer_id),
         }
     }
 
-    fn read_end_of_transaction(&mut self, producer_id: i64, is_commit: bool) {
+    fn replay_transaction_marker(&mut self, producer_id: i64, is_commit: bool) {
         self.replay_end_of_transaction(producer_id, is_commit);
     }
 
-    fn read_to_high_watermark(&mut self) {
+    fn mark_replayed_committed(&mut self) {
         self.replayed_to_high_watermark();
     }
 
-    fn serve(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
+    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
         self.loaded(turn)
     }
 
-    fn end(self, turn: &mut TurnOf<'_, Self>) {
+    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>) {
         self.unload(turn);
     }
 
-    fn run(&mut self, turn: &mut TurnOf<'_, Self>) {
+    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>) {
         self.poll(turn);
     }
 
-    fn due_at(&self) -> Option<SimTime> {
+    fn next_due_at(&self) -> Option<SimTime> {
         self.next_deadline()
     }
 
@@ -77,7 +77,7 @@ impl Shard for GroupShard {
 
     /// Appends as if with `acks=1`. Below `min.insync.replicas` the high watermark stops advancing, so writes time out
     /// instead of being rejected.
-    fn appending(config: &BrokerConfig) -> AppendSettings {
+    fn append_settings(config: &BrokerConfig) -> AppendSettings {
         let compression = config.offsets_topic.compression;
         AppendSettings { linger: config.group_append_linger, compression, needs_min_isr: false }
     }
@@ -89,35 +89,35 @@ impl Shard for GroupShard {
         Fact::CoordinatorLoaded { partition, groups: (groups.len() + self.share_groups().len()) as u32, offsets }
     }
 
-    fn all(broker: &Broker) -> &Coordinators<Self> {
+    fn coordinators(broker: &Broker) -> &Coordinators<Self> {
         &broker.coordinators
     }
 
-    fn all_mut(broker: &mut Broker) -> &mut Coordinators<Self> {
+    fn coordinators_mut(broker: &mut Broker) -> &mut Coordinators<Self> {
         &mut broker.coordinators
     }
 
-    fn answered(broker: &mut Broker, request: RequestToken, answer: GroupResponse, serving: &mut Serving<'_, '_>) {
-        broker.group_answered(request, answer, serving);
+    fn handle_response(broker: &mut Broker, request: RequestToken, response: GroupResponse, serving: &mut Serving<'_, '_>) {
+        broker.handle_group_response(request, response, serving);
     }
 
-    fn told(broker: &mut Broker, _partition: i32, event: GroupEvent, serving: &mut Serving<'_, '_>) {
+    fn handle_event(broker: &mut Broker, _partition: i32, event: GroupEvent, serving: &mut Serving<'_, '_>) {
         match event {
-            GroupEvent::Share(change) => broker.shares.logged(*change),
+            GroupEvent::Share(change) => broker.shares.on_change_logged(*change),
             event => serving.ctx.fact(event.into_fact()),
         }
     }
 }
 
 impl Broker {
-    /// Runs `act` on a partition's group coordinator, if it's active, and then executes the resulting effects.
+    /// Runs `action` on a partition's group coordinator, if it's active, and then executes the resulting effects.
     pub(in crate::broker) fn with_shard(
         &mut self,
         partition: i32,
         serving: &mut Serving<'_, '_>,
-        act: impl FnOnce(&mut GroupShard, &mut Turn<'_>),
+        action: impl FnOnce(&mut GroupShard, &mut Turn<'_>),
     ) {
-        self.with_coordinator(partition, serving, act);
+        self.with_coordinator(partition, serving, action);
     }
 
     /// Writes a producer's transaction marker to a partition of `__consumer_offsets`, which commits or discards the
@@ -126,7 +126,7 @@ impl Broker {
     /// # Errors
     /// NOT_LEADER_OR_FOLLOWER if the coordinator isn't active, including while it's loading, or any error from the
     /// append.
-    pub(in crate::broker) fn end_transaction_of_groups(
+    pub(in crate::broker) fn complete_group_transaction(
         &mut self,
         partition: i32,
         marker: &Bytes,
@@ -137,17 +137,17 @@ impl Broker {
         // The coordinator's earlier writes must precede the marker, even if they're still queued.
         self.append_queued::<GroupShard>(partition, serving);
         self.flush_batch::<GroupShard>(partition, serving);
-        let end = self.append_of_coordinator(&TopicPartition::new(OFFSETS_TOPIC, partition), marker, false, serving)?;
+        let end = self.append_from_coordinator(&TopicPartition::new(OFFSETS_TOPIC, partition), marker, false, serving)?;
         let mut ended = None;
-        self.act(partition, serving, |shard: &mut GroupShard, turn| {
+        self.run_on_shard(partition, serving, |shard: &mut GroupShard, turn| {
             ended = Some(shard.transaction_ended(turn, producer_id, is_commit));
         });
-        self.coordinators.appended(partition, ended.expect("the coordinator is active"), end);
+        self.coordinators.record_append(partition, ended.expect("the coordinator is active"), end);
         Ok(end)
     }
 
     /// Notifies the group coordinators that topics or group configs have changed.
-    pub(in crate::broker) fn tell_coordinators(
+    pub(in crate::broker) fn notify_group_coordinators(
         &mut self,
         topics: &SortedSet<Arc<str>>,
         has_new_topics: bool,

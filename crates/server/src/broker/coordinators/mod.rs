@@ -51,17 +51,16 @@ pub(super) const LOAD_DELAY: SimDuration = SimDuration::from_millis(5);
 pub(super) struct PendingCoordinatorRequest<K> {
     pub(super) pending: Pending,
     pub(super) request: Arc<Request>,
-    /// The response so far.
-    pub(super) answer: K,
+    pub(super) partial_response: K,
 }
 
 /// Packs a request number and the index of one of its parts into a token for the shard.
-pub(super) fn token(request: u64, part: usize) -> RequestToken {
+pub(super) fn request_token(request: u64, part: usize) -> RequestToken {
     RequestToken(request << 24 | part as u64)
 }
 
 /// Unpacks a token into its request number and part index.
-pub(super) fn request_of(RequestToken(token): RequestToken) -> (u64, usize) {
+pub(super) fn unpack_token(RequestToken(token): RequestToken) -> (u64, usize) {
     (token >> 24, (token & 0xFF_FFFF) as usize)
 }
 
@@ -72,12 +71,12 @@ pub(super) struct Coordinators<S: Shard> {
     /// The next poll time of each partition's coordinator.
     deadlines: OrdSet<(SimTime, i32)>,
     /// Pending requests, by request number.
-    asked: OrdMap<u64, PendingCoordinatorRequest<S::PartialResponse>>,
+    pending_requests: OrdMap<u64, PendingCoordinatorRequest<S::PartialResponse>>,
     next_request: u64,
     effects: VecDeque<(i32, EffectOf<S>)>,
-    is_carrying_out: bool,
+    is_running_effects: bool,
     /// Partitions whose high watermark has advanced.
-    moved: SortedSet<i32>,
+    high_watermark_advanced: SortedSet<i32>,
 }
 
 /// The coordinator for one partition.
@@ -124,11 +123,11 @@ impl<S: Shard> Default for Coordinators<S> {
         Self {
             by_partition: OrdMap::new(),
             deadlines: OrdSet::new(),
-            asked: OrdMap::new(),
+            pending_requests: OrdMap::new(),
             next_request: 0,
             effects: VecDeque::new(),
-            is_carrying_out: false,
-            moved: SortedSet::new(),
+            is_running_effects: false,
+            high_watermark_advanced: SortedSet::new(),
         }
     }
 }
@@ -153,11 +152,11 @@ impl<S: Shard> Coordinators<S> {
     }
 
     /// Stores a request until its coordinators respond. Returns the request number.
-    pub(super) fn ask(&mut self, pending: &Pending, request: &Arc<Request>, answer: S::PartialResponse) -> u64 {
+    pub(super) fn add_pending(&mut self, pending: &Pending, request: &Arc<Request>, partial_response: S::PartialResponse) -> u64 {
         let number = self.next_request;
         self.next_request += 1;
-        self.asked
-            .insert(number, PendingCoordinatorRequest { pending: pending.clone(), request: request.clone(), answer });
+        self.pending_requests
+            .insert(number, PendingCoordinatorRequest { pending: pending.clone(), request: request.clone(), partial_response });
         number
     }
 
@@ -165,13 +164,13 @@ impl<S: Shard> Coordinators<S> {
     ///
     /// # Panics
     /// If the request is no longer pending.
-    pub(super) fn take_asked(&mut self, number: u64) -> PendingCoordinatorRequest<S::PartialResponse> {
-        self.asked.remove(&number).expect("a coordinator responds only once, and only to a pending request")
+    pub(super) fn take_pending(&mut self, number: u64) -> PendingCoordinatorRequest<S::PartialResponse> {
+        self.pending_requests.remove(&number).expect("a coordinator responds only once, and only to a pending request")
     }
 
     /// Puts back a request that is still waiting for other coordinators.
-    pub(super) fn wait_on(&mut self, number: u64, asked: PendingCoordinatorRequest<S::PartialResponse>) {
-        self.asked.insert(number, asked);
+    pub(super) fn put_back_pending(&mut self, number: u64, request: PendingCoordinatorRequest<S::PartialResponse>) {
+        self.pending_requests.insert(number, request);
     }
 
     fn active_mut(&mut self, partition: i32) -> Option<&mut Active<S>> {
@@ -182,43 +181,43 @@ impl<S: Shard> Coordinators<S> {
     }
 
     /// Updates a coordinator's entry in `deadlines`.
-    fn set_deadline(&mut self, partition: i32) {
+    fn update_deadline(&mut self, partition: i32) {
         let Some(coordinator) = self.by_partition.get(&partition) else { return };
         let deadline = match &coordinator.state {
             State::Loading(until) => Some(*until),
             State::Failed => None,
             State::Active(active) => {
                 let flush_at = active.batch.as_ref().map(|batch| batch.flush_at);
-                earlier(flush_at, active.shard.due_at())
+                earlier(flush_at, active.shard.next_due_at())
             }
         };
         if deadline == coordinator.deadline {
             return;
         }
-        let before = coordinator.deadline;
-        before.map(|at| self.deadlines.remove(&(at, partition)));
+        let previous = coordinator.deadline;
+        previous.map(|at| self.deadlines.remove(&(at, partition)));
         deadline.map(|at| self.deadlines.insert((at, partition)));
         self.by_partition.get_mut(&partition).map(Arc::make_mut).expect("the coordinator exists").deadline = deadline;
     }
 
     /// Records that all writes through `write` are in the log, and will be committed when the high watermark reaches
     /// `end`.
-    fn appended(&mut self, partition: i32, write: WriteId, end: i64) {
+    fn record_append(&mut self, partition: i32, write: WriteId, end: i64) {
         self.active_mut(partition).expect("the coordinator is still active").appended.push_back((write, end));
-        self.moved.insert(partition);
-        self.set_deadline(partition);
+        self.high_watermark_advanced.insert(partition);
+        self.update_deadline(partition);
     }
 
     fn remove(&mut self, partition: i32) -> Option<Arc<Coordinator<S>>> {
         let coordinator = self.by_partition.remove(&partition)?;
         coordinator.deadline.map(|at| self.deadlines.remove(&(at, partition)));
-        self.moved.remove(&partition);
+        self.high_watermark_advanced.remove(&partition);
         Some(coordinator)
     }
 
     fn set_state(&mut self, partition: i32, state: State<S>) {
         self.by_partition.get_mut(&partition).map(Arc::make_mut).expect("the coordinator exists").state = state;
-        self.set_deadline(partition);
+        self.update_deadline(partition);
     }
 }
 
@@ -230,58 +229,58 @@ impl Broker {
     }
 
     /// Records that a partition's high watermark advanced, which may commit some of its coordinator's writes.
-    pub(super) fn coordinated_partition_moved(&mut self, tp: &TopicPartition) {
+    pub(super) fn on_coordinator_high_watermark(&mut self, tp: &TopicPartition) {
         match &*tp.topic {
-            OFFSETS_TOPIC => note_move(&mut self.coordinators, tp.partition),
-            TRANSACTIONS_TOPIC => note_move(&mut self.transactions, tp.partition),
+            OFFSETS_TOPIC => note_high_watermark_advance(&mut self.coordinators, tp.partition),
+            TRANSACTIONS_TOPIC => note_high_watermark_advance(&mut self.transactions, tp.partition),
             _ => {}
         }
     }
 
     /// Handles becoming a partition's leader. For an internal topic, starts loading the coordinator if needed.
-    pub(super) fn coordinated_partition_led(
+    pub(super) fn on_coordinator_election(
         &mut self,
         tp: &TopicPartition,
         leader_epoch: i32,
         serving: &mut Serving<'_, '_>,
     ) {
-        self.share_partition_led(tp, leader_epoch, serving);
+        self.on_share_leadership_gained(tp, leader_epoch, serving);
         match &*tp.topic {
-            OFFSETS_TOPIC => self.begin_to_coordinate::<GroupShard>(tp, leader_epoch, serving),
-            TRANSACTIONS_TOPIC => self.begin_to_coordinate::<TransactionShard>(tp, leader_epoch, serving),
+            OFFSETS_TOPIC => self.schedule_coordinator_load::<GroupShard>(tp, leader_epoch, serving),
+            TRANSACTIONS_TOPIC => self.schedule_coordinator_load::<TransactionShard>(tp, leader_epoch, serving),
             _ => {}
         }
     }
 
     /// Unloads a partition's coordinator when this broker loses leadership or no longer has a replica.
-    pub(super) fn coordinated_partition_lost(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
-        self.share_partition_lost(tp, serving);
+    pub(super) fn on_coordinator_resignation(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
+        self.on_share_leadership_lost(tp, serving);
         match &*tp.topic {
-            OFFSETS_TOPIC => self.cease_to_coordinate::<GroupShard>(tp, serving),
-            TRANSACTIONS_TOPIC => self.cease_to_coordinate::<TransactionShard>(tp, serving),
+            OFFSETS_TOPIC => self.unload_coordinator::<GroupShard>(tp, serving),
+            TRANSACTIONS_TOPIC => self.unload_coordinator::<TransactionShard>(tp, serving),
             _ => {}
         }
     }
 
     /// Runs any work that is due: finishes loads, flushes lingering batches, and fires timers.
     pub(super) fn poll_coordinators(&mut self, serving: &mut Serving<'_, '_>) {
-        self.poll_kind::<GroupShard>(serving);
-        self.poll_kind::<TransactionShard>(serving);
+        self.poll_shards::<GroupShard>(serving);
+        self.poll_shards::<TransactionShard>(serving);
     }
 
     /// Notifies the coordinators of their newly committed writes.
-    pub(super) fn commit_coordinators_writes(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(super) fn commit_coordinator_writes(&mut self, serving: &mut Serving<'_, '_>) {
         self.commit_writes::<GroupShard>(serving);
         self.commit_writes::<TransactionShard>(serving);
     }
 
-    fn begin_to_coordinate<S: Shard>(&mut self, tp: &TopicPartition, leader_epoch: i32, serving: &mut Serving<'_, '_>) {
-        if let Some(known) = S::all_mut(self).by_partition.get_mut(&tp.partition) {
-            if known.leader_epoch == leader_epoch || !S::LOADS_AGAIN {
-                Arc::make_mut(known).leader_epoch = leader_epoch;
+    fn schedule_coordinator_load<S: Shard>(&mut self, tp: &TopicPartition, leader_epoch: i32, serving: &mut Serving<'_, '_>) {
+        if let Some(existing) = S::coordinators_mut(self).by_partition.get_mut(&tp.partition) {
+            if existing.leader_epoch == leader_epoch || !S::RELOADS_ON_REELECTION {
+                Arc::make_mut(existing).leader_epoch = leader_epoch;
                 return;
             }
-            self.cease_to_coordinate::<S>(tp, serving);
+            self.unload_coordinator::<S>(tp, serving);
         }
         let log = serving.disk.log(tp).expect("the leader has a log for the partition");
         let work = IoWork { read: log.size(), ..IoWork::default() };
@@ -297,85 +296,85 @@ impl Broker {
             );
         }
         let coordinator = Coordinator { leader_epoch, deadline: None, state: State::Loading(until) };
-        S::all_mut(self).by_partition.insert(tp.partition, Arc::new(coordinator));
-        S::all_mut(self).set_deadline(tp.partition);
+        S::coordinators_mut(self).by_partition.insert(tp.partition, Arc::new(coordinator));
+        S::coordinators_mut(self).update_deadline(tp.partition);
     }
 
-    fn cease_to_coordinate<S: Shard>(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
-        let Some(coordinator) = S::all_mut(self).remove(tp.partition) else { return };
+    fn unload_coordinator<S: Shard>(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
+        let Some(coordinator) = S::coordinators_mut(self).remove(tp.partition) else { return };
         if let State::Active(active) = Arc::unwrap_or_clone(coordinator).state {
-            self.take_turn::<S>(tp.partition, serving, |turn| active.shard.end(turn));
+            self.with_turn::<S>(tp.partition, serving, |turn| active.shard.on_unloaded(turn));
         }
-        S::ended(self, tp.partition);
+        S::after_unload(self, tp.partition);
         serving.ctx.fact(Fact::CoordinatorUnloaded { partition: tp.clone() });
-        self.carry_out::<S>(serving);
+        self.run_coordinator_effects::<S>(serving);
     }
 
-    /// Runs `act` on a partition's coordinator, if it's active, and then executes the resulting effects.
+    /// Runs `action` on a partition's coordinator, if it's active, and then executes the resulting effects.
     pub(super) fn with_coordinator<S: Shard>(
         &mut self,
         partition: i32,
         serving: &mut Serving<'_, '_>,
-        act: impl FnOnce(&mut S, &mut TurnOf<'_, S>),
+        action: impl FnOnce(&mut S, &mut TurnOf<'_, S>),
     ) {
-        self.act(partition, serving, act);
-        self.carry_out::<S>(serving);
+        self.run_on_shard(partition, serving, action);
+        self.run_coordinator_effects::<S>(serving);
     }
 
-    fn act<S: Shard>(
+    fn run_on_shard<S: Shard>(
         &mut self,
         partition: i32,
         serving: &mut Serving<'_, '_>,
-        act: impl FnOnce(&mut S, &mut TurnOf<'_, S>),
+        action: impl FnOnce(&mut S, &mut TurnOf<'_, S>),
     ) {
         let mut effects = Vec::new();
-        let coordinators = S::all_mut(self);
+        let coordinators = S::coordinators_mut(self);
         let Some(active) = coordinators.active_mut(partition) else { return };
         let (now, start_ms) = (serving.ctx.now(), serving.ctx.start_ms());
         let outbox = serving.ctx.outbox().map(|_| Outbox::default());
         let mut turn = Turn { outbox, ..Turn::new(now, start_ms, serving.ctx.rng(), &mut effects) };
-        act(&mut active.shard, &mut turn);
+        action(&mut active.shard, &mut turn);
         forward_log(turn.outbox, partition, serving);
         coordinators.effects.extend(effects.into_iter().map(|effect| (partition, effect)));
-        coordinators.set_deadline(partition);
+        coordinators.update_deadline(partition);
     }
 
-    /// Runs `act` with a new `Turn` and queues the resulting effects.
-    fn take_turn<S: Shard>(
+    /// Runs `action` with a new `Turn` and queues the resulting effects.
+    fn with_turn<S: Shard>(
         &mut self,
         partition: i32,
         serving: &mut Serving<'_, '_>,
-        act: impl FnOnce(&mut TurnOf<'_, S>),
+        action: impl FnOnce(&mut TurnOf<'_, S>),
     ) {
         let mut effects = Vec::new();
         let (now, start_ms) = (serving.ctx.now(), serving.ctx.start_ms());
-        act(&mut Turn::new(now, start_ms, serving.ctx.rng(), &mut effects));
-        S::all_mut(self).effects.extend(effects.into_iter().map(|effect| (partition, effect)));
+        action(&mut Turn::new(now, start_ms, serving.ctx.rng(), &mut effects));
+        S::coordinators_mut(self).effects.extend(effects.into_iter().map(|effect| (partition, effect)));
     }
 
     /// Executes the queued effects, unless a call further up the stack is already doing so.
-    fn carry_out<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
-        if S::all(self).is_carrying_out {
+    fn run_coordinator_effects<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
+        if S::coordinators(self).is_running_effects {
             return;
         }
-        S::all_mut(self).is_carrying_out = true;
-        while let Some((partition, effect)) = S::all_mut(self).effects.pop_front() {
+        S::coordinators_mut(self).is_running_effects = true;
+        while let Some((partition, effect)) = S::coordinators_mut(self).effects.pop_front() {
             match effect {
                 Effect::Append { write, records, atomic, producer } => {
                     self.write_records::<S>(partition, write, (&records, atomic), producer, serving);
                 }
-                Effect::Respond { request, response } => S::answered(self, request, response, serving),
-                Effect::Event(event) => S::told(self, partition, event, serving),
+                Effect::Respond { request, response } => S::handle_response(self, request, response, serving),
+                Effect::Event(event) => S::handle_event(self, partition, event, serving),
             }
         }
-        S::all_mut(self).is_carrying_out = false;
+        S::coordinators_mut(self).is_running_effects = false;
     }
 
     /// Executes a coordinator's queued appends ahead of its other effects.
     fn append_queued<S: Shard>(&mut self, partition: i32, serving: &mut Serving<'_, '_>) {
-        let is_append = |(of, effect): &(i32, EffectOf<S>)| *of == partition && matches!(effect, Effect::Append { .. });
-        let (appends, others) = std::mem::take(&mut S::all_mut(self).effects).into_iter().partition(is_append);
-        S::all_mut(self).effects = others;
+        let is_append = |(effect_partition, effect): &(i32, EffectOf<S>)| *effect_partition == partition && matches!(effect, Effect::Append { .. });
+        let (appends, others) = std::mem::take(&mut S::coordinators_mut(self).effects).into_iter().partition(is_append);
+        S::coordinators_mut(self).effects = others;
         let appends: VecDeque<(i32, EffectOf<S>)> = appends;
         for (_, effect) in appends {
             let Effect::Append { write, records, atomic, producer } = effect else { continue };
@@ -383,19 +382,19 @@ impl Broker {
         }
     }
 
-    fn poll_kind<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
+    fn poll_shards<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
-        while let Some((_, partition)) = S::all(self).deadlines.get_min().filter(|(at, _)| *at <= now).copied() {
-            let due = match &S::all(self).by_partition[&partition].state {
+        while let Some((_, partition)) = S::coordinators(self).deadlines.get_min().filter(|(at, _)| *at <= now).copied() {
+            let is_flush_due = match &S::coordinators(self).by_partition[&partition].state {
                 State::Loading(_) | State::Failed => None,
                 State::Active(active) => Some(active.batch.as_ref().is_some_and(|batch| batch.flush_at <= now)),
             };
-            match due {
+            match is_flush_due {
                 None => self.load_coordinator::<S>(partition, serving),
                 Some(true) => self.flush_batch::<S>(partition, serving),
-                Some(false) => self.act(partition, serving, S::run),
+                Some(false) => self.run_on_shard(partition, serving, S::run_due_work),
             }
-            self.carry_out::<S>(serving);
+            self.run_coordinator_effects::<S>(serving);
         }
     }
 
@@ -403,23 +402,23 @@ impl Broker {
     fn load_coordinator<S: Shard>(&mut self, partition: i32, serving: &mut Serving<'_, '_>) {
         let tp = TopicPartition::new(S::TOPIC, partition);
         let log = serving.disk.log(&tp).expect("the leader has a log for the partition");
-        let mut shard = S::begin(self, S::all(self).by_partition[&partition].leader_epoch);
+        let mut shard = S::for_leader_epoch(self, S::coordinators(self).by_partition[&partition].leader_epoch);
         if let Err(error) = replay(log, &mut shard) {
-            S::all_mut(self).set_state(partition, State::Failed);
+            S::coordinators_mut(self).set_state(partition, State::Failed);
             return serving.ctx.fact(Fact::CoordinatorFailed { partition: tp, reason: error.to_string() });
         }
         if S::TOPIC == GroupShard::TOPIC && self.zookeeper.is_none() {
             let read_time = serving.disk.cost(&IoWork { read: log.size(), ..IoWork::default() });
-            log_loaded(&tp, S::all(self).by_partition[&partition].leader_epoch, log, read_time, serving.ctx);
+            log_loaded(&tp, S::coordinators(self).by_partition[&partition].leader_epoch, log, read_time, serving.ctx);
         }
         let end = log.log_end_offset();
         let mut loaded = None;
-        self.take_turn::<S>(partition, serving, |turn| loaded = Some(shard.serve(turn)));
+        self.with_turn::<S>(partition, serving, |turn| loaded = Some(shard.on_loaded(turn)));
         serving.ctx.fact(shard.loaded_fact(tp));
         let appended = VecDeque::from([(loaded.expect("the shard was just loaded"), end)]);
-        let coordinators = S::all_mut(self);
+        let coordinators = S::coordinators_mut(self);
         coordinators.set_state(partition, State::Active(Box::new(Active { shard, batch: None, appended })));
-        coordinators.moved.insert(partition);
+        coordinators.high_watermark_advanced.insert(partition);
         self.commit_writes::<S>(serving);
     }
 
@@ -439,77 +438,77 @@ impl Broker {
             Record { timestamp_ms, key: Some(key), value, headers: Vec::new() }
         };
         let mut records: VecDeque<Record> = records.iter().map(record).collect();
-        let Some(known) = self.partitions.get(&TopicPartition::new(S::TOPIC, partition)) else { return };
-        let max_bytes = known.config.max_message_bytes;
-        let linger = if producer.is_some() { SimDuration::ZERO } else { S::appending(&self.config).linger };
+        let Some(replica) = self.partitions.get(&TopicPartition::new(S::TOPIC, partition)) else { return };
+        let max_bytes = replica.config.max_message_bytes;
+        let linger = if producer.is_some() { SimDuration::ZERO } else { S::append_settings(&self.config).linger };
         if producer.is_some() {
             self.flush_batch::<S>(partition, serving);
         }
         while !records.is_empty() {
-            let part: Vec<Record> = records.drain(..if atomic { records.len() } else { 1 }).collect();
-            let size: usize = part.iter().map(records::size_upper_bound).sum();
-            let Some(active) = S::all_mut(self).active_mut(partition) else { return };
+            let chunk: Vec<Record> = records.drain(..if atomic { records.len() } else { 1 }).collect();
+            let size: usize = chunk.iter().map(records::size_upper_bound).sum();
+            let Some(active) = S::coordinators_mut(self).active_mut(partition) else { return };
             let is_full = |batch: &Batch| batch.size + size > max_bytes;
             if active.batch.as_ref().is_some_and(is_full) {
                 self.flush_batch::<S>(partition, serving);
             }
             let flush_at = serving.ctx.now() + linger;
-            let Some(active) = S::all_mut(self).active_mut(partition) else { return };
-            let size_before = records::HEADER_LEN;
-            let empty =
-                || Batch { flush_at, records: Vec::new(), size: size_before, first: write, last: write, producer };
-            let batch = active.batch.get_or_insert_with(empty);
-            batch.records.extend(part);
+            let Some(active) = S::coordinators_mut(self).active_mut(partition) else { return };
+            let header_size = records::HEADER_LEN;
+            let new_batch =
+                || Batch { flush_at, records: Vec::new(), size: header_size, first: write, last: write, producer };
+            let batch = active.batch.get_or_insert_with(new_batch);
+            batch.records.extend(chunk);
             batch.size += size;
             batch.last = write;
         }
         match linger == SimDuration::ZERO {
             true => self.flush_batch::<S>(partition, serving),
-            false => S::all_mut(self).set_deadline(partition),
+            false => S::coordinators_mut(self).update_deadline(partition),
         }
     }
 
     /// Appends the pending batch. If the log rejects it, every write in the batch fails.
     fn flush_batch<S: Shard>(&mut self, partition: i32, serving: &mut Serving<'_, '_>) {
-        let Some(active) = S::all_mut(self).active_mut(partition) else { return };
+        let Some(active) = S::coordinators_mut(self).active_mut(partition) else { return };
         let Some(Batch { records, first, last, producer, .. }) = active.batch.take() else { return };
-        let AppendSettings { compression, needs_min_isr, .. } = S::appending(&self.config);
+        let AppendSettings { compression, needs_min_isr, .. } = S::append_settings(&self.config);
         let level = compression.default_level();
         let stamp = |(producer_id, epoch)| ProducerStamp { producer_id, epoch, base_sequence: -1 };
         let bytes =
             records::build_with(records.iter(), compression, level, producer.map_or(ProducerStamp::NONE, stamp));
         let bytes = if producer.is_some() { records::in_transaction(&bytes) } else { bytes };
         let tp = TopicPartition::new(S::TOPIC, partition);
-        match self.append_of_coordinator(&tp, &bytes, needs_min_isr, serving) {
+        match self.append_from_coordinator(&tp, &bytes, needs_min_isr, serving) {
             Ok(end) => {
-                S::all_mut(self).appended(partition, last, end);
+                S::coordinators_mut(self).record_append(partition, last, end);
                 self.complete_touched(serving);
             }
-            Err(error) => self.act(partition, serving, |shard: &mut S, turn| shard.write_failed(turn, first, error)),
+            Err(error) => self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_failed(turn, first, error)),
         }
     }
 
     fn commit_writes<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
-        while let Some(partition) = S::all_mut(self).moved.pop_first() {
+        while let Some(partition) = S::coordinators_mut(self).high_watermark_advanced.pop_first() {
             let Some(log) = serving.disk.log(&TopicPartition::new(S::TOPIC, partition)) else { continue };
             let high_watermark = log.high_watermark();
-            let Some(active) = S::all_mut(self).active_mut(partition) else { continue };
+            let Some(active) = S::coordinators_mut(self).active_mut(partition) else { continue };
             let mut committed = None;
             while let Some((write, _)) = active.appended.front().filter(|(_, end)| *end <= high_watermark) {
                 committed = Some(*write);
                 active.appended.pop_front();
             }
             if let Some(write) = committed {
-                self.act(partition, serving, |shard: &mut S, turn| shard.write_committed(turn, write));
+                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_committed(turn, write));
             }
         }
-        self.carry_out::<S>(serving);
+        self.run_coordinator_effects::<S>(serving);
     }
 }
 
-fn note_move<S: Shard>(coordinators: &mut Coordinators<S>, partition: i32) {
+fn note_high_watermark_advance<S: Shard>(coordinators: &mut Coordinators<S>, partition: i32) {
     if coordinators.by_partition.contains_key(&partition) {
-        coordinators.moved.insert(partition);
+        coordinators.high_watermark_advanced.insert(partition);
     }
 }
 
@@ -521,35 +520,35 @@ fn replay<S: Shard>(log: &Log, shard: &mut S) -> Result<(), RecordError> {
     let mut is_committed = true;
     for batch in log.batches_from(log.log_start_offset()) {
         if is_committed && batch.last_offset >= log.high_watermark() {
-            shard.read_to_high_watermark();
+            shard.mark_replayed_committed();
             is_committed = false;
         }
         let header = records::header(&batch.bytes).expect("batches in the log were validated on append");
         if header.is_control() {
             if let Some(is_commit) = control::end_of_transaction(&batch.bytes) {
-                shard.read_end_of_transaction(header.producer_id, is_commit);
+                shard.replay_transaction_marker(header.producer_id, is_commit);
             }
             continue;
         }
         let producer_id = header.is_transactional().then_some(header.producer_id);
         for (_, record) in records::decode(&batch.bytes).expect("batches in the log were validated on append") {
             let Some(key) = &record.key else { continue };
-            shard.read(producer_id, key, record.value.as_ref())?;
+            shard.decode_and_replay(producer_id, key, record.value.as_ref())?;
         }
     }
     if is_committed {
-        shard.read_to_high_watermark();
+        shard.mark_replayed_committed();
     }
     Ok(())
 }
 
 /// Moves a shard's events to the broker's log, with the shard's partition as their subject.
 #[inline(never)]
-fn forward_log(shard: Option<Outbox>, partition: i32, serving: &mut Serving<'_, '_>) {
-    let (Some(shard), Some(broker)) = (shard, serving.ctx.outbox()) else { return };
-    for mut event in shard.events {
+fn forward_log(shard_outbox: Option<Outbox>, partition: i32, serving: &mut Serving<'_, '_>) {
+    let (Some(shard_outbox), Some(broker_outbox)) = (shard_outbox, serving.ctx.outbox()) else { return };
+    for mut event in shard_outbox.events {
         event.source.subject = partition.to_value();
-        broker.events.push(event);
+        broker_outbox.events.push(event);
     }
 }
 

@@ -15,7 +15,7 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     const TOPIC: &'static str;
     /// Whether the shard reloads its log when the same broker is reelected leader
     /// (`TransactionCoordinator.onElection`).
-    const LOADS_AGAIN: bool;
+    const RELOADS_ON_REELECTION: bool;
     /// A record in the shard's log.
     type Record: Clone + Debug;
     /// A response from the shard.
@@ -26,34 +26,31 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     type PartialResponse: Clone + Debug;
 
     /// Creates an empty shard for the given leader epoch.
-    fn begin(broker: &Broker, leader_epoch: i32) -> Self;
+    fn for_leader_epoch(broker: &Broker, leader_epoch: i32) -> Self;
     /// Decodes and replays the next record during loading. `producer_id` is set if the record is transactional. Skips
     /// key types that aren't implemented.
     ///
     /// # Errors
     /// Fails on a record that no coordinator would write.
-    fn read(&mut self, producer_id: Option<i64>, key: &Bytes, value: Option<&Bytes>) -> Result<(), RecordError> {
+    fn decode_and_replay(&mut self, producer_id: Option<i64>, key: &Bytes, value: Option<&Bytes>) -> Result<(), RecordError> {
         match Self::decode(key, value) {
-            Ok(record) => self.take(producer_id, &record),
+            Ok(record) => self.replay_record(producer_id, &record),
             Err(RecordError::ApiKey(_)) => {}
             Err(error) => return Err(error),
         }
         Ok(())
     }
-    /// Replays a decoded record.
-    fn take(&mut self, producer_id: Option<i64>, record: &Self::Record);
-    /// Replays a producer's transaction marker.
-    fn read_end_of_transaction(&mut self, _producer_id: i64, _is_commit: bool) {}
+    fn replay_record(&mut self, producer_id: Option<i64>, record: &Self::Record);
+    fn replay_transaction_marker(&mut self, _producer_id: i64, _is_commit: bool) {}
     /// Marks everything replayed so far as committed.
-    fn read_to_high_watermark(&mut self);
+    fn mark_replayed_committed(&mut self);
     /// Finishes loading and starts serving. Returns a write ID that represents the records past the high watermark.
-    fn serve(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId;
+    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId;
     /// Unloads the shard because this broker no longer leads the partition.
-    fn end(self, turn: &mut TurnOf<'_, Self>);
-    /// Runs any work that is due.
-    fn run(&mut self, turn: &mut TurnOf<'_, Self>);
+    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>);
+    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>);
     /// Returns the next time that work is due.
-    fn due_at(&self) -> Option<SimTime>;
+    fn next_due_at(&self) -> Option<SimTime>;
     /// Marks `write` and all earlier writes as committed.
     fn write_committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId);
     /// Fails `write`, which the log rejected, and all later writes.
@@ -66,20 +63,17 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<Self::Record, RecordError>;
     /// Encodes a record as a key and a value.
     fn encode(record: &Self::Record) -> (Bytes, Option<Bytes>);
-    /// Returns the append settings for this kind of shard.
-    fn appending(config: &BrokerConfig) -> AppendSettings;
+    fn append_settings(config: &BrokerConfig) -> AppendSettings;
     /// Returns the fact to add to the trace when loading finishes.
     fn loaded_fact(&self, partition: TopicPartition) -> Fact;
 
     /// Returns the broker's coordinators of this kind.
-    fn all(broker: &Broker) -> &Coordinators<Self>;
-    fn all_mut(broker: &mut Broker) -> &mut Coordinators<Self>;
+    fn coordinators(broker: &Broker) -> &Coordinators<Self>;
+    fn coordinators_mut(broker: &mut Broker) -> &mut Coordinators<Self>;
     /// Called after a partition's coordinator is unloaded.
-    fn ended(_broker: &mut Broker, _partition: i32) {}
-    /// Handles a response from the shard.
-    fn answered(broker: &mut Broker, request: RequestToken, answer: Self::Answer, serving: &mut Serving<'_, '_>);
-    /// Handles an event from the shard.
-    fn told(broker: &mut Broker, partition: i32, event: Self::Event, serving: &mut Serving<'_, '_>);
+    fn after_unload(_broker: &mut Broker, _partition: i32) {}
+    fn handle_response(broker: &mut Broker, request: RequestToken, response: Self::Answer, serving: &mut Serving<'_, '_>);
+    fn handle_event(broker: &mut Broker, partition: i32, event: Self::Event, serving: &mut Serving<'_, '_>);
 }
 
 /// An effect that a shard emits for the runtime to execute.

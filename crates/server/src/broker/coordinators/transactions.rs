@@ -15,37 +15,37 @@ use bytes::Bytes;
 
 impl Shard for TransactionShard {
     const TOPIC: &'static str = "__transaction_state";
-    const LOADS_AGAIN: bool = true;
+    const RELOADS_ON_REELECTION: bool = true;
     type Record = TransactionRecord;
     type Answer = TxnShardResponse;
     type Event = Event;
     type PartialResponse = PartialTxnResponse;
 
-    fn begin(broker: &Broker, leader_epoch: i32) -> Self {
+    fn for_leader_epoch(broker: &Broker, leader_epoch: i32) -> Self {
         let version = broker.metadata.features().level(TRANSACTION_FEATURE);
         Self::new(broker.config.transactions, version, leader_epoch, broker.in_service_since)
     }
 
-    fn take(&mut self, _: Option<i64>, record: &TransactionRecord) {
+    fn replay_record(&mut self, _: Option<i64>, record: &TransactionRecord) {
         self.replay(record);
     }
 
     /// Does nothing, because this coordinator treats its entire log as committed.
-    fn read_to_high_watermark(&mut self) {}
+    fn mark_replayed_committed(&mut self) {}
 
-    fn serve(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
+    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
         self.loaded(turn)
     }
 
-    fn end(self, turn: &mut TurnOf<'_, Self>) {
+    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>) {
         self.unload(turn);
     }
 
-    fn run(&mut self, turn: &mut TurnOf<'_, Self>) {
+    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>) {
         self.poll(turn);
     }
 
-    fn due_at(&self) -> Option<SimTime> {
+    fn next_due_at(&self) -> Option<SimTime> {
         self.next_deadline()
     }
 
@@ -66,7 +66,7 @@ impl Shard for TransactionShard {
     }
 
     /// Appends each write separately, uncompressed, with `acks=all` (`TransactionLog`).
-    fn appending(_config: &BrokerConfig) -> AppendSettings {
+    fn append_settings(_config: &BrokerConfig) -> AppendSettings {
         AppendSettings { linger: SimDuration::ZERO, compression: Compression::None, needs_min_isr: true }
     }
 
@@ -74,23 +74,23 @@ impl Shard for TransactionShard {
         Fact::TransactionsLoaded { partition, ids: self.transactions().count() as u32 }
     }
 
-    fn all(broker: &Broker) -> &Coordinators<Self> {
+    fn coordinators(broker: &Broker) -> &Coordinators<Self> {
         &broker.transactions
     }
 
-    fn all_mut(broker: &mut Broker) -> &mut Coordinators<Self> {
+    fn coordinators_mut(broker: &mut Broker) -> &mut Coordinators<Self> {
         &mut broker.transactions
     }
 
-    fn ended(broker: &mut Broker, partition: i32) {
-        broker.forget_markers(partition);
+    fn after_unload(broker: &mut Broker, partition: i32) {
+        broker.drop_queued_markers(partition);
     }
 
-    fn answered(broker: &mut Broker, request: RequestToken, answer: TxnShardResponse, serving: &mut Serving<'_, '_>) {
-        broker.transaction_answered(request, answer, serving);
+    fn handle_response(broker: &mut Broker, request: RequestToken, response: TxnShardResponse, serving: &mut Serving<'_, '_>) {
+        broker.handle_txn_shard_response(request, response, serving);
     }
 
-    fn told(broker: &mut Broker, partition: i32, event: Event, serving: &mut Serving<'_, '_>) {
+    fn handle_event(broker: &mut Broker, partition: i32, event: Event, serving: &mut Serving<'_, '_>) {
         let text = |id: &crate::wire::StrBytes| std::sync::Arc::from(&**id);
         if let Event::TimedOut(id) = &event {
             log!(
@@ -103,12 +103,12 @@ impl Shard for TransactionShard {
         }
         serving.ctx.fact(match event {
             Event::Write(markers) => return broker.write_markers(partition, markers, serving),
-            Event::Changed(id, is) => Fact::TransactionChanged {
+            Event::Changed(id, metadata) => Fact::TransactionChanged {
                 id: text(&id),
-                producer_id: is.producer_id,
-                epoch: is.epoch,
-                state: is.state.name().into(),
-                partitions: is.partitions.iter().cloned().collect(),
+                producer_id: metadata.producer_id,
+                epoch: metadata.epoch,
+                state: metadata.state.name().into(),
+                partitions: metadata.partitions.iter().cloned().collect(),
             },
             Event::TimedOut(id) => Fact::TransactionTimedOut { id: text(&id) },
             Event::Expired(id) => Fact::TransactionalIdExpired { id: text(&id) },
@@ -118,7 +118,7 @@ impl Shard for TransactionShard {
 
 impl Broker {
     /// Passes the cluster's current `transaction.version` to the transaction coordinators.
-    pub(in crate::broker) fn tell_transactions_version(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(in crate::broker) fn update_transaction_version(&mut self, serving: &mut Serving<'_, '_>) {
         let version = self.metadata.features().level(TRANSACTION_FEATURE);
         for partition in self.transactions.partitions() {
             self.with_coordinator(partition, serving, |shard: &mut TransactionShard, _| shard.set_version(version));

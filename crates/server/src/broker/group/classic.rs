@@ -40,11 +40,11 @@ impl ClassicState {
         }
     }
 
-    fn may_follow(self, before: Self) -> bool {
+    fn can_transition_from(self, previous: Self) -> bool {
         match self {
-            Self::Empty | Self::CompletingRebalance => before == Self::PreparingRebalance,
-            Self::PreparingRebalance => before != Self::PreparingRebalance,
-            Self::Stable => before == Self::CompletingRebalance,
+            Self::Empty | Self::CompletingRebalance => previous == Self::PreparingRebalance,
+            Self::PreparingRebalance => previous != Self::PreparingRebalance,
+            Self::Stable => previous == Self::CompletingRebalance,
         }
     }
 }
@@ -54,7 +54,7 @@ pub struct ClassicGroup {
     pub(super) group_id: StrBytes,
     pub(super) state: ClassicState,
     /// The previous state, or `None` for a group that was just created or loaded.
-    pub(super) previous: Option<ClassicState>,
+    pub(super) previous_state: Option<ClassicState>,
     /// When the group entered its current state (ms since the Unix epoch), if known.
     pub(super) state_timestamp_ms: Option<i64>,
     pub(super) protocol_type: Option<StrBytes>,
@@ -63,9 +63,9 @@ pub struct ClassicGroup {
     pub(super) leader: Option<StrBytes>,
     members: OrdMap<StrBytes, Arc<ClassicMember>>,
     /// The total number of members ever added.
-    members_ever: u64,
+    members_added: u64,
     /// The peak member count. It determines iteration order, because Java's `HashMap` never shrinks.
-    most_members: usize,
+    peak_members: usize,
     /// Member IDs by instance ID.
     static_members: OrdMap<StrBytes, StrBytes>,
     /// Member IDs issued with MEMBER_ID_REQUIRED that haven't joined yet.
@@ -75,7 +75,7 @@ pub struct ClassicGroup {
     /// The number of members with a parked JoinGroup.
     awaiting_join: usize,
     /// The number of members that support each protocol.
-    supported: OrdMap<StrBytes, usize>,
+    supported_protocols: OrdMap<StrBytes, usize>,
     /// The union of the members' subscribed topics, if the subscriptions can be decoded.
     subscribed_topics: Option<OrdSet<StrBytes>>,
     /// Whether a member joined during the initial rebalance delay, which extends the delay.
@@ -89,20 +89,20 @@ impl ClassicGroup {
         Self {
             group_id,
             state: ClassicState::Empty,
-            previous: None,
+            previous_state: None,
             state_timestamp_ms,
             protocol_type: None,
             protocol_name: None,
             generation: 0,
             leader: None,
             members: OrdMap::new(),
-            members_ever: 0,
-            most_members: 0,
+            members_added: 0,
+            peak_members: 0,
             static_members: OrdMap::new(),
             pending_join: OrdSet::new(),
             pending_sync: OrdSet::new(),
             awaiting_join: 0,
-            supported: OrdMap::new(),
+            supported_protocols: OrdMap::new(),
             subscribed_topics: None,
             new_member_added: false,
         }
@@ -110,8 +110,8 @@ impl ClassicGroup {
 
     /// Restores a group from its metadata record.
     pub(super) fn from_record(group_id: StrBytes, value: &GroupMetadataValue) -> Self {
-        let at = value.current_state_timestamp;
-        let mut group = Self::new(group_id, (at != -1).then_some(at));
+        let timestamp_ms = value.current_state_timestamp;
+        let mut group = Self::new(group_id, (timestamp_ms != -1).then_some(timestamp_ms));
         group.generation = value.generation;
         group.protocol_type = (!value.protocol_type.is_empty()).then(|| value.protocol_type.clone());
         group.protocol_name = value.protocol.clone();
@@ -126,7 +126,7 @@ impl ClassicGroup {
     }
 
     /// Creates a stable group from the members of a downgraded consumer group.
-    pub(super) fn stable(
+    pub(super) fn new_stable(
         group_id: StrBytes,
         generation: i32,
         now_ms: i64,
@@ -258,17 +258,17 @@ impl ClassicGroup {
     }
 
     pub(super) fn can_rebalance(&self) -> bool {
-        ClassicState::PreparingRebalance.may_follow(self.state)
+        ClassicState::PreparingRebalance.can_transition_from(self.state)
     }
 
     pub(super) fn transition_to(&mut self, state: ClassicState, now_ms: i64) {
         assert!(
-            state.may_follow(self.state),
+            state.can_transition_from(self.state),
             "group {}: invalid transition to {state:?} from {:?}",
             self.group_id,
             self.state
         );
-        self.previous = Some(self.state);
+        self.previous_state = Some(self.state);
         self.state = state;
         self.state_timestamp_ms = Some(now_ms);
     }
@@ -299,14 +299,14 @@ impl ClassicGroup {
         self.count_protocols(&member.protocols, 1);
         self.awaiting_join += usize::from(member.is_awaiting_join());
         self.pending_join.remove(&member.member_id);
-        self.put(Arc::new(member));
+        self.store_member(Arc::new(member));
     }
 
-    fn put(&mut self, mut member: Arc<ClassicMember>) {
-        Arc::make_mut(&mut member).place = self.members_ever;
-        self.members_ever += 1;
+    fn store_member(&mut self, mut member: Arc<ClassicMember>) {
+        Arc::make_mut(&mut member).insertion_order = self.members_added;
+        self.members_added += 1;
         self.members.insert(member.member_id.clone(), member);
-        self.most_members = self.most_members.max(self.members.len());
+        self.peak_members = self.peak_members.max(self.members.len());
     }
 
     /// Removes a member or a pending member. If it was the leader, promotes another member.
@@ -327,16 +327,16 @@ impl ClassicGroup {
     /// random.
     fn first_member(&self, is_eligible: impl Fn(&ClassicMember) -> bool) -> Option<StrBytes> {
         let eligible = self.members().filter(|member| is_eligible(member));
-        let first = eligible.min_by_key(|member| (java_bucket(&member.member_id, self.most_members), member.place));
+        let first = eligible.min_by_key(|member| (java_bucket(&member.member_id, self.peak_members), member.insertion_order));
         first.map(|member| member.member_id.clone())
     }
 
-    fn count_protocols(&mut self, protocols: &[Protocol], by: isize) {
+    fn count_protocols(&mut self, protocols: &[Protocol], delta: isize) {
         for protocol in protocols {
-            let count = self.supported.get(&protocol.name).copied().unwrap_or(0).saturating_add_signed(by);
+            let count = self.supported_protocols.get(&protocol.name).copied().unwrap_or(0).saturating_add_signed(delta);
             match count {
-                0 => self.supported.remove(&protocol.name),
-                count => self.supported.insert(protocol.name.clone(), count),
+                0 => self.supported_protocols.remove(&protocol.name),
+                count => self.supported_protocols.insert(protocol.name.clone(), count),
             };
         }
     }
@@ -345,20 +345,20 @@ impl ClassicGroup {
     pub(super) fn update_member(
         &mut self,
         member_id: &StrBytes,
-        terms: JoinTerms,
+        settings: JoinSettings,
         awaiting_join: Option<ParkedRequest>,
-    ) -> JoinTerms {
+    ) -> JoinSettings {
         let member = self.members.get(member_id).expect("the member is in the group").clone();
         self.count_protocols(&member.protocols, -1);
-        self.count_protocols(&terms.protocols, 1);
+        self.count_protocols(&settings.protocols, 1);
         self.awaiting_join -= usize::from(member.is_awaiting_join());
         self.awaiting_join += usize::from(awaiting_join.is_some());
         let member = self.member_mut(member_id).expect("the member is in the group");
         member.awaiting_join = awaiting_join;
-        JoinTerms {
-            protocols: std::mem::replace(&mut member.protocols, terms.protocols),
-            rebalance_timeout_ms: std::mem::replace(&mut member.rebalance_timeout_ms, terms.rebalance_timeout_ms),
-            session_timeout_ms: std::mem::replace(&mut member.session_timeout_ms, terms.session_timeout_ms),
+        JoinSettings {
+            protocols: std::mem::replace(&mut member.protocols, settings.protocols),
+            rebalance_timeout_ms: std::mem::replace(&mut member.rebalance_timeout_ms, settings.rebalance_timeout_ms),
+            session_timeout_ms: std::mem::replace(&mut member.session_timeout_ms, settings.session_timeout_ms),
         }
     }
 
@@ -382,17 +382,17 @@ impl ClassicGroup {
         old_id: &StrBytes,
         new_id: &StrBytes,
     ) -> (Option<ParkedRequest>, Option<ParkedRequest>) {
-        let waiting = (self.take_join(old_id), self.take_sync(old_id));
+        let parked = (self.take_join(old_id), self.take_sync(old_id));
         let mut member = self.members.remove(old_id).expect("the static member is in the group");
         let changed = Arc::make_mut(&mut member);
         changed.member_id = new_id.clone();
         changed.is_new = false;
-        self.put(member);
+        self.store_member(member);
         if self.is_leader(old_id) {
             self.leader = Some(new_id.clone());
         }
         self.static_members.insert(instance.clone(), new_id.clone());
-        waiting
+        parked
     }
 
     /// Keeps the group leader if it has rejoined, and otherwise promotes a member that has. Returns `false` if the
@@ -431,14 +431,14 @@ impl ClassicGroup {
     /// # Panics
     /// If the group is empty.
     pub(super) fn select_protocol(&self) -> StrBytes {
-        let all = self.members.len();
-        let candidates = self.supported.iter().filter(|(_, count)| **count == all).map(|(name, _)| name.clone());
+        let member_count = self.members.len();
+        let candidates = self.supported_protocols.iter().filter(|(_, count)| **count == member_count).map(|(name, _)| name.clone());
         let candidates = candidates.collect();
         let mut votes = SortedMap::<&StrBytes, usize>::new();
         self.members.values().for_each(|member| *votes.entry(member.vote(&candidates)).or_default() += 1);
-        let most = votes.values().max().copied();
-        let first = votes.iter().filter(|(_, count)| Some(**count) == most).map(|(name, _)| *name);
-        first.min_by_key(|name| java_bucket(name, votes.len())).expect("the group has members").clone()
+        let max_votes = votes.values().max().copied();
+        let winners = votes.iter().filter(|(_, count)| Some(**count) == max_votes).map(|(name, _)| *name);
+        winners.min_by_key(|name| java_bucket(name, votes.len())).expect("the group has members").clone()
     }
 
     /// Returns `true` if a member with this protocol type and these protocols can join the group.
@@ -446,9 +446,9 @@ impl ClassicGroup {
         if self.state == ClassicState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
-        let all = self.members.len();
-        let by_all = |protocol: &Protocol| self.supported.get(&protocol.name).copied().unwrap_or(0) == all;
-        self.protocol_type.as_ref() == Some(protocol_type) && protocols.iter().any(by_all)
+        let member_count = self.members.len();
+        let is_supported_by_all = |protocol: &Protocol| self.supported_protocols.get(&protocol.name).copied().unwrap_or(0) == member_count;
+        self.protocol_type.as_ref() == Some(protocol_type) && protocols.iter().any(is_supported_by_all)
     }
 
     /// Returns the topics that the members subscribe to, or `None` if the coordinator can't tell.
@@ -471,8 +471,8 @@ impl ClassicGroup {
 
     /// Returns `true` if any member might be subscribed to `topic`.
     pub fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
-        let known = self.subscribed_topics.as_ref().map(|topics| topics.contains(topic));
-        known.unwrap_or_else(|| self.uses_consumer_protocol())
+        let is_subscribed = self.subscribed_topics.as_ref().map(|topics| topics.contains(topic));
+        is_subscribed.unwrap_or_else(|| self.uses_consumer_protocol())
     }
 
     /// Checks that the member is in the group and that the instance ID, if given, belongs to it.
@@ -492,13 +492,13 @@ impl ClassicGroup {
     /// Returns the member list for the leader's JoinGroup response.
     pub(super) fn joined_members(&self) -> Vec<JoinGroupResponseMember> {
         let protocol = self.protocol_name.as_ref().expect("a group with members has a protocol");
-        self.members.values().map(|member| member.to_joined(protocol)).collect()
+        self.members.values().map(|member| member.to_join_response_member(protocol)).collect()
     }
 }
 
 /// The protocols and timeouts that a member sends in JoinGroup.
 #[derive(Clone, Debug)]
-pub(super) struct JoinTerms {
+pub(super) struct JoinSettings {
     pub(super) protocols: Arc<[Protocol]>,
     pub(super) rebalance_timeout_ms: i32,
     pub(super) session_timeout_ms: i32,

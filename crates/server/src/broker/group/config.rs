@@ -45,23 +45,23 @@ impl GroupConfig {
     /// coordinator config.
     pub fn set(&mut self, name: &str, value: &str) -> bool {
         match name {
-            "group.min.session.timeout.ms" => self.min_session_timeout_ms = checked(value),
-            "group.max.session.timeout.ms" => self.max_session_timeout_ms = checked(value),
-            "group.initial.rebalance.delay.ms" => self.initial_rebalance_delay_ms = checked(value),
-            "group.max.size" => self.max_size = checked(value),
-            "offset.metadata.max.bytes" => self.offset_metadata_max_bytes = checked(value),
-            "offsets.retention.minutes" => self.offsets_retention_minutes = checked(value),
-            "offsets.retention.check.interval.ms" => self.offsets_retention_check_interval_ms = checked(value),
-            "offsets.commit.timeout.ms" => self.offsets_commit_timeout_ms = checked(value),
+            "group.min.session.timeout.ms" => self.min_session_timeout_ms = parse_validated(value),
+            "group.max.session.timeout.ms" => self.max_session_timeout_ms = parse_validated(value),
+            "group.initial.rebalance.delay.ms" => self.initial_rebalance_delay_ms = parse_validated(value),
+            "group.max.size" => self.max_size = parse_validated(value),
+            "offset.metadata.max.bytes" => self.offset_metadata_max_bytes = parse_validated(value),
+            "offsets.retention.minutes" => self.offsets_retention_minutes = parse_validated(value),
+            "offsets.retention.check.interval.ms" => self.offsets_retention_check_interval_ms = parse_validated(value),
+            "offsets.commit.timeout.ms" => self.offsets_commit_timeout_ms = parse_validated(value),
             _ => return self.consumer.set(name, value),
         }
         true
     }
 
-    /// Looks up each config by name with `text`, falling back to Kafka's default.
-    pub fn new<'a>(text: impl Fn(&str) -> Option<&'a str>) -> Self {
+    /// Looks up each config by name with `lookup`, falling back to Kafka's default.
+    pub fn new<'a>(lookup: impl Fn(&str) -> Option<&'a str>) -> Self {
         let mut config = Self::default();
-        for (name, value) in names().filter_map(|name| Some((name, text(name)?))) {
+        for (name, value) in names().filter_map(|name| Some((name, lookup(name)?))) {
             assert!(config.set(name, value), "cannot set {name}");
         }
         config
@@ -101,7 +101,7 @@ fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Parses a value that has already been validated against its config definition.
-fn checked<T: std::str::FromStr>(value: &str) -> T {
+fn parse_validated<T: std::str::FromStr>(value: &str) -> T {
     value.trim().parse().unwrap_or_else(|_| panic!("cannot parse validated config value {value}"))
 }
 

@@ -33,10 +33,10 @@ impl GroupShard {
     /// Handles this shard's part of a DescribeGroups request.
     pub fn describe_groups(&self, api_version: i16, group_ids: &[GroupId]) -> Vec<DescribedGroup> {
         let describe = |group_id: &GroupId| match self.timeline.committed().group(group_id) {
-            Some(group) => described(self.timeline.group(group)),
+            Some(group) => describe_classic_group(self.timeline.group(group)),
             None => {
-                let is_other = self.timeline.committed().has_group(group_id);
-                not_found(api_version, group_id, if is_other { "is not a classic group" } else { "not found" })
+                let is_other_type = self.timeline.committed().has_group(group_id);
+                not_found(api_version, group_id, if is_other_type { "is not a classic group" } else { "not found" })
             }
         };
         group_ids.iter().map(describe).collect()
@@ -45,26 +45,26 @@ impl GroupShard {
     /// Handles this shard's part of a ListGroups request. Both filters are case-insensitive, and an unknown value
     /// matches nothing.
     pub fn list_groups(&self, request: &ListGroupsRequest) -> Vec<ListedGroup> {
-        let passes = |group: &ListedGroup| {
-            let in_state = |state: &StrBytes| state.trim().eq_ignore_ascii_case(&group.group_state);
-            let of_type = |kind: &StrBytes| kind.eq_ignore_ascii_case(&group.group_type);
-            (request.states_filter.is_empty() || request.states_filter.iter().any(in_state))
-                && (request.types_filter.is_empty() || request.types_filter.iter().any(of_type))
+        let matches_filters = |group: &ListedGroup| {
+            let is_in_state = |state: &StrBytes| state.trim().eq_ignore_ascii_case(&group.group_state);
+            let is_of_type = |kind: &StrBytes| kind.eq_ignore_ascii_case(&group.group_type);
+            (request.states_filter.is_empty() || request.states_filter.iter().any(is_in_state))
+                && (request.types_filter.is_empty() || request.types_filter.iter().any(is_of_type))
         };
-        let known = self.timeline.committed();
-        let classic = known.groups().map(|(_, group)| listed(self.timeline.group(group)));
-        let consumer = known.consumer_groups().map(|group| {
+        let snapshot = self.timeline.committed();
+        let classic = snapshot.groups().map(|(_, group)| to_listed_group(self.timeline.group(group)));
+        let consumer = snapshot.consumer_groups().map(|group| {
             ListedGroup::default()
                 .with_group_id(GroupId(group.group_id().clone()))
                 .with_protocol_type(CONSUMER)
                 .with_group_state(StrBytes::from_static_str(group.state().name()))
                 .with_group_type(CONSUMER)
         });
-        let share = known.share_groups().map(|group| {
+        let share = snapshot.share_groups().map(|group| {
             let listed = ListedGroup::default().with_group_id(GroupId(group.id.clone()));
             listed.with_protocol_type(SHARE).with_group_state(group.state()).with_group_type(SHARE)
         });
-        let mut groups: Vec<ListedGroup> = classic.chain(consumer).chain(share).filter(passes).collect();
+        let mut groups: Vec<ListedGroup> = classic.chain(consumer).chain(share).filter(matches_filters).collect();
         groups.order_by_key(|group| group.group_id.0.clone());
         groups
     }
@@ -82,14 +82,14 @@ impl GroupShard {
     }
 
     fn delete_group(&self, group_id: &GroupId, records: &mut Vec<GroupRecord>) -> Result<(), ErrorCode> {
-        let known = self.timeline.now();
-        if let Some(group) = known.share_group(group_id) {
+        let snapshot = self.timeline.current();
+        if let Some(group) = snapshot.share_group(group_id) {
             return self.share_tombstones(group).map(|tombstones| records.extend(tombstones));
         }
-        let (is_empty, tombstones) = match known.consumer_group(group_id) {
+        let (is_empty, tombstones) = match snapshot.consumer_group(group_id) {
             Some(group) => (group.members().len() == 0, group.tombstones()),
             None => {
-                let group = known.group(group_id).ok_or(ErrorCode::GROUP_ID_NOT_FOUND)?;
+                let group = snapshot.group(group_id).ok_or(ErrorCode::GROUP_ID_NOT_FOUND)?;
                 let group = self.timeline.group(group);
                 (group.state() == ClassicState::Empty, vec![group.tombstone()])
             }
@@ -97,11 +97,11 @@ impl GroupShard {
         if !is_empty {
             return Err(ErrorCode::NON_EMPTY_GROUP);
         }
-        for (topic, partitions) in known.offsets.of_group(group_id).into_iter().flatten() {
+        for (topic, partitions) in snapshot.offsets.committed_for(group_id).into_iter().flatten() {
             records.extend(partitions.keys().map(|index| offset_tombstone(group_id, topic, *index)));
         }
-        for (topic, partitions) in known.offsets.pending_of(group_id).flatten() {
-            let is_new = |index: &&i32| known.offsets.get(group_id, topic, **index).is_none();
+        for (topic, partitions) in snapshot.offsets.pending_for(group_id).flatten() {
+            let is_new = |index: &&i32| snapshot.offsets.get(group_id, topic, **index).is_none();
             records.extend(partitions.keys().filter(is_new).map(|index| offset_tombstone(group_id, topic, *index)));
         }
         records.extend(tombstones);
@@ -109,7 +109,7 @@ impl GroupShard {
     }
 }
 
-fn described(group: &ClassicGroup) -> DescribedGroup {
+fn describe_classic_group(group: &ClassicGroup) -> DescribedGroup {
     // The protocol and the members' metadata are only reported once the group is stable.
     let protocol = group.protocol_name().filter(|_| group.state() == ClassicState::Stable);
     DescribedGroup::default()
@@ -120,16 +120,16 @@ fn described(group: &ClassicGroup) -> DescribedGroup {
         .with_members(group.members().map(|member| member.describe(protocol)).collect())
 }
 
-fn not_found(api_version: i16, group_id: &GroupId, why: &str) -> DescribedGroup {
+fn not_found(api_version: i16, group_id: &GroupId, reason: &str) -> DescribedGroup {
     let group = DescribedGroup::default().with_group_id(group_id.clone()).with_group_state(DEAD);
     if api_version < FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND {
         return group;
     }
-    let message = StrBytes::from_string(format!("Group {} {why}.", group_id.as_str()));
+    let message = StrBytes::from_string(format!("Group {} {reason}.", group_id.as_str()));
     group.with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0).with_error_message(Some(message))
 }
 
-fn listed(group: &ClassicGroup) -> ListedGroup {
+fn to_listed_group(group: &ClassicGroup) -> ListedGroup {
     ListedGroup::default()
         .with_group_id(GroupId(group.group_id().clone()))
         .with_protocol_type(group.protocol_type().cloned().unwrap_or_default())

@@ -26,16 +26,16 @@ impl GroupShard {
         if request.group_id.is_empty() {
             return Err(ErrorCode::INVALID_GROUP_ID);
         }
-        if let Some(group) = self.timeline.now().consumer_group(&request.group_id).cloned() {
-            return self.heartbeat_of_classic_member(turn, request, &group);
+        if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
+            return self.classic_member_heartbeat(turn, request, &group);
         }
-        let group = self.timeline.now().group(&request.group_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
-        let is = self.timeline.group(group);
-        is.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
-        if request.generation_id != is.generation() {
+        let group = self.timeline.current().group(&request.group_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
+        let classic = self.timeline.group(group);
+        classic.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
+        if request.generation_id != classic.generation() {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
-        let error = match is.state() {
+        let error = match classic.state() {
             ClassicState::PreparingRebalance => ErrorCode::REBALANCE_IN_PROGRESS,
             // Members can start sending heartbeats as soon as they've joined.
             ClassicState::Empty | ClassicState::CompletingRebalance | ClassicState::Stable => ErrorCode::NONE,

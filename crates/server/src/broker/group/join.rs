@@ -1,6 +1,6 @@
 //! Handles JoinGroup for new members, rejoining members, and members that missed a response.
 
-use super::classic::{ClassicGroup, ClassicState, JoinTerms};
+use super::classic::{ClassicGroup, ClassicState, JoinSettings};
 use super::effect::{Effect, GroupEvent, RequestContext, Turn};
 use super::member::{ClassicMember, ParkedRequest, Protocol, protocols};
 use super::shard::GroupShard;
@@ -38,11 +38,11 @@ impl JoinAttempt<'_> {
     }
 
     /// Returns the request's protocols and timeouts. Version 0 uses the session timeout as the rebalance timeout.
-    fn terms(&self) -> JoinTerms {
+    fn settings(&self) -> JoinSettings {
         let session_timeout_ms = self.request.session_timeout_ms;
         let rebalance_timeout_ms =
             if self.parked.api_version == 0 { session_timeout_ms } else { self.request.rebalance_timeout_ms };
-        JoinTerms { protocols: self.protocols.clone(), rebalance_timeout_ms, session_timeout_ms }
+        JoinSettings { protocols: self.protocols.clone(), rebalance_timeout_ms, session_timeout_ms }
     }
 
     /// Appends the client's reason for joining to a rebalance reason (KIP-800).
@@ -65,20 +65,20 @@ pub(super) struct StaticRejoin {
     instance: StrBytes,
     old_id: StrBytes,
     new_id: StrBytes,
-    old_terms: JoinTerms,
+    old_settings: JoinSettings,
     /// The group leader before the rejoin.
     leader: Option<StrBytes>,
     parked: ParkedRequest,
 }
 
 /// Builds the error response for a rejected JoinGroup.
-pub(super) fn refusal(member_id: &str, error: ErrorCode) -> JoinGroupResponse {
+pub(super) fn error_response(member_id: &str, error: ErrorCode) -> JoinGroupResponse {
     let member_id = StrBytes::from_string(member_id.to_string());
     JoinGroupResponse::default().with_member_id(member_id).with_error_code(error.0)
 }
 
 /// Builds a JoinGroup response for the group's current generation.
-pub(super) fn generation_of(group: &ClassicGroup, member_id: &StrBytes) -> JoinGroupResponse {
+pub(super) fn generation_response(group: &ClassicGroup, member_id: &StrBytes) -> JoinGroupResponse {
     JoinGroupResponse::default()
         .with_member_id(member_id.clone())
         .with_generation_id(group.generation())
@@ -91,71 +91,71 @@ impl GroupShard {
     /// Handles a JoinGroup request. The response is sent either immediately or when the join phase completes.
     pub fn join_group(&mut self, turn: &mut Turn<'_>, context: &RequestContext, request: &JoinGroupRequest) {
         let parked = ParkedRequest { token: context.token, api_version: context.api_version };
-        self.waiting.insert(context.token);
+        self.parked_requests.insert(context.token);
         let timeouts = self.config.min_session_timeout_ms..=self.config.max_session_timeout_ms;
         let error = match request {
             _ if request.group_id.is_empty() => ErrorCode::INVALID_GROUP_ID,
             _ if !timeouts.contains(&request.session_timeout_ms) => ErrorCode::INVALID_SESSION_TIMEOUT,
-            _ if self.timeline.now().share_group(&request.group_id).is_some() => ErrorCode::INCONSISTENT_GROUP_PROTOCOL,
+            _ if self.timeline.current().share_group(&request.group_id).is_some() => ErrorCode::INCONSISTENT_GROUP_PROTOCOL,
             _ => {
-                let joining = JoinAttempt { parked, context, request, protocols: protocols(&request.protocols) };
-                return self.join_classic_group(turn, &joining);
+                let attempt = JoinAttempt { parked, context, request, protocols: protocols(&request.protocols) };
+                return self.join_classic_group(turn, &attempt);
             }
         };
-        self.answer_join(turn, Some(parked), refusal(&request.member_id, error));
+        self.respond_to_join(turn, Some(parked), error_response(&request.member_id, error));
     }
 
-    fn join_classic_group(&mut self, turn: &mut Turn<'_>, joining: &JoinAttempt<'_>) {
-        let (group_id, member_id) = (&joining.request.group_id.0, &joining.request.member_id);
+    fn join_classic_group(&mut self, turn: &mut Turn<'_>, attempt: &JoinAttempt<'_>) {
+        let (group_id, member_id) = (&attempt.request.group_id.0, &attempt.request.member_id);
         // An empty consumer group is replaced by a classic group.
         let mut records = Vec::new();
-        if let Some(group) = self.timeline.now().consumer_group(group_id).cloned() {
+        if let Some(group) = self.timeline.current().consumer_group(group_id).cloned() {
             if group.members().len() != 0 {
-                return self.join_consumer_group(turn, joining.parked, joining.context, joining.request, &group);
+                return self.join_consumer_group(turn, attempt.parked, attempt.context, attempt.request, &group);
             }
             if member_id.is_empty() {
                 records = group.tombstones();
                 self.timeline.remove_consumer_group(group_id);
             }
         }
-        let known = self.timeline.now().group(group_id);
+        let existing = self.timeline.current().group(group_id);
         // Only a first-time join (empty member ID) can create a group.
-        let group = match known {
+        let group = match existing {
             Some(group) => group,
             None if member_id.is_empty() => {
                 self.timeline.create(ClassicGroup::new(group_id.clone(), Some(turn.now_ms())))
             }
             None => {
-                let refused = refusal(member_id, ErrorCode::UNKNOWN_MEMBER_ID);
-                return self.answer_join(turn, Some(joining.parked), refused);
+                let response = error_response(member_id, ErrorCode::UNKNOWN_MEMBER_ID);
+                return self.respond_to_join(turn, Some(attempt.parked), response);
             }
         };
-        let write = if !self.accepts(group, member_id) {
+        let write = if !self.has_room_for(group, member_id) {
             self.timeline.group_mut(group).remove(member_id);
-            self.reply(turn, joining, refusal("", ErrorCode::GROUP_MAX_SIZE_REACHED))
+            self.respond_now(turn, attempt, error_response("", ErrorCode::GROUP_MAX_SIZE_REACHED))
         } else if member_id.is_empty() {
-            self.join_new_member(turn, group, joining)
+            self.join_new_member(turn, group, attempt)
         } else {
-            self.join_existing_member(turn, group, joining)
+            self.join_existing_member(turn, group, attempt)
         };
         // A new group must be written to the log before anything that depends on it.
         let new_group = || {
             records.push(self.timeline.group(group).to_empty_record());
-            Write { records, completion: Completion::NewGroup(joining.parked) }
+            Write { records, completion: Completion::NewGroup(attempt.parked) }
         };
-        let write = write.or_else(|| known.is_none().then(new_group));
+        let write = write.or_else(|| existing.is_none().then(new_group));
         self.append(turn, write);
     }
 
     /// Responds to a JoinGroup immediately. Always returns `None`, because there is nothing to write.
-    fn reply(&mut self, turn: &mut Turn<'_>, joining: &JoinAttempt<'_>, response: JoinGroupResponse) -> Option<Write> {
-        self.answer_join(turn, Some(joining.parked), response);
+    fn respond_now(&mut self, turn: &mut Turn<'_>, attempt: &JoinAttempt<'_>, response: JoinGroupResponse) -> Option<Write> {
+        self.respond_to_join(turn, Some(attempt.parked), response);
         None
     }
 
     /// Returns `true` if the group has room for the member. During a rebalance, only members that have already rejoined
     /// count, so if the limit was lowered, the last ones to rejoin are removed.
-    fn accepts(&self, group: Incarnation, member_id: &StrBytes) -> bool {
+    fn has_room_for(&self, group: Incarnation, member_id: &StrBytes) -> bool {
         let group = self.timeline.group(group);
         let has_room = |size: usize| (size as i64) < i64::from(self.config.max_size);
         match group.state() {
@@ -169,119 +169,119 @@ impl GroupShard {
         }
     }
 
-    fn join_new_member(&mut self, turn: &mut Turn<'_>, group: Incarnation, joining: &JoinAttempt<'_>) -> Option<Write> {
-        if !self.timeline.group(group).supports(&joining.request.protocol_type, &joining.protocols) {
-            return self.reply(turn, joining, refusal("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
+    fn join_new_member(&mut self, turn: &mut Turn<'_>, group: Incarnation, attempt: &JoinAttempt<'_>) -> Option<Write> {
+        if !self.timeline.group(group).supports(&attempt.request.protocol_type, &attempt.protocols) {
+            return self.respond_now(turn, attempt, error_response("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
         }
-        let member_id = joining.new_member_id(turn);
-        if let Some(instance) = joining.instance() {
+        let member_id = attempt.new_member_id(turn);
+        if let Some(instance) = attempt.instance() {
             return match self.timeline.group(group).static_member_id(instance).cloned() {
-                Some(old_id) => self.rejoin_static_member(turn, group, joining, (old_id, member_id)),
-                None => self.add_member(turn, group, joining, member_id),
+                Some(old_id) => self.rejoin_static_member(turn, group, attempt, (old_id, member_id)),
+                None => self.add_member(turn, group, attempt, member_id),
             };
         }
-        if joining.parked.api_version < FIRST_VERSION_REQUIRING_MEMBER_ID {
-            return self.add_member(turn, group, joining, member_id);
+        if attempt.parked.api_version < FIRST_VERSION_REQUIRING_MEMBER_ID {
+            return self.add_member(turn, group, attempt, member_id);
         }
         let group = self.timeline.group_mut(group);
         group.pending_join.insert(member_id.clone());
         let key = TimerKey::Heartbeat(group.group_id().clone(), member_id.clone());
-        self.timers.schedule(key, turn.now, joining.request.session_timeout_ms.into(), TimerTask::Plain);
-        self.reply(turn, joining, refusal(&member_id, ErrorCode::MEMBER_ID_REQUIRED))
+        self.timers.schedule(key, turn.now, attempt.request.session_timeout_ms.into(), TimerTask::Plain);
+        self.respond_now(turn, attempt, error_response(&member_id, ErrorCode::MEMBER_ID_REQUIRED))
     }
 
     fn join_existing_member(
         &mut self,
         turn: &mut Turn<'_>,
         group: Incarnation,
-        joining: &JoinAttempt<'_>,
+        attempt: &JoinAttempt<'_>,
     ) -> Option<Write> {
-        let member_id = &joining.request.member_id;
-        let is = self.timeline.group(group);
-        if !is.supports(&joining.request.protocol_type, &joining.protocols) {
-            return self.reply(turn, joining, refusal(member_id, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
+        let member_id = &attempt.request.member_id;
+        let classic = self.timeline.group(group);
+        if !classic.supports(&attempt.request.protocol_type, &attempt.protocols) {
+            return self.respond_now(turn, attempt, error_response(member_id, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
         }
-        if is.pending_join.contains(member_id) {
+        if classic.pending_join.contains(member_id) {
             // Only dynamic members are issued pending IDs.
-            return match joining.instance() {
-                Some(_) => self.reply(turn, joining, refusal("", ErrorCode::UNKNOWN_SERVER_ERROR)),
-                None => self.add_member(turn, group, joining, member_id.clone()),
+            return match attempt.instance() {
+                Some(_) => self.respond_now(turn, attempt, error_response("", ErrorCode::UNKNOWN_SERVER_ERROR)),
+                None => self.add_member(turn, group, attempt, member_id.clone()),
             };
         }
-        if let Err(error) = is.validate_member(member_id, joining.instance()) {
-            return self.reply(turn, joining, refusal(member_id, error).with_protocol_name(None));
+        if let Err(error) = classic.validate_member(member_id, attempt.instance()) {
+            return self.respond_now(turn, attempt, error_response(member_id, error).with_protocol_name(None));
         }
-        self.rejoin_member(turn, group, joining)
+        self.rejoin_member(turn, group, attempt)
     }
 
     /// Handles an existing member's JoinGroup. Responds with the current generation if nothing changed, and rebalances
     /// otherwise.
-    fn rejoin_member(&mut self, turn: &mut Turn<'_>, group: Incarnation, joining: &JoinAttempt<'_>) -> Option<Write> {
-        let member_id = &joining.request.member_id;
-        let is = self.timeline.group(group);
-        let is_leader = is.is_leader(member_id);
-        let is_unchanged = is.member(member_id).is_some_and(|member| member.protocols == joining.protocols);
-        let state = is.state().name();
-        let reason = match is.state() {
+    fn rejoin_member(&mut self, turn: &mut Turn<'_>, group: Incarnation, attempt: &JoinAttempt<'_>) -> Option<Write> {
+        let member_id = &attempt.request.member_id;
+        let classic = self.timeline.group(group);
+        let is_leader = classic.is_leader(member_id);
+        let is_unchanged = classic.member(member_id).is_some_and(|member| member.protocols == attempt.protocols);
+        let state = classic.state().name();
+        let reason = match classic.state() {
             ClassicState::PreparingRebalance => format!("Member {member_id} is joining group during {state}"),
             // The member may have missed the response. If it's the leader, it needs the member list again.
             ClassicState::CompletingRebalance if is_unchanged => {
-                let members = if is_leader { is.joined_members() } else { Vec::new() };
-                let response = generation_of(is, member_id).with_members(members);
-                return self.reply(turn, joining, response);
+                let members = if is_leader { classic.joined_members() } else { Vec::new() };
+                let response = generation_response(classic, member_id).with_members(members);
+                return self.respond_now(turn, attempt, response);
             }
             // The assignment depends on more than the membership, so the leader can always trigger a rebalance.
             ClassicState::Stable if is_leader => format!("Leader {member_id} re-joining group during {state}"),
             ClassicState::Stable if is_unchanged => {
-                let response = generation_of(is, member_id);
-                return self.reply(turn, joining, response);
+                let response = generation_response(classic, member_id);
+                return self.respond_now(turn, attempt, response);
             }
             ClassicState::CompletingRebalance | ClassicState::Stable => {
                 format!("Updating metadata for member {member_id} during {state}")
             }
             ClassicState::Empty => unreachable!("an empty group has no members"),
         };
-        self.timeline.group_mut(group).update_member(member_id, joining.terms(), Some(joining.parked));
-        self.prepare_rebalance_or_complete_join(turn, group, joining.reason(&reason))
+        self.timeline.group_mut(group).update_member(member_id, attempt.settings(), Some(attempt.parked));
+        self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
     }
 
     fn add_member(
         &mut self,
         turn: &mut Turn<'_>,
         group: Incarnation,
-        joining: &JoinAttempt<'_>,
+        attempt: &JoinAttempt<'_>,
         member_id: StrBytes,
     ) -> Option<Write> {
-        let terms = joining.terms();
+        let settings = attempt.settings();
         let member = ClassicMember {
             member_id: member_id.clone(),
-            group_instance_id: joining.instance().cloned(),
-            client_id: joining.context.client_id.clone(),
-            client_host: joining.context.client_host.clone(),
-            rebalance_timeout_ms: terms.rebalance_timeout_ms,
-            session_timeout_ms: terms.session_timeout_ms,
-            protocols: terms.protocols,
+            group_instance_id: attempt.instance().cloned(),
+            client_id: attempt.context.client_id.clone(),
+            client_host: attempt.context.client_host.clone(),
+            rebalance_timeout_ms: settings.rebalance_timeout_ms,
+            session_timeout_ms: settings.session_timeout_ms,
+            protocols: settings.protocols,
             assignment: Bytes::new(),
-            awaiting_join: Some(joining.parked),
+            awaiting_join: Some(attempt.parked),
             awaiting_sync: None,
             is_new: true,
-            place: 0,
+            insertion_order: 0,
         };
-        let joined = self.timeline.group_mut(group);
-        if joined.state == ClassicState::PreparingRebalance && joined.previous == Some(ClassicState::Empty) {
-            joined.new_member_added = true;
+        let classic = self.timeline.group_mut(group);
+        if classic.state == ClassicState::PreparingRebalance && classic.previous_state == Some(ClassicState::Empty) {
+            classic.new_member_added = true;
         }
-        joined.add(member, &joining.request.protocol_type);
+        classic.add(member, &attempt.request.protocol_type);
         turn.push(Effect::Event(GroupEvent::Joined {
-            group: joined.group_id().clone(),
+            group: classic.group_id().clone(),
             member_id: member_id.clone(),
-            instance: joining.instance().cloned(),
+            instance: attempt.instance().cloned(),
         }));
-        let key = TimerKey::Heartbeat(joined.group_id().clone(), member_id.clone());
+        let key = TimerKey::Heartbeat(classic.group_id().clone(), member_id.clone());
         self.timers.schedule(key, turn.now, NEW_MEMBER_JOIN_TIMEOUT_MS, TimerTask::Plain);
-        let instance = joining.instance().map_or("null", |instance| instance);
+        let instance = attempt.instance().map_or("null", |instance| instance);
         let reason = format!("Adding new member {member_id} with group instance id {instance}");
-        self.prepare_rebalance_or_complete_join(turn, group, joining.reason(&reason))
+        self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
     }
 
     /// Handles a static member that rejoins without a member ID. It gets a new ID, and the old one is fenced. If the
@@ -290,19 +290,19 @@ impl GroupShard {
         &mut self,
         turn: &mut Turn<'_>,
         group: Incarnation,
-        joining: &JoinAttempt<'_>,
+        attempt: &JoinAttempt<'_>,
         (old_id, new_id): (StrBytes, StrBytes),
     ) -> Option<Write> {
-        let instance = joining.instance().expect("the member is static").clone();
+        let instance = attempt.instance().expect("the member is static").clone();
         let leader = self.timeline.group(group).leader().cloned();
         self.replace_static_member(turn, group, &instance, &old_id, &new_id);
-        let rejoined = self.timeline.group_mut(group);
-        let old_terms = rejoined.update_member(&new_id, joining.terms(), Some(joining.parked));
-        let reason = match rejoined.state() {
-            ClassicState::Stable if rejoined.protocol_name == Some(rejoined.select_protocol()) => {
-                let records = vec![rejoined.to_record(|member| member.assignment.clone())];
-                let (generation, parked) = (rejoined.generation(), joining.parked);
-                let rejoin = StaticRejoin { group, generation, instance, old_id, new_id, old_terms, leader, parked };
+        let classic = self.timeline.group_mut(group);
+        let old_settings = classic.update_member(&new_id, attempt.settings(), Some(attempt.parked));
+        let reason = match classic.state() {
+            ClassicState::Stable if classic.protocol_name == Some(classic.select_protocol()) => {
+                let records = vec![classic.to_record(|member| member.assignment.clone())];
+                let (generation, parked) = (classic.generation(), attempt.parked);
+                let rejoin = StaticRejoin { group, generation, instance, old_id, new_id, old_settings, leader, parked };
                 return Some(Write { records, completion: Completion::StaticRejoin(Box::new(rejoin)) });
             }
             ClassicState::Stable => format!(
@@ -316,7 +316,7 @@ impl GroupShard {
             ClassicState::PreparingRebalance => return self.complete_join_if_all_joined(turn, group),
             ClassicState::Empty => unreachable!("an empty group has no static members"),
         };
-        self.prepare_rebalance_or_complete_join(turn, group, joining.reason(&reason))
+        self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
     }
 
     /// Gives a static member a new ID and session, and fences any requests parked under the old ID.
@@ -328,7 +328,7 @@ impl GroupShard {
         old_id: &StrBytes,
         new_id: &StrBytes,
     ) {
-        let is = self.timeline.group_mut(group);
+        let classic = self.timeline.group_mut(group);
         log!(
             turn,
             Info,
@@ -336,20 +336,20 @@ impl GroupShard {
             "Static member with groupInstanceId={} and unknown member id joins group {} in {} state. Replacing \
              previously mapped member {} with this groupInstanceId.",
             instance,
-            is.group_id(),
-            is.state().name(),
+            classic.group_id(),
+            classic.state().name(),
             old_id
         );
-        let (join, sync) = is.replace_static_member(instance, old_id, new_id);
+        let (join, sync) = classic.replace_static_member(instance, old_id, new_id);
         turn.push(Effect::Event(GroupEvent::Replaced {
-            group: is.group_id().clone(),
+            group: classic.group_id().clone(),
             instance: instance.clone(),
             old_id: old_id.clone(),
             member_id: new_id.clone(),
         }));
         let fenced = ErrorCode::FENCED_INSTANCE_ID;
-        self.answer_join(turn, join, refusal(old_id, fenced).with_protocol_name(None));
-        self.answer_sync(turn, sync, super::sync::refusal(fenced));
+        self.respond_to_join(turn, join, error_response(old_id, fenced).with_protocol_name(None));
+        self.respond_to_sync(turn, sync, super::sync::error_response(fenced));
         self.schedule_heartbeat(turn, group, new_id);
     }
 
@@ -368,44 +368,44 @@ impl GroupShard {
 
     fn confirm_static_rejoin(&mut self, turn: &mut Turn<'_>, rejoin: StaticRejoin) {
         let StaticRejoin { group, new_id, leader, parked, .. } = rejoin;
-        let is = self.timeline.group_mut(group);
-        let is_leader = is.is_leader(&new_id);
-        if is_leader && is.state() == ClassicState::PreparingRebalance {
+        let classic = self.timeline.group_mut(group);
+        let is_leader = classic.is_leader(&new_id);
+        if is_leader && classic.state() == ClassicState::PreparingRebalance {
             // There is no generation to report, so the member waits for the next one with the others.
             return;
         }
         // The member may have been replaced again, left, or already received a response from a rebalance.
-        let Some(waiting) = is.take_join(&new_id) else { return };
-        let response = generation_of(is, &new_id);
+        let Some(parked_join) = classic.take_join(&new_id) else { return };
+        let response = generation_response(classic, &new_id);
         let response = if parked.api_version >= FIRST_VERSION_SKIPPING_ASSIGNMENT {
             // Tell the leader that it's the leader, but that its previous assignment still applies.
-            let members = if is_leader { is.joined_members() } else { Vec::new() };
+            let members = if is_leader { classic.joined_members() } else { Vec::new() };
             response.with_members(members).with_skip_assignment(is_leader)
         } else {
             // Report the old leader ID. If the member thought it was the leader, it would compute a new assignment.
             response.with_leader(leader.unwrap_or_default())
         };
-        self.answer_join(turn, Some(waiting), response);
+        self.respond_to_join(turn, Some(parked_join), response);
     }
 
     /// Restores a static member's old ID. If the group has moved on, keeps the new ID and only fails the request,
     /// because the old protocols may no longer be compatible with the group. (Kafka restores the old ID even then.)
     fn undo_static_rejoin(&mut self, turn: &mut Turn<'_>, rejoin: StaticRejoin, error: ErrorCode) {
-        let StaticRejoin { group, generation, instance, old_id, new_id, old_terms, leader, parked } = rejoin;
-        let is = self.timeline.group_mut(group);
-        let is_current = is.state() == ClassicState::Stable && is.generation() == generation;
-        if !is_current || is.member(&new_id).is_none() {
+        let StaticRejoin { group, generation, instance, old_id, new_id, old_settings, leader, parked } = rejoin;
+        let classic = self.timeline.group_mut(group);
+        let is_current = classic.state() == ClassicState::Stable && classic.generation() == generation;
+        if !is_current || classic.member(&new_id).is_none() {
             return self.fail_join(turn, parked, error);
         }
-        let response = generation_of(is, &StrBytes::new()).with_leader(leader.unwrap_or_default());
-        is.update_member(&new_id, old_terms, None);
+        let response = generation_response(classic, &StrBytes::new()).with_leader(leader.unwrap_or_default());
+        classic.update_member(&new_id, old_settings, None);
         self.replace_static_member(turn, group, &instance, &new_id, &old_id);
-        self.answer_join(turn, Some(parked), response.with_error_code(response_error(error).0));
+        self.respond_to_join(turn, Some(parked), response.with_error_code(response_error(error).0));
     }
 
     /// Fails a JoinGroup after a failed write, if it's still parked. A member that was already added still counts as
     /// awaiting join.
     pub(super) fn fail_join(&mut self, turn: &mut Turn<'_>, parked: ParkedRequest, error: ErrorCode) {
-        self.answer_join(turn, Some(parked), refusal("", response_error(error)));
+        self.respond_to_join(turn, Some(parked), error_response("", response_error(error)));
     }
 }

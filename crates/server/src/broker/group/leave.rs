@@ -3,7 +3,7 @@
 use super::classic::ClassicState;
 use super::effect::{Effect, GroupEvent, GroupResponse, Removal, RequestContext, Turn};
 use super::join;
-use super::rebalance::listed;
+use super::rebalance::format_member_ids;
 use super::shard::GroupShard;
 use super::timeline::Incarnation;
 use super::timers::TimerKey;
@@ -19,25 +19,25 @@ impl GroupShard {
     /// Handles a LeaveGroup request.
     pub fn leave_group(&mut self, turn: &mut Turn<'_>, context: &RequestContext, request: &LeaveGroupRequest) {
         // Through version 2, the request has a single member, whose error becomes the top-level error.
-        let one = context.api_version <= 2;
-        let members = match one {
+        let is_single_member = context.api_version <= 2;
+        let members = match is_single_member {
             true => &[MemberIdentity::default().with_member_id(request.member_id.clone())],
             false => &request.members[..],
         };
         let respond = |members: Vec<MemberResponse>| {
             let response = LeaveGroupResponse::default();
             GroupResponse::Leave(match members.first() {
-                Some(member) if one => response.with_error_code(member.error_code),
+                Some(member) if is_single_member => response.with_error_code(member.error_code),
                 _ => response.with_members(members),
             })
         };
-        if let Some(group) = self.timeline.now().consumer_group(&request.group_id).cloned() {
-            let gone =
-                |results: Vec<_>| respond(members.iter().zip(results).map(|(is, result)| left(is, result)).collect());
-            return self.leave_consumer_group_classic(turn, context, members, gone, &group);
+        if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
+            let to_response =
+                |results: Vec<_>| respond(members.iter().zip(results).map(|(member, result)| member_response(member, result)).collect());
+            return self.leave_consumer_group_classic(turn, context, members, to_response, &group);
         }
-        let Some(group) = self.timeline.now().group(&request.group_id) else {
-            let unknown = |member| left(member, Err(ErrorCode::UNKNOWN_MEMBER_ID));
+        let Some(group) = self.timeline.current().group(&request.group_id) else {
+            let unknown = |member| member_response(member, Err(ErrorCode::UNKNOWN_MEMBER_ID));
             let response = match request.group_id.is_empty() {
                 true => {
                     GroupResponse::Leave(LeaveGroupResponse::default().with_error_code(ErrorCode::INVALID_GROUP_ID.0))
@@ -47,11 +47,11 @@ impl GroupShard {
             return turn.push(Effect::Respond { request: context.token, response });
         };
         let results: Vec<MemberResponse> =
-            members.iter().map(|member| left(member, self.remove_member(turn, group, member))).collect();
+            members.iter().map(|member| member_response(member, self.remove_member(turn, group, member))).collect();
         let write = self.rebalance_without(turn, group, &results);
         let records = write.map(|Write { records, .. }| records).unwrap_or_default();
         let completion = Completion::Respond(context.token, respond(results));
-        self.append_records(turn, records, Replay::Not, true, completion);
+        self.append_records(turn, records, Replay::Skip, true, completion);
     }
 
     fn remove_member(
@@ -60,37 +60,37 @@ impl GroupShard {
         group: Incarnation,
         leaving: &MemberIdentity,
     ) -> Result<(), ErrorCode> {
-        let is = self.timeline.group(group);
+        let classic = self.timeline.group(group);
         let instance = leaving.group_instance_id.as_ref();
         let member_id = match instance {
             // An admin client sends only the instance ID.
             _ if leaving.member_id.is_empty() => {
-                instance.and_then(|instance| is.static_member_id(instance)).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?
+                instance.and_then(|instance| classic.static_member_id(instance)).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?
             }
-            _ if is.pending_join.contains(&leaving.member_id) => &leaving.member_id,
-            _ => is.validate_member(&leaving.member_id, instance).map(|()| &leaving.member_id)?,
+            _ if classic.pending_join.contains(&leaving.member_id) => &leaving.member_id,
+            _ => classic.validate_member(&leaving.member_id, instance).map(|()| &leaving.member_id)?,
         };
         let member_id = member_id.clone();
-        let is = self.timeline.group_mut(group);
-        self.timers.cancel(&TimerKey::Heartbeat(is.group_id().clone(), member_id.clone()));
+        let classic = self.timeline.group_mut(group);
+        self.timers.cancel(&TimerKey::Heartbeat(classic.group_id().clone(), member_id.clone()));
         // Fail any parked JoinGroup. If the client is still alive, it will retry.
-        let parked = is.take_join(&member_id);
-        if is.member(&member_id).is_some() {
+        let parked = classic.take_join(&member_id);
+        if classic.member(&member_id).is_some() {
             let reason = leaving.reason.as_deref().unwrap_or("not provided");
             log!(
                 turn,
                 Info,
                 GROUP_METADATA,
                 "[Group {}] Member {} has left group through explicit `LeaveGroup` request; client reason: {}",
-                is.group_id(),
+                classic.group_id(),
                 member_id,
                 reason
             );
-            let (group, member_id, why) = (is.group_id().clone(), member_id.clone(), Removal::Left);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why }));
+            let (group, member_id, removal) = (classic.group_id().clone(), member_id.clone(), Removal::Left);
+            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
         }
-        is.remove(&member_id);
-        self.answer_join(turn, parked, join::refusal("", ErrorCode::UNKNOWN_MEMBER_ID));
+        classic.remove(&member_id);
+        self.respond_to_join(turn, parked, join::error_response("", ErrorCode::UNKNOWN_MEMBER_ID));
         Ok(())
     }
 
@@ -100,12 +100,12 @@ impl GroupShard {
         group: Incarnation,
         results: &[MemberResponse],
     ) -> Option<Write> {
-        let gone = results.iter().filter(|member| member.error_code == 0).map(|member| member.member_id.clone());
-        let gone: Vec<StrBytes> = gone.collect();
+        let removed = results.iter().filter(|member| member.error_code == 0).map(|member| member.member_id.clone());
+        let removed: Vec<StrBytes> = removed.collect();
         match self.timeline.group(group).state() {
-            _ if gone.is_empty() => None,
+            _ if removed.is_empty() => None,
             ClassicState::Stable | ClassicState::CompletingRebalance => {
-                let reason = format!("explicit `LeaveGroup` request for ({}) members.", listed(&gone));
+                let reason = format!("explicit `LeaveGroup` request for ({}) members.", format_member_ids(&removed));
                 self.prepare_rebalance_or_complete_join(turn, group, reason)
             }
             ClassicState::PreparingRebalance => self.complete_join_if_all_joined(turn, group),
@@ -114,7 +114,7 @@ impl GroupShard {
     }
 }
 
-fn left(member: &MemberIdentity, result: Result<(), ErrorCode>) -> MemberResponse {
+fn member_response(member: &MemberIdentity, result: Result<(), ErrorCode>) -> MemberResponse {
     MemberResponse::default()
         .with_member_id(member.member_id.clone())
         .with_group_instance_id(member.group_instance_id.clone())

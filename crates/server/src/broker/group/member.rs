@@ -21,8 +21,8 @@ pub struct Protocol {
 /// Returns a request's protocols in order of preference. If a name appears twice, the first entry wins.
 pub(super) fn protocols(requested: &[JoinGroupRequestProtocol]) -> Arc<[Protocol]> {
     let mut names = SortedSet::new();
-    let first = requested.iter().filter(|protocol| names.insert(&protocol.name));
-    first.map(|protocol| Protocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() }).collect()
+    let unique = requested.iter().filter(|protocol| names.insert(&protocol.name));
+    unique.map(|protocol| Protocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() }).collect()
 }
 
 /// A JoinGroup or SyncGroup request that is waiting for its response.
@@ -48,7 +48,7 @@ pub struct ClassicMember {
     /// removed after the new member timeout even though its request is parked.
     pub(super) is_new: bool,
     /// The number of members that were added to the group before this one.
-    pub(super) place: u64,
+    pub(super) insertion_order: u64,
 }
 
 impl ClassicMember {
@@ -68,7 +68,7 @@ impl ClassicMember {
             awaiting_join: None,
             awaiting_sync: None,
             is_new: false,
-            place: 0,
+            insertion_order: 0,
         }
     }
 
@@ -162,7 +162,7 @@ impl ClassicMember {
     }
 
     /// Builds the member's entry in the leader's JoinGroup response.
-    pub(super) fn to_joined(&self, protocol: &StrBytes) -> JoinGroupResponseMember {
+    pub(super) fn to_join_response_member(&self, protocol: &StrBytes) -> JoinGroupResponseMember {
         JoinGroupResponseMember::default()
             .with_member_id(self.member_id.clone())
             .with_group_instance_id(self.group_instance_id.clone())

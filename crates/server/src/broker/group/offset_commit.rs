@@ -24,15 +24,15 @@ impl GroupShard {
         let group = match self.validate_offset_commit(turn, context, request) {
             Ok(group) => group,
             Err(error) => {
-                let response = GroupResponse::OffsetCommit(answer(request, |_| error));
+                let response = GroupResponse::OffsetCommit(commit_response(request, |_| error));
                 return turn.push(Effect::Respond { request: context.token, response });
             }
         };
         // In a classic group, an offset commit also counts as a heartbeat.
-        let is_watched = |group: &Incarnation| {
+        let tracks_heartbeats = |group: &Incarnation| {
             matches!(self.timeline.group(*group).state(), ClassicState::Stable | ClassicState::PreparingRebalance)
         };
-        if let Some(group) = group.filter(is_watched) {
+        if let Some(group) = group.filter(tracks_heartbeats) {
             self.schedule_heartbeat(turn, group, &request.member_id);
         }
         self.append_offsets(turn, context, request, Replay::Now);
@@ -50,7 +50,7 @@ impl GroupShard {
         match self.validate_transactional_commit(turn, request) {
             Ok(()) => self.append_offsets(turn, context, request, Replay::InTransaction(producer)),
             Err(error) => {
-                let response = GroupResponse::OffsetCommit(answer(request, |_| error));
+                let response = GroupResponse::OffsetCommit(commit_response(request, |_| error));
                 turn.push(Effect::Respond { request: context.token, response });
             }
         }
@@ -86,7 +86,7 @@ impl GroupShard {
             true => ErrorCode::NONE,
             false => ErrorCode::OFFSET_METADATA_TOO_LARGE,
         };
-        let response = GroupResponse::OffsetCommit(answer(request, error));
+        let response = GroupResponse::OffsetCommit(commit_response(request, error));
         self.append_records(turn, records, replay, true, Completion::Respond(context.token, response));
     }
 
@@ -104,14 +104,14 @@ impl GroupShard {
         context: &RequestContext,
         request: &OffsetCommitRequest,
     ) -> Result<Option<Incarnation>, ErrorCode> {
-        if let Some(group) = self.timeline.now().consumer_group(&request.group_id) {
+        if let Some(group) = self.timeline.current().consumer_group(&request.group_id) {
             let epoch = request.generation_id_or_member_epoch;
             return group.validate_offset_commit(&request.member_id, epoch, context.api_version).map(|()| None);
         }
-        let group = match self.timeline.now().group(&request.group_id) {
+        let group = match self.timeline.current().group(&request.group_id) {
             Some(group) => group,
-            None if self.timeline.now().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
-            None if request.generation_id_or_member_epoch < 0 => self.simple_group(turn, &request.group_id),
+            None if self.timeline.current().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
+            None if request.generation_id_or_member_epoch < 0 => self.create_simple_group(turn, &request.group_id),
             None if context.api_version >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND => {
                 return Err(ErrorCode::GROUP_ID_NOT_FOUND);
             }
@@ -129,7 +129,7 @@ impl GroupShard {
         request: &OffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
         let (generation, member_id) = (request.generation_id_or_member_epoch, &request.member_id);
-        if let Some(group) = self.timeline.now().consumer_group(&request.group_id) {
+        if let Some(group) = self.timeline.current().consumer_group(&request.group_id) {
             if generation == -1 && member_id.is_empty() && request.group_instance_id.is_none() {
                 return Ok(());
             }
@@ -138,17 +138,17 @@ impl GroupShard {
                 error => error,
             });
         }
-        let group = match self.timeline.now().group(&request.group_id) {
+        let group = match self.timeline.current().group(&request.group_id) {
             Some(group) => group,
-            None if self.timeline.now().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
-            None if generation < 0 => self.simple_group(turn, &request.group_id),
+            None if self.timeline.current().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
+            None if generation < 0 => self.create_simple_group(turn, &request.group_id),
             None => return Err(ErrorCode::ILLEGAL_GENERATION),
         };
         self.timeline.group(group).validate_offset_commit(request, true)
     }
 
     /// Creates a group that exists only to store committed offsets.
-    fn simple_group(&mut self, turn: &Turn<'_>, group_id: &StrBytes) -> Incarnation {
+    fn create_simple_group(&mut self, turn: &Turn<'_>, group_id: &StrBytes) -> Incarnation {
         self.timeline.create(ClassicGroup::new(group_id.clone(), Some(turn.now_ms())))
     }
 }
@@ -177,7 +177,7 @@ impl ClassicGroup {
 }
 
 /// Builds a response with an error code for each partition.
-fn answer(
+fn commit_response(
     request: &OffsetCommitRequest,
     error: impl Fn(&OffsetCommitRequestPartition) -> ErrorCode,
 ) -> OffsetCommitResponse {

@@ -20,33 +20,33 @@ impl GroupShard {
             return turn.push(Effect::Respond { request: context.token, response });
         }
         let mut records = Vec::new();
-        let delete = |topic| self.delete_of_topic(&request.group_id, topic, &mut records);
+        let delete = |topic| self.delete_topic_offsets(&request.group_id, topic, &mut records);
         let topics = request.topics.iter().map(delete).collect();
         let response = GroupResponse::OffsetDelete(response.with_topics(topics));
         self.append_and_respond(turn, records, context.token, response);
     }
 
-    fn delete_of_topic(
+    fn delete_topic_offsets(
         &self,
         group_id: &StrBytes,
         topic: &OffsetDeleteRequestTopic,
         records: &mut Vec<GroupRecord>,
     ) -> OffsetDeleteResponseTopic {
-        let known = self.timeline.now();
-        let in_use = match known.consumer_group(group_id) {
+        let snapshot = self.timeline.current();
+        let in_use = match snapshot.consumer_group(group_id) {
             Some(group) => group.is_subscribed_to(&topic.name),
-            None => known.group(group_id).is_some_and(|group| self.timeline.group(group).is_subscribed_to(&topic.name)),
+            None => snapshot.group(group_id).is_some_and(|group| self.timeline.group(group).is_subscribed_to(&topic.name)),
         };
         let error = if in_use { ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC } else { ErrorCode::NONE };
         let mut partitions = Vec::new();
         for index in topic.partitions.iter().map(|partition| partition.partition_index) {
-            let is_there = known.offsets.get(group_id, &topic.name, index).is_some()
-                || known.offsets.is_pending(group_id, &topic.name, index);
-            if !in_use && is_there {
+            let exists = snapshot.offsets.get(group_id, &topic.name, index).is_some()
+                || snapshot.offsets.is_pending(group_id, &topic.name, index);
+            if !in_use && exists {
                 records.push(offset_tombstone(group_id, &topic.name, index));
             }
-            let answer = OffsetDeleteResponsePartition::default().with_partition_index(index);
-            partitions.push(answer.with_error_code(error.0));
+            let partition_response = OffsetDeleteResponsePartition::default().with_partition_index(index);
+            partitions.push(partition_response.with_error_code(error.0));
         }
         OffsetDeleteResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions)
     }
@@ -57,14 +57,14 @@ impl GroupShard {
         if group_id.is_empty() {
             return Err(ErrorCode::INVALID_GROUP_ID);
         }
-        if self.timeline.now().consumer_group(group_id).is_some() {
+        if self.timeline.current().consumer_group(group_id).is_some() {
             return Ok(());
         }
-        let group = self.timeline.now().group(group_id).ok_or(ErrorCode::GROUP_ID_NOT_FOUND)?;
-        let is = self.timeline.group(group);
-        match is.state() {
+        let group = self.timeline.current().group(group_id).ok_or(ErrorCode::GROUP_ID_NOT_FOUND)?;
+        let classic = self.timeline.group(group);
+        match classic.state() {
             ClassicState::Empty => Ok(()),
-            _ if is.uses_consumer_protocol() => Ok(()),
+            _ if classic.uses_consumer_protocol() => Ok(()),
             _ => Err(ErrorCode::NON_EMPTY_GROUP),
         }
     }
@@ -72,12 +72,12 @@ impl GroupShard {
     /// Deletes the offsets of deleted partitions. The broker calls this on every shard.
     pub fn partitions_deleted(&mut self, turn: &mut Turn<'_>, partitions: &[TopicPartition]) {
         let name = |partition: &TopicPartition| StrBytes::from_string(partition.topic.to_string());
-        let partitions: Vec<(StrBytes, i32)> = partitions.iter().map(|is| (name(is), is.partition)).collect();
+        let partitions: Vec<(StrBytes, i32)> = partitions.iter().map(|tp| (name(tp), tp.partition)).collect();
         let mut records = Vec::new();
-        for (group_id, topics) in self.timeline.now().offsets.all() {
-            let has = |(topic, index): &&(StrBytes, i32)| topics.get(topic).is_some_and(|of| of.contains_key(index));
+        for (group_id, topics) in self.timeline.current().offsets.all() {
+            let has_offset = |(topic, index): &&(StrBytes, i32)| topics.get(topic).is_some_and(|offsets| offsets.contains_key(index));
             records
-                .extend(partitions.iter().filter(has).map(|(topic, index)| offset_tombstone(group_id, topic, *index)));
+                .extend(partitions.iter().filter(has_offset).map(|(topic, index)| offset_tombstone(group_id, topic, *index)));
         }
         self.append_records(turn, records, Replay::Now, false, Completion::Nothing);
     }
@@ -90,7 +90,7 @@ impl GroupShard {
         records: &mut Vec<GroupRecord>,
     ) -> bool {
         let mut all_expired = true;
-        for (topic, partitions) in self.timeline.now().offsets.of_group(group_id).into_iter().flatten() {
+        for (topic, partitions) in self.timeline.current().offsets.committed_for(group_id).into_iter().flatten() {
             for (index, offset) in partitions {
                 if has_expired(topic, offset) {
                     records.push(offset_tombstone(group_id, topic, *index));
@@ -124,6 +124,6 @@ impl ClassicGroup {
             }
             _ => return false,
         };
-        offset.is_over(since_ms, now_ms, retention_ms) && !self.is_subscribed_to(topic)
+        offset.is_expired(since_ms, now_ms, retention_ms) && !self.is_subscribed_to(topic)
     }
 }

@@ -15,7 +15,7 @@ use uuid::Uuid;
 impl GroupShard {
     /// Handles one group of an OffsetFetch without `requireStable`, using only state that is committed in the log.
     pub fn fetch_offsets(&self, request: &OffsetFetchRequestGroup) -> OffsetFetchResponseGroup {
-        answer(self.timeline.committed(), request, false)
+        group_response(self.timeline.committed(), request, false)
     }
 
     /// Handles one group of an OffsetFetch with `requireStable` (KIP-447). Reads the latest state and responds once all
@@ -26,70 +26,70 @@ impl GroupShard {
         context: &RequestContext,
         request: &OffsetFetchRequestGroup,
     ) {
-        let response = GroupResponse::OffsetFetch(answer(self.timeline.now(), request, true));
+        let response = GroupResponse::OffsetFetch(group_response(self.timeline.current(), request, true));
         self.append_and_respond(turn, Vec::new(), context.token, response);
     }
 }
 
 /// Builds the response for one group. An unknown group has no offsets, and a null topic list means all topics.
-fn answer(known: &GroupSnapshot, request: &OffsetFetchRequestGroup, stable: bool) -> OffsetFetchResponseGroup {
-    if let Some(group) = known.consumer_group(&request.group_id)
+fn group_response(snapshot: &GroupSnapshot, request: &OffsetFetchRequestGroup, require_stable: bool) -> OffsetFetchResponseGroup {
+    if let Some(group) = snapshot.consumer_group(&request.group_id)
         && let Err(error) = group.validate_offset_fetch(request.member_id.as_ref(), request.member_epoch)
     {
         return OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_error_code(error.0);
     }
-    if known.share_group(&request.group_id).is_some() {
-        let refused = OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone());
-        return refused.with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
+    if snapshot.share_group(&request.group_id).is_some() {
+        let response = OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone());
+        return response.with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
     }
-    let group_exists = known.has_group(&request.group_id);
-    let offsets = known.offsets.of_group(&request.group_id).filter(|_| group_exists);
+    let group_exists = snapshot.has_group(&request.group_id);
+    let offsets = snapshot.offsets.committed_for(&request.group_id).filter(|_| group_exists);
     let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {
-        Some(topics) => topics.iter().map(|topic| asked(topic, offsets.and_then(|of| of.get(&topic.name.0)))).collect(),
-        None => offsets.into_iter().flatten().map(|(name, offsets)| all(name, offsets)).collect(),
+        Some(topics) => topics.iter().map(|topic| requested_topic_response(topic, offsets.and_then(|by_topic| by_topic.get(&topic.name.0)))).collect(),
+        None => offsets.into_iter().flatten().map(|(name, offsets)| whole_topic_response(name, offsets)).collect(),
     };
-    if stable && known.offsets.has_pending(&request.group_id) {
+    if require_stable && snapshot.offsets.has_pending(&request.group_id) {
         for topic in &mut topics {
-            let is_pending = |index: i32| known.offsets.is_pending(&request.group_id, &topic.name, index);
-            for of in topic.partitions.iter_mut().filter(|of| is_pending(of.partition_index)) {
-                *of = partition(of.partition_index, None).with_error_code(ErrorCode::UNSTABLE_OFFSET_COMMIT.0);
+            let is_pending = |index: i32| snapshot.offsets.is_pending(&request.group_id, &topic.name, index);
+            for entry in topic.partitions.iter_mut().filter(|entry| is_pending(entry.partition_index)) {
+                *entry = partition_response(entry.partition_index, None).with_error_code(ErrorCode::UNSTABLE_OFFSET_COMMIT.0);
             }
         }
     }
     OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_topics(topics)
 }
 
-fn asked(topic: &OffsetFetchRequestTopics, offsets: Option<&PartitionOffsets>) -> OffsetFetchResponseTopics {
+fn requested_topic_response(topic: &OffsetFetchRequestTopics, offsets: Option<&PartitionOffsets>) -> OffsetFetchResponseTopics {
     // An offset committed under a different topic ID belongs to a deleted topic.
-    let of_other = |is: Uuid| !is.is_nil() && !topic.topic_id.is_nil() && is != topic.topic_id;
-    let offset = |index: &i32| offsets?.get(index).filter(|offset| !of_other(offset.topic_id));
+    let is_other_topic = |topic_id: Uuid| !topic_id.is_nil() && !topic.topic_id.is_nil() && topic_id != topic.topic_id;
+    let offset = |index: &i32| offsets?.get(index).filter(|offset| !is_other_topic(offset.topic_id));
     OffsetFetchResponseTopics::default()
         .with_name(topic.name.clone())
         .with_topic_id(topic.topic_id)
-        .with_partitions(topic.partition_indexes.iter().map(|index| partition(*index, offset(index))).collect())
+        .with_partitions(topic.partition_indexes.iter().map(|index| partition_response(*index, offset(index))).collect())
 }
 
-fn all(name: &StrBytes, offsets: &PartitionOffsets) -> OffsetFetchResponseTopics {
+fn whole_topic_response(name: &StrBytes, offsets: &PartitionOffsets) -> OffsetFetchResponseTopics {
     OffsetFetchResponseTopics::default()
         .with_name(TopicName(name.clone()))
-        .with_partitions(offsets.iter().map(|(index, offset)| partition(*index, Some(offset))).collect())
+        .with_partitions(offsets.iter().map(|(index, offset)| partition_response(*index, Some(offset))).collect())
 }
 
 /// Builds the response for one partition, with offset -1 if nothing is committed.
-fn partition(index: i32, offset: Option<&OffsetAndMetadata>) -> OffsetFetchResponsePartitions {
-    let answer = OffsetFetchResponsePartitions::default().with_partition_index(index);
+fn partition_response(index: i32, offset: Option<&OffsetAndMetadata>) -> OffsetFetchResponsePartitions {
+    let response = OffsetFetchResponsePartitions::default().with_partition_index(index);
     match offset {
-        Some(offset) => answer
+        Some(offset) => response
             .with_committed_offset(offset.offset)
             .with_committed_leader_epoch(offset.leader_epoch.unwrap_or(-1))
             .with_metadata(Some(offset.metadata.clone())),
-        None => answer.with_committed_offset(-1).with_committed_leader_epoch(-1).with_metadata(Some(StrBytes::new())),
+        None => response.with_committed_offset(-1).with_committed_leader_epoch(-1).with_metadata(Some(StrBytes::new())),
     }
 }
 
 /// Builds the response for when an earlier write failed. Where other APIs return COORDINATOR_NOT_AVAILABLE, this one
 /// returns NOT_COORDINATOR, which older clients also retry.
-pub(super) fn failure(response: OffsetFetchResponseGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
+pub(super) fn to_error_response(response: OffsetFetchResponseGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
     let error = match error {
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION | ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::REQUEST_TIMED_OUT => {
             ErrorCode::NOT_COORDINATOR

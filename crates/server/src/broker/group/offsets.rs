@@ -23,17 +23,17 @@ pub struct OffsetAndMetadata {
     /// The topic ID, if the request included one (OffsetCommit v10 and later).
     pub topic_id: Uuid,
     /// This commit's position in the coordinator's log. If a partition has two commits, the later one wins.
-    pub(super) place: u64,
+    pub(super) commit_order: u64,
 }
 
 impl OffsetAndMetadata {
     /// Returns `true` if the offset is past its explicit expiration time or, if it has none, `retention_ms` past
     /// `since_ms`.
-    pub(super) fn is_over(&self, since_ms: i64, now_ms: i64, retention_ms: i64) -> bool {
+    pub(super) fn is_expired(&self, since_ms: i64, now_ms: i64, retention_ms: i64) -> bool {
         self.expire_timestamp_ms.map_or(now_ms - since_ms >= retention_ms, |expires_ms| now_ms >= expires_ms)
     }
 
-    fn from_record(value: &OffsetCommitValue, place: u64) -> Self {
+    fn from_record(value: &OffsetCommitValue, commit_order: u64) -> Self {
         Self {
             offset: value.offset,
             leader_epoch: (value.leader_epoch != -1).then_some(value.leader_epoch),
@@ -41,7 +41,7 @@ impl OffsetAndMetadata {
             commit_timestamp_ms: value.commit_timestamp,
             expire_timestamp_ms: (value.expire_timestamp != -1).then_some(value.expire_timestamp),
             topic_id: value.topic_id,
-            place,
+            commit_order,
         }
     }
 }
@@ -77,17 +77,17 @@ pub(super) struct Offsets {
     /// Offsets in open transactions, by group and then by producer ID.
     pending: OrdMap<StrBytes, OrdMap<i64, TopicOffsets>>,
     /// The `place` to give the next offset.
-    next_place: u64,
+    next_commit_order: u64,
 }
 
 impl Offsets {
     /// Returns a group's committed offsets.
-    pub(super) fn of_group(&self, group: &StrBytes) -> Option<&TopicOffsets> {
+    pub(super) fn committed_for(&self, group: &StrBytes) -> Option<&TopicOffsets> {
         self.by_group.get(group)
     }
 
     /// Returns a group's pending offsets, with one item for each open transaction.
-    pub(super) fn pending_of(&self, group: &StrBytes) -> impl Iterator<Item = &TopicOffsets> {
+    pub(super) fn pending_for(&self, group: &StrBytes) -> impl Iterator<Item = &TopicOffsets> {
         self.pending.get(group).into_iter().flat_map(OrdMap::values)
     }
 
@@ -105,7 +105,7 @@ impl Offsets {
 
     /// Returns `true` if an open transaction has an offset for this partition.
     pub(super) fn is_pending(&self, group: &StrBytes, topic: &StrBytes, partition: i32) -> bool {
-        self.pending_of(group).any(|topics| topics.get(topic).is_some_and(|of| of.contains_key(&partition)))
+        self.pending_for(group).any(|topics| topics.get(topic).is_some_and(|partitions| partitions.contains_key(&partition)))
     }
 
     /// Returns `true` if an open transaction has an offset for this group.
@@ -114,9 +114,9 @@ impl Offsets {
     }
 
     /// Stores an offset. If `producer_id` is set, the offset is pending in that producer's transaction.
-    pub(super) fn put(&mut self, key: &OffsetCommitKey, value: &OffsetCommitValue, producer_id: Option<i64>) {
-        let offset = OffsetAndMetadata::from_record(value, self.next_place);
-        self.next_place += 1;
+    pub(super) fn insert(&mut self, key: &OffsetCommitKey, value: &OffsetCommitValue, producer_id: Option<i64>) {
+        let offset = OffsetAndMetadata::from_record(value, self.next_commit_order);
+        self.next_commit_order += 1;
         let topics = match producer_id {
             None => self.by_group.entry(key.group.clone()).or_default(),
             Some(producer_id) => self.pending.entry(key.group.clone()).or_default().entry(producer_id).or_default(),
@@ -127,13 +127,13 @@ impl Offsets {
     /// Removes an offset, including from open transactions.
     pub(super) fn remove(&mut self, key: &OffsetCommitKey) {
         if let Some(topics) = self.by_group.get_mut(&key.group)
-            && remove(topics, key)
+            && remove_offset(topics, key)
         {
             self.by_group.remove(&key.group);
         }
         let Some(producers) = self.pending.get_mut(&key.group) else { return };
         for producer_id in producers.keys().copied().collect::<Vec<_>>() {
-            if producers.get_mut(&producer_id).is_some_and(|topics| remove(topics, key)) {
+            if producers.get_mut(&producer_id).is_some_and(|topics| remove_offset(topics, key)) {
                 producers.remove(&producer_id);
             }
         }
@@ -159,7 +159,7 @@ impl Offsets {
             for (topic, partitions) in topics {
                 let committed = committed.entry(topic.clone()).or_default();
                 for (partition, offset) in partitions {
-                    if committed.get(partition).is_none_or(|known| known.place < offset.place) {
+                    if committed.get(partition).is_none_or(|existing| existing.commit_order < offset.commit_order) {
                         committed.insert(*partition, offset.clone());
                     }
                 }
@@ -170,7 +170,7 @@ impl Offsets {
 }
 
 /// Removes an offset from a group's offsets. Returns `true` if none are left.
-fn remove(topics: &mut TopicOffsets, key: &OffsetCommitKey) -> bool {
+fn remove_offset(topics: &mut TopicOffsets, key: &OffsetCommitKey) -> bool {
     if let Some(partitions) = topics.get_mut(&key.topic) {
         partitions.remove(&key.partition);
         if partitions.is_empty() {

@@ -39,12 +39,12 @@ impl GroupShard {
         if state == ClassicState::CompletingRebalance {
             self.propagate_error(turn, group, ErrorCode::REBALANCE_IN_PROGRESS);
         }
-        let is = self.timeline.group_mut(group);
-        is.pending_sync.clear();
-        is.transition_to(ClassicState::PreparingRebalance, turn.now_ms());
-        let (group_id, generation) = (is.group_id().clone(), is.generation());
-        let timeout_ms = i64::from(is.rebalance_timeout_ms());
-        let all_joined = is.has_all_members_joined();
+        let classic = self.timeline.group_mut(group);
+        classic.pending_sync.clear();
+        classic.transition_to(ClassicState::PreparingRebalance, turn.now_ms());
+        let (group_id, generation) = (classic.group_id().clone(), classic.generation());
+        let timeout_ms = i64::from(classic.rebalance_timeout_ms());
+        let all_joined = classic.has_all_members_joined();
         log!(
             turn,
             Info,
@@ -71,23 +71,23 @@ impl GroupShard {
 
     /// Completes the join phase if all members have joined. Never cuts the initial delay short.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
-        let is = self.timeline.group(group);
-        let is_waiting = is.state() == ClassicState::PreparingRebalance && is.previous != Some(ClassicState::Empty);
-        if is_waiting && is.has_all_members_joined() { self.complete_join(turn, group) } else { None }
+        let classic = self.timeline.group(group);
+        let is_waiting = classic.state() == ClassicState::PreparingRebalance && classic.previous_state != Some(ClassicState::Empty);
+        if is_waiting && classic.has_all_members_joined() { self.complete_join(turn, group) } else { None }
     }
 
     /// Handles the join timeout. The initial delay is extended while new members keep arriving, up to the rebalance
     /// timeout.
     pub(super) fn expire_join(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, task: TimerTask) {
-        let Some(group) = self.timeline.now().group(group_id) else { return };
+        let Some(group) = self.timeline.current().group(group_id) else { return };
         if self.timeline.group(group).state() != ClassicState::PreparingRebalance {
             // This timer belongs to an earlier group with the same ID, whose first write failed.
             return;
         }
         if let TimerTask::InitialDelay { delay_ms, remaining_ms } = task {
-            let is = self.timeline.group_mut(group);
-            if is.new_member_added && remaining_ms != 0 {
-                is.new_member_added = false;
+            let classic = self.timeline.group_mut(group);
+            if classic.new_member_added && remaining_ms != 0 {
+                classic.new_member_added = false;
                 let next_ms = i64::from(self.config.initial_rebalance_delay_ms).min(remaining_ms);
                 let remaining_ms = (remaining_ms - delay_ms).max(0);
                 let task = TimerTask::InitialDelay { delay_ms: next_ms, remaining_ms };
@@ -101,11 +101,11 @@ impl GroupShard {
     /// Starts the next generation with the members that have joined. Dynamic members that haven't are removed, but
     /// static members stay until their sessions expire.
     fn complete_join(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
-        let is = self.timeline.group(group);
-        let group_id = is.group_id().clone();
+        let classic = self.timeline.group(group);
+        let group_id = classic.group_id().clone();
         self.timers.cancel(&TimerKey::Join(group_id.clone()));
         let is_absent = |member: &&ClassicMember| !member.is_awaiting_join() && member.group_instance_id().is_none();
-        let absent: Vec<StrBytes> = is.members().filter(is_absent).map(|member| member.member_id().clone()).collect();
+        let absent: Vec<StrBytes> = classic.members().filter(is_absent).map(|member| member.member_id().clone()).collect();
         if !absent.is_empty() {
             log!(
                 turn,
@@ -119,21 +119,21 @@ impl GroupShard {
         for member_id in absent {
             self.timeline.group_mut(group).remove(&member_id);
             self.timers.cancel(&TimerKey::Heartbeat(group_id.clone(), member_id.clone()));
-            let (group, why) = (group_id.clone(), Removal::DidNotJoin);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why }));
+            let (group, removal) = (group_id.clone(), Removal::DidNotJoin);
+            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
         }
-        let is = self.timeline.group_mut(group);
-        if !is.elect_joined_leader() && is.members().len() != 0 {
+        let classic = self.timeline.group_mut(group);
+        if !classic.elect_joined_leader() && classic.members().len() != 0 {
             // Only static members remain and none has rejoined, so wait another rebalance timeout or until their
             // sessions expire.
-            let timeout_ms = is.rebalance_timeout_ms().into();
+            let timeout_ms = classic.rebalance_timeout_ms().into();
             self.timers.schedule(TimerKey::Join(group_id), turn.now, timeout_ms, TimerTask::Plain);
             return None;
         }
-        is.init_next_generation(turn.now_ms());
-        let generation = is.generation();
-        if is.state() == ClassicState::Empty {
-            let records = vec![is.to_record(|_| Bytes::new())];
+        classic.init_next_generation(turn.now_ms());
+        let generation = classic.generation();
+        if classic.state() == ClassicState::Empty {
+            let records = vec![classic.to_record(|_| Bytes::new())];
             log!(turn, Info, GROUP_METADATA, "Group {} with generation {} is now empty.", group_id, generation);
             turn.push(Effect::Event(GroupEvent::Emptied { group: group_id, generation }));
             return Some(Write { records, completion: Completion::Nothing });
@@ -145,64 +145,64 @@ impl GroupShard {
             "Stabilized group {} generation {} with {} members.",
             group_id,
             generation,
-            is.members().len()
+            classic.members().len()
         );
         turn.push(Effect::Event(GroupEvent::Stabilized {
             group: group_id,
             generation,
-            protocol: is.protocol_name().cloned().unwrap_or_default(),
-            leader: is.leader().cloned().unwrap_or_default(),
-            members: is.member_ids(),
+            protocol: classic.protocol_name().cloned().unwrap_or_default(),
+            leader: classic.leader().cloned().unwrap_or_default(),
+            members: classic.member_ids(),
         }));
-        self.answer_joined(turn, group);
+        self.send_join_responses(turn, group);
         None
     }
 
     /// Sends every member its JoinGroup response, including the member list for the leader, and starts the sync timer.
-    fn answer_joined(&mut self, turn: &mut Turn<'_>, group: Incarnation) {
+    fn send_join_responses(&mut self, turn: &mut Turn<'_>, group: Incarnation) {
         for member_id in self.timeline.group(group).member_ids() {
-            let is = self.timeline.group_mut(group);
-            let members = if is.is_leader(&member_id) { is.joined_members() } else { Vec::new() };
-            let response = join::generation_of(is, &member_id).with_members(members);
-            let parked = is.take_join(&member_id);
-            is.member_mut(&member_id).expect("the member is in the group").is_new = false;
-            is.pending_sync.insert(member_id.clone());
-            self.answer_join(turn, parked, response);
+            let classic = self.timeline.group_mut(group);
+            let members = if classic.is_leader(&member_id) { classic.joined_members() } else { Vec::new() };
+            let response = join::generation_response(classic, &member_id).with_members(members);
+            let parked = classic.take_join(&member_id);
+            classic.member_mut(&member_id).expect("the member is in the group").is_new = false;
+            classic.pending_sync.insert(member_id.clone());
+            self.respond_to_join(turn, parked, response);
             self.schedule_heartbeat(turn, group, &member_id);
         }
-        let is = self.timeline.group(group);
-        let (key, timeout_ms) = (TimerKey::Sync(is.group_id().clone()), is.rebalance_timeout_ms().into());
-        self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Generation(is.generation()));
+        let classic = self.timeline.group(group);
+        let (key, timeout_ms) = (TimerKey::Sync(classic.group_id().clone()), classic.rebalance_timeout_ms().into());
+        self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Generation(classic.generation()));
     }
 
     /// Handles the sync timeout by removing the members that haven't synced and starting another rebalance.
     pub(super) fn expire_sync(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, task: TimerTask) {
-        let Some(group) = self.timeline.now().group(group_id) else { return };
-        let is = self.timeline.group(group);
-        let has_generation = matches!(is.state(), ClassicState::CompletingRebalance | ClassicState::Stable);
-        if task != TimerTask::Generation(is.generation()) || !has_generation || is.pending_sync.is_empty() {
+        let Some(group) = self.timeline.current().group(group_id) else { return };
+        let classic = self.timeline.group(group);
+        let has_generation = matches!(classic.state(), ClassicState::CompletingRebalance | ClassicState::Stable);
+        if task != TimerTask::Generation(classic.generation()) || !has_generation || classic.pending_sync.is_empty() {
             return;
         }
-        let late: Vec<StrBytes> = is.pending_sync_members().cloned().collect();
-        for member_id in &late {
+        let unsynced: Vec<StrBytes> = classic.pending_sync_members().cloned().collect();
+        for member_id in &unsynced {
             self.timeline.group_mut(group).remove(member_id);
             self.timers.cancel(&TimerKey::Heartbeat(group_id.clone(), member_id.clone()));
-            let (group, member_id, why) = (group_id.clone(), member_id.clone(), Removal::DidNotSync);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why }));
+            let (group, member_id, removal) = (group_id.clone(), member_id.clone(), Removal::DidNotSync);
+            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
         }
-        let reason = format!("Removing [{}] on pending sync request expiration", listed(&late));
+        let reason = format!("Removing [{}] on pending sync request expiration", format_member_ids(&unsynced));
         let write = self.prepare_rebalance(turn, group, reason);
         self.append(turn, write);
     }
 
     /// Handles a session timeout, either for a member or for a pending member that never joined with its ID.
     pub(super) fn expire_heartbeat(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, member_id: &StrBytes) {
-        let Some(group) = self.timeline.now().group(group_id) else { return };
-        let is = self.timeline.group_mut(group);
-        let write = match is.member(member_id) {
-            None if is.pending_join.contains(member_id) => {
-                is.remove(member_id);
-                self.complete_preparation(turn, group)
+        let Some(group) = self.timeline.current().group(group_id) else { return };
+        let classic = self.timeline.group_mut(group);
+        let write = match classic.member(member_id) {
+            None if classic.pending_join.contains(member_id) => {
+                classic.remove(member_id);
+                self.try_complete_join(turn, group)
             }
             None => None,
             Some(member) if member.has_satisfied_heartbeat() => None,
@@ -221,16 +221,16 @@ impl GroupShard {
                     why: Removal::SessionExpired,
                 }));
                 // Fail any parked JoinGroup. If the new member is still alive, it will retry.
-                let parked = is.take_join(member_id);
-                is.remove(member_id);
-                let state = is.state();
-                self.answer_join(turn, parked, join::refusal("", ErrorCode::UNKNOWN_MEMBER_ID));
+                let parked = classic.take_join(member_id);
+                classic.remove(member_id);
+                let state = classic.state();
+                self.respond_to_join(turn, parked, join::error_response("", ErrorCode::UNKNOWN_MEMBER_ID));
                 let reason = format!("removing member {member_id} on heartbeat expiration.");
                 match state {
                     ClassicState::Stable | ClassicState::CompletingRebalance => {
                         self.prepare_rebalance_or_complete_join(turn, group, reason)
                     }
-                    _ => self.complete_preparation(turn, group),
+                    _ => self.try_complete_join(turn, group),
                 }
             }
         };
@@ -239,23 +239,23 @@ impl GroupShard {
 
     /// Completes the join phase if all members have joined. This also ends the initial delay, because there is no
     /// member left to wait for.
-    fn complete_preparation(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
-        let is = self.timeline.group(group);
-        let all_joined = is.state() == ClassicState::PreparingRebalance && is.has_all_members_joined();
+    fn try_complete_join(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
+        let classic = self.timeline.group(group);
+        let all_joined = classic.state() == ClassicState::PreparingRebalance && classic.has_all_members_joined();
         if all_joined { self.complete_join(turn, group) } else { None }
     }
 
     /// Restarts a member's session timer.
     pub(super) fn schedule_heartbeat(&mut self, turn: &Turn<'_>, group: Incarnation, member_id: &StrBytes) {
-        let is = self.timeline.group(group);
-        let Some(member) = is.member(member_id) else { return };
-        let key = TimerKey::Heartbeat(is.group_id().clone(), member_id.clone());
+        let classic = self.timeline.group(group);
+        let Some(member) = classic.member(member_id) else { return };
+        let key = TimerKey::Heartbeat(classic.group_id().clone(), member_id.clone());
         self.timers.schedule(key, turn.now, member.session_timeout_ms().into(), TimerTask::Plain);
     }
 }
 
 /// Formats member IDs as a comma-separated list.
-pub(super) fn listed(member_ids: &[StrBytes]) -> String {
+pub(super) fn format_member_ids(member_ids: &[StrBytes]) -> String {
     let texts: Vec<&str> = member_ids.iter().map(StrBytes::as_str).collect();
     texts.join(", ")
 }

@@ -21,12 +21,12 @@ use std::sync::Arc;
 pub struct GroupShard {
     pub(super) config: GroupConfig,
     /// The broker's static configs, which have the settings for share groups.
-    pub(super) file: Arc<ConfigMap>,
+    pub(super) static_configs: Arc<ConfigMap>,
     pub(super) timeline: Timeline,
     pub(super) writes: Writes,
     pub(super) timers: Timers,
     /// JoinGroup and SyncGroup requests that haven't received a response yet.
-    pub(super) waiting: OrdSet<RequestToken>,
+    pub(super) parked_requests: OrdSet<RequestToken>,
     /// The latest cluster metadata from the broker.
     pub(super) image: ClusterImage,
     /// The metadata log offset as of the most recent topic creation.
@@ -34,7 +34,7 @@ pub struct GroupShard {
     pub(super) topic_hashes: TopicHashes,
     /// For each consumer group, when its topic metadata goes stale (ms since the Unix epoch), and the group epoch at
     /// which that deadline was set.
-    pub(super) topics_known_until: OrdMap<StrBytes, (i64, i32)>,
+    pub(super) metadata_refresh_deadlines: OrdMap<StrBytes, (i64, i32)>,
 }
 
 impl GroupShard {
@@ -42,20 +42,20 @@ impl GroupShard {
     pub fn new(config: GroupConfig) -> Self {
         Self {
             config,
-            file: Arc::default(),
+            static_configs: Arc::default(),
             timeline: Timeline::default(),
             writes: Writes::default(),
             timers: Timers::default(),
-            waiting: OrdSet::new(),
+            parked_requests: OrdSet::new(),
             image: ClusterImage::default(),
             new_topics_offset: -1,
             topic_hashes: TopicHashes::default(),
-            topics_known_until: OrdMap::new(),
+            metadata_refresh_deadlines: OrdMap::new(),
         }
     }
 
-    pub(in crate::broker) fn with_file(self, file: Arc<ConfigMap>) -> Self {
-        Self { file, ..self }
+    pub(in crate::broker) fn with_static_configs(self, static_configs: Arc<ConfigMap>) -> Self {
+        Self { static_configs, ..self }
     }
 
     /// Replays the partition's next record during loading.
@@ -75,7 +75,7 @@ impl GroupShard {
 
     /// Marks everything replayed so far as committed. Call this when loading reaches the high watermark.
     pub fn replayed_to_high_watermark(&mut self) {
-        self.timeline.all_committed();
+        self.timeline.commit_all();
     }
 
     /// Finishes loading and starts serving requests. Every member's session timer restarts.
@@ -83,8 +83,8 @@ impl GroupShard {
     /// Returns a write ID that represents the records replayed after [`GroupShard::replayed_to_high_watermark`]. Report
     /// it as [`committed`](GroupShard::committed) once the high watermark passes the last replayed record.
     pub fn loaded(&mut self, turn: &mut Turn<'_>) -> WriteId {
-        let loaded = self.begin_with_loaded();
-        let groups: Vec<Incarnation> = self.timeline.now().groups().map(|(_, group)| group).collect();
+        let loaded = self.write_for_loaded_records();
+        let groups: Vec<Incarnation> = self.timeline.current().groups().map(|(_, group)| group).collect();
         for group in groups {
             for member_id in self.timeline.group(group).member_ids() {
                 self.schedule_heartbeat(turn, group, &member_id);
@@ -101,9 +101,9 @@ impl GroupShard {
                 self.append(turn, write);
             }
         }
-        let groups: Vec<_> = self.timeline.now().consumer_groups().cloned().collect();
-        groups.iter().for_each(|group| self.watch_members(turn, group));
-        self.watch_share_members(turn);
+        let groups: Vec<_> = self.timeline.current().consumer_groups().cloned().collect();
+        groups.iter().for_each(|group| self.start_member_timers(turn, group));
+        self.start_share_member_timers(turn);
         self.schedule_expiration(turn);
         loaded
     }
@@ -111,20 +111,20 @@ impl GroupShard {
     /// Unloads the shard after a leadership change, failing all waiting requests with NOT_COORDINATOR.
     pub fn unload(mut self, turn: &mut Turn<'_>) {
         self.fail_all_writes(turn);
-        let groups: Vec<Incarnation> = self.timeline.now().groups().map(|(_, group)| group).collect();
+        let groups: Vec<Incarnation> = self.timeline.current().groups().map(|(_, group)| group).collect();
         for group in groups {
             let state = self.timeline.group(group).state();
             for member_id in self.timeline.group(group).member_ids() {
-                let members = self.timeline.group_mut(group);
+                let classic = self.timeline.group_mut(group);
                 match state {
                     ClassicState::Empty => {}
                     ClassicState::PreparingRebalance => {
-                        let parked = members.take_join(&member_id);
-                        self.answer_join(turn, parked, join::refusal(&member_id, ErrorCode::NOT_COORDINATOR));
+                        let parked = classic.take_join(&member_id);
+                        self.respond_to_join(turn, parked, join::error_response(&member_id, ErrorCode::NOT_COORDINATOR));
                     }
                     ClassicState::CompletingRebalance | ClassicState::Stable => {
-                        let parked = members.take_sync(&member_id);
-                        self.answer_sync(turn, parked, sync::refusal(ErrorCode::NOT_COORDINATOR));
+                        let parked = classic.take_sync(&member_id);
+                        self.respond_to_sync(turn, parked, sync::error_response(ErrorCode::NOT_COORDINATOR));
                     }
                 }
             }
@@ -153,7 +153,7 @@ impl GroupShard {
                 }
                 TimerKey::Regexes(group) => self.resolve_regexes(turn, &group),
                 TimerKey::ShareInitialization(_) => {}
-                TimerKey::Expiration => self.clean_up(turn),
+                TimerKey::Expiration => self.clean_up_group_metadata(turn),
             }
         }
         self.expire_writes(turn);
@@ -183,32 +183,32 @@ impl GroupShard {
         }
         self.image = image;
         for topic in topics {
-            self.topic_hashes.forget(topic);
+            self.topic_hashes.invalidate(topic);
             let topic = StrBytes::from_string(topic.to_owned());
-            for group in self.timeline.now().consumer_groups().filter(|group| group.is_subscribed_to(&topic)) {
-                self.topics_known_until.remove(group.group_id());
+            for group in self.timeline.current().consumer_groups().filter(|group| group.is_subscribed_to(&topic)) {
+                self.metadata_refresh_deadlines.remove(group.group_id());
             }
         }
     }
 
     /// Returns a consumer group, including uncommitted changes.
     pub fn consumer_group(&self, group_id: &StrBytes) -> Option<&ConsumerGroup> {
-        self.timeline.now().consumer_group(group_id).map(|group| &**group)
+        self.timeline.current().consumer_group(group_id).map(|group| &**group)
     }
 
     /// Returns all consumer groups sorted by ID, including uncommitted changes.
     pub fn consumer_groups(&self) -> impl Iterator<Item = &ConsumerGroup> {
-        self.timeline.now().consumer_groups().map(|group| &**group)
+        self.timeline.current().consumer_groups().map(|group| &**group)
     }
 
     /// Returns a classic group, including uncommitted changes.
     pub fn group(&self, group_id: &StrBytes) -> Option<&ClassicGroup> {
-        self.timeline.now().group(group_id).map(|group| self.timeline.group(group))
+        self.timeline.current().group(group_id).map(|group| self.timeline.group(group))
     }
 
     /// Returns all classic groups sorted by ID, including uncommitted changes.
     pub fn groups(&self) -> impl Iterator<Item = &ClassicGroup> {
-        self.timeline.now().groups().map(|(_, group)| self.timeline.group(group))
+        self.timeline.current().groups().map(|(_, group)| self.timeline.group(group))
     }
 
     /// Returns when a member's session was last renewed and when it will expire.
@@ -220,26 +220,26 @@ impl GroupShard {
 
     /// Returns a rebalancing group's join or sync countdown, and whether it's the initial rebalance delay.
     pub fn rebalance(&self, group_id: &StrBytes) -> Option<(Countdown, bool)> {
-        let joins = self.timers.countdown(&TimerKey::Join(group_id.clone()));
-        let waits = joins.or_else(|| self.timers.countdown(&TimerKey::Sync(group_id.clone())));
-        waits.map(|(countdown, task)| (countdown, matches!(task, TimerTask::InitialDelay { .. })))
+        let join_timer = self.timers.countdown(&TimerKey::Join(group_id.clone()));
+        let timer = join_timer.or_else(|| self.timers.countdown(&TimerKey::Sync(group_id.clone())));
+        timer.map(|(countdown, task)| (countdown, matches!(task, TimerTask::InitialDelay { .. })))
     }
 
     /// Returns a group's offsets as (topic, partition, offset), including those whose write is still in flight.
     pub fn offsets(&self, group_id: &StrBytes) -> impl Iterator<Item = (&StrBytes, i32, &OffsetAndMetadata)> {
-        let topics = self.timeline.now().offsets.of_group(group_id).into_iter().flatten();
+        let topics = self.timeline.current().offsets.committed_for(group_id).into_iter().flatten();
         topics.flat_map(|(topic, partitions)| partitions.iter().map(move |(index, offset)| (topic, *index, offset)))
     }
 
     /// Returns a group's offsets as (topic, partition, offset), counting only writes below the high watermark.
     pub fn committed_offsets(&self, group_id: &StrBytes) -> impl Iterator<Item = (&StrBytes, i32, i64)> {
-        let topics = self.timeline.committed().offsets.of_group(group_id).into_iter().flatten();
-        topics.flat_map(|(topic, partitions)| partitions.iter().map(move |(index, is)| (topic, *index, is.offset)))
+        let topics = self.timeline.committed().offsets.committed_for(group_id).into_iter().flatten();
+        topics.flat_map(|(topic, partitions)| partitions.iter().map(move |(index, committed)| (topic, *index, committed.offset)))
     }
 
     /// Returns the number of parked JoinGroup and SyncGroup requests.
     pub fn waiting_requests(&self) -> usize {
-        self.waiting.len()
+        self.parked_requests.len()
     }
 
     /// Schedules the next check for expired offsets.
@@ -250,10 +250,10 @@ impl GroupShard {
 
     /// Deletes expired offsets (KIP-211) and any group left with no members or offsets. Keeps an offset that an open
     /// transaction is about to replace, along with its group.
-    fn clean_up(&mut self, turn: &mut Turn<'_>) {
-        let groups: Vec<Incarnation> = self.timeline.now().groups().map(|(_, group)| group).collect();
+    fn clean_up_group_metadata(&mut self, turn: &mut Turn<'_>) {
+        let groups: Vec<Incarnation> = self.timeline.current().groups().map(|(_, group)| group).collect();
         let mut records = Vec::new();
-        let offsets = &self.timeline.now().offsets;
+        let offsets = &self.timeline.current().offsets;
         let (now_ms, retention_ms) = (turn.now_ms(), self.config.offsets_retention_ms());
         for group in groups {
             let group = self.timeline.group(group);
@@ -263,7 +263,7 @@ impl GroupShard {
                 records.push(group.tombstone());
             }
         }
-        for group in self.timeline.now().consumer_groups() {
+        for group in self.timeline.current().consumer_groups() {
             let has_expired = |topic: &_, offset: &_| group.has_expired(topic, offset, now_ms, retention_ms);
             let all_expired = self.expire_offsets(group.group_id(), has_expired, &mut records);
             if all_expired && group.members().len() == 0 && !offsets.has_pending(group.group_id()) {
@@ -279,14 +279,14 @@ impl GroupShard {
     }
 
     /// Responds to a parked JoinGroup. Does nothing if there is no such request or it already got a response.
-    pub(super) fn answer_join(
+    pub(super) fn respond_to_join(
         &mut self,
         turn: &mut Turn<'_>,
         parked: Option<ParkedRequest>,
         mut response: JoinGroupResponse,
     ) {
         let Some(ParkedRequest { token, api_version }) = parked else { return };
-        if self.waiting.remove(&token).is_none() {
+        if self.parked_requests.remove(&token).is_none() {
             return;
         }
         // A missing protocol name is null in version 7 and later, and an empty string before that.
@@ -299,14 +299,14 @@ impl GroupShard {
     }
 
     /// Responds to a parked SyncGroup. Does nothing if there is no such request or it already got a response.
-    pub(super) fn answer_sync(
+    pub(super) fn respond_to_sync(
         &mut self,
         turn: &mut Turn<'_>,
         parked: Option<ParkedRequest>,
         response: SyncGroupResponse,
     ) {
         let Some(ParkedRequest { token, .. }) = parked else { return };
-        if self.waiting.remove(&token).is_some() {
+        if self.parked_requests.remove(&token).is_some() {
             turn.push(Effect::Respond { request: token, response: GroupResponse::Sync(response) });
         }
     }

@@ -15,13 +15,13 @@ pub(super) fn subscribed_topics(metadata: &Bytes) -> Option<Vec<StrBytes>> {
     if count > input.len() / 2 {
         return None;
     }
-    let topics = (0..count).map(|_| topic(&mut input)).collect::<Option<_>>()?;
+    let topics = (0..count).map(|_| read_topic_name(&mut input)).collect::<Option<_>>()?;
     // The user data is ignored, but it must be present.
     let user_data = input.try_get_i32().ok()?;
     (i64::from(user_data) <= input.len() as i64).then_some(topics)
 }
 
-fn topic(input: &mut Bytes) -> Option<StrBytes> {
+fn read_topic_name(input: &mut Bytes) -> Option<StrBytes> {
     let length = usize::try_from(input.try_get_i16().ok()?).ok()?;
     if length > input.len() {
         return None;

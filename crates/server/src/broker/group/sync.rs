@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 /// A leader's assignment that is waiting to be committed to the log.
 #[derive(Clone, Debug)]
-pub(super) struct Assignment {
+pub(super) struct PendingAssignment {
     group: Incarnation,
     generation: i32,
     leader: StrBytes,
@@ -26,7 +26,7 @@ pub(super) struct Assignment {
 }
 
 /// Builds the error response for a rejected SyncGroup.
-pub(super) fn refusal(error: ErrorCode) -> SyncGroupResponse {
+pub(super) fn error_response(error: ErrorCode) -> SyncGroupResponse {
     SyncGroupResponse::default().with_error_code(error.0)
 }
 
@@ -35,19 +35,19 @@ impl GroupShard {
     /// committed.
     pub fn sync_group(&mut self, turn: &mut Turn<'_>, context: &RequestContext, request: &SyncGroupRequest) {
         let parked = ParkedRequest { token: context.token, api_version: context.api_version };
-        self.waiting.insert(context.token);
-        if let Some(group) = self.timeline.now().consumer_group(&request.group_id).cloned() {
+        self.parked_requests.insert(context.token);
+        if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
             return self.sync_consumer_group(turn, parked, request, &group);
         }
         // SyncGroup v5 and later must include both the protocol type and the protocol name (KIP-559).
-        let names_both = request.protocol_type.is_some() && request.protocol_name.is_some();
+        let has_protocol_fields = request.protocol_type.is_some() && request.protocol_name.is_some();
         let group = match self.validate_sync(request) {
-            _ if context.api_version >= 5 && !names_both => Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL),
+            _ if context.api_version >= 5 && !has_protocol_fields => Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL),
             group => group,
         };
         match group {
             Ok(group) => self.sync_classic_group(turn, group, parked, request),
-            Err(error) => self.answer_sync(turn, Some(parked), refusal(error)),
+            Err(error) => self.respond_to_sync(turn, Some(parked), error_response(error)),
         }
     }
 
@@ -59,15 +59,15 @@ impl GroupShard {
         request: &SyncGroupRequest,
     ) {
         let member_id = &request.member_id;
-        let is = self.timeline.group_mut(group);
-        match is.state() {
+        let classic = self.timeline.group_mut(group);
+        match classic.state() {
             ClassicState::Empty => unreachable!("an empty group has no members"),
             ClassicState::PreparingRebalance => {
-                self.answer_sync(turn, Some(parked), refusal(ErrorCode::REBALANCE_IN_PROGRESS));
+                self.respond_to_sync(turn, Some(parked), error_response(ErrorCode::REBALANCE_IN_PROGRESS));
             }
             ClassicState::CompletingRebalance => {
-                is.member_mut(member_id).expect("the member was validated").awaiting_sync = Some(parked);
-                let is_leader = is.is_leader(member_id);
+                classic.member_mut(member_id).expect("the member was validated").awaiting_sync = Some(parked);
+                let is_leader = classic.is_leader(member_id);
                 if is_leader {
                     log!(
                         turn,
@@ -76,23 +76,23 @@ impl GroupShard {
                         "Assignment received from leader {} for group {} for generation {}. The group has {} \
                          members, {} of which are static.",
                         member_id,
-                        is.group_id(),
-                        is.generation(),
-                        is.members().len(),
-                        is.members().filter(|member| member.group_instance_id().is_some()).count()
+                        classic.group_id(),
+                        classic.generation(),
+                        classic.members().len(),
+                        classic.members().filter(|member| member.group_instance_id().is_some()).count()
                     );
                 }
-                self.has_synced(group, member_id);
-                let write = is_leader.then(|| self.assign(group, parked, request));
+                self.mark_synced(group, member_id);
+                let write = is_leader.then(|| self.assignment_write(group, parked, request));
                 self.append(turn, write);
             }
             ClassicState::Stable => {
                 let response = SyncGroupResponse::default()
-                    .with_protocol_type(is.protocol_type().cloned())
-                    .with_protocol_name(is.protocol_name().cloned())
-                    .with_assignment(is.member(member_id).expect("the member was validated").assignment().clone());
-                self.has_synced(group, member_id);
-                self.answer_sync(turn, Some(parked), response);
+                    .with_protocol_type(classic.protocol_type().cloned())
+                    .with_protocol_name(classic.protocol_name().cloned())
+                    .with_assignment(classic.member(member_id).expect("the member was validated").assignment().clone());
+                self.mark_synced(group, member_id);
+                self.respond_to_sync(turn, Some(parked), response);
             }
         }
     }
@@ -102,39 +102,39 @@ impl GroupShard {
         if request.group_id.is_empty() {
             return Err(ErrorCode::INVALID_GROUP_ID);
         }
-        let group = self.timeline.now().group(&request.group_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
-        let is = self.timeline.group(group);
-        is.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
-        if request.generation_id != is.generation() {
+        let group = self.timeline.current().group(&request.group_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
+        let classic = self.timeline.group(group);
+        classic.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
+        if request.generation_id != classic.generation() {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
-        let differs = |named: &Option<StrBytes>, groups: Option<&StrBytes>| {
-            named.as_ref().zip(groups).is_some_and(|(named, groups)| named != groups)
+        let differs = |requested: &Option<StrBytes>, actual: Option<&StrBytes>| {
+            requested.as_ref().zip(actual).is_some_and(|(requested, actual)| requested != actual)
         };
-        if differs(&request.protocol_type, is.protocol_type()) || differs(&request.protocol_name, is.protocol_name()) {
+        if differs(&request.protocol_type, classic.protocol_type()) || differs(&request.protocol_name, classic.protocol_name()) {
             return Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
         Ok(group)
     }
 
     /// Records that a member has synced, and cancels the sync timer once all members have.
-    fn has_synced(&mut self, group: Incarnation, member_id: &StrBytes) {
-        let is = self.timeline.group_mut(group);
-        is.pending_sync.remove(member_id);
-        if is.pending_sync.is_empty() {
-            self.timers.cancel(&TimerKey::Sync(is.group_id().clone()));
+    fn mark_synced(&mut self, group: Incarnation, member_id: &StrBytes) {
+        let classic = self.timeline.group_mut(group);
+        classic.pending_sync.remove(member_id);
+        if classic.pending_sync.is_empty() {
+            self.timers.cancel(&TimerKey::Sync(classic.group_id().clone()));
         }
     }
 
     /// Builds the write for the leader's assignment. Members that the leader left out get an empty assignment.
-    fn assign(&self, group: Incarnation, parked: ParkedRequest, request: &SyncGroupRequest) -> Write {
-        let assigned = request.assignments.iter().map(|to| (to.member_id.clone(), to.assignment.clone()));
+    fn assignment_write(&self, group: Incarnation, parked: ParkedRequest, request: &SyncGroupRequest) -> Write {
+        let assigned = request.assignments.iter().map(|entry| (entry.member_id.clone(), entry.assignment.clone()));
         let by_member: SortedMap<StrBytes, Bytes> = assigned.collect();
-        let is = self.timeline.group(group);
-        let record = is.to_record(|member| by_member.get(member.member_id()).cloned().unwrap_or_default());
-        let completion = Completion::Assign(Assignment {
+        let classic = self.timeline.group(group);
+        let record = classic.to_record(|member| by_member.get(member.member_id()).cloned().unwrap_or_default());
+        let completion = Completion::Assign(PendingAssignment {
             group,
-            generation: is.generation(),
+            generation: classic.generation(),
             leader: request.member_id.clone(),
             parked,
             by_member: Arc::new(by_member),
@@ -146,23 +146,23 @@ impl GroupShard {
     pub(super) fn complete_assignment(
         &mut self,
         turn: &mut Turn<'_>,
-        assignment: Assignment,
+        assignment: PendingAssignment,
         result: Result<(), ErrorCode>,
     ) {
-        let Assignment { group, generation, leader, parked, by_member } = assignment;
-        let is = self.timeline.group_mut(group);
-        let is_current = is.state() == ClassicState::CompletingRebalance && is.generation() == generation;
+        let PendingAssignment { group, generation, leader, parked, by_member } = assignment;
+        let classic = self.timeline.group_mut(group);
+        let is_current = classic.state() == ClassicState::CompletingRebalance && classic.generation() == generation;
         match result {
             Ok(()) if is_current => {
-                for member_id in is.member_ids() {
+                for member_id in classic.member_ids() {
                     let assigned = by_member.get(&member_id).cloned().unwrap_or_default();
-                    is.member_mut(&member_id).expect("the member is in the group").assignment = assigned;
+                    classic.member_mut(&member_id).expect("the member is in the group").assignment = assigned;
                 }
                 turn.push(Effect::Event(GroupEvent::Assigned {
-                    group: is.group_id().clone(),
+                    group: classic.group_id().clone(),
                     generation,
-                    is_of_consumers: is.uses_consumer_protocol(),
-                    assignment: is.members().map(|is| (is.member_id().clone(), is.assignment().clone())).collect(),
+                    is_of_consumers: classic.uses_consumer_protocol(),
+                    assignment: classic.members().map(|member| (member.member_id().clone(), member.assignment().clone())).collect(),
                 }));
                 self.propagate_assignment(turn, group);
                 self.timeline.group_mut(group).transition_to(ClassicState::Stable, turn.now_ms());
@@ -177,35 +177,35 @@ impl GroupShard {
                     let write = self.prepare_rebalance_or_complete_join(turn, group, reason);
                     assert!(write.is_none(), "nothing is written until the members rejoin");
                 }
-                self.answer_sync(turn, Some(parked), refusal(error));
+                self.respond_to_sync(turn, Some(parked), error_response(error));
             }
         }
     }
 
     /// Sends each waiting member its assignment and restarts its session, which couldn't expire while it waited.
     fn propagate_assignment(&mut self, turn: &mut Turn<'_>, group: Incarnation) {
-        let is = self.timeline.group(group);
-        let protocols = SyncGroupResponse::default()
-            .with_protocol_type(is.protocol_type().cloned())
-            .with_protocol_name(is.protocol_name().cloned());
-        self.propagate(turn, group, &protocols);
+        let classic = self.timeline.group(group);
+        let response = SyncGroupResponse::default()
+            .with_protocol_type(classic.protocol_type().cloned())
+            .with_protocol_name(classic.protocol_name().cloned());
+        self.send_sync_responses(turn, group, &response);
     }
 
     /// Clears every member's assignment and fails any parked SyncGroup with `error`.
     pub(super) fn propagate_error(&mut self, turn: &mut Turn<'_>, group: Incarnation, error: ErrorCode) {
-        let is = self.timeline.group_mut(group);
-        for member_id in is.member_ids() {
-            is.member_mut(&member_id).expect("the member is in the group").assignment = Bytes::new();
+        let classic = self.timeline.group_mut(group);
+        for member_id in classic.member_ids() {
+            classic.member_mut(&member_id).expect("the member is in the group").assignment = Bytes::new();
         }
-        self.propagate(turn, group, &refusal(error));
+        self.send_sync_responses(turn, group, &error_response(error));
     }
 
-    fn propagate(&mut self, turn: &mut Turn<'_>, group: Incarnation, response: &SyncGroupResponse) {
+    fn send_sync_responses(&mut self, turn: &mut Turn<'_>, group: Incarnation, response: &SyncGroupResponse) {
         for member_id in self.timeline.group(group).member_ids() {
-            let is = self.timeline.group_mut(group);
-            let Some(parked) = is.take_sync(&member_id) else { continue };
-            let assignment = is.member(&member_id).expect("the member is in the group").assignment().clone();
-            self.answer_sync(turn, Some(parked), response.clone().with_assignment(assignment));
+            let classic = self.timeline.group_mut(group);
+            let Some(parked) = classic.take_sync(&member_id) else { continue };
+            let assignment = classic.member(&member_id).expect("the member is in the group").assignment().clone();
+            self.respond_to_sync(turn, Some(parked), response.clone().with_assignment(assignment));
             self.schedule_heartbeat(turn, group, &member_id);
         }
     }

@@ -72,10 +72,10 @@ impl GroupSnapshot {
 /// A shard's current state, committed state, and the snapshots in between.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timeline {
-    now: GroupSnapshot,
+    current: GroupSnapshot,
     committed: GroupSnapshot,
     /// A snapshot for each uncommitted write.
-    written: OrdMap<WriteId, GroupSnapshot>,
+    snapshots: OrdMap<WriteId, GroupSnapshot>,
     groups: OrdMap<Incarnation, Arc<ClassicGroup>>,
     /// Deleted groups, each kept until the write that deleted it is committed.
     deleted: Vector<(WriteId, Incarnation)>,
@@ -84,8 +84,8 @@ pub(super) struct Timeline {
 
 impl Timeline {
     /// Returns the latest state, including uncommitted writes.
-    pub(super) fn now(&self) -> &GroupSnapshot {
-        &self.now
+    pub(super) fn current(&self) -> &GroupSnapshot {
+        &self.current
     }
 
     /// Returns the state as of the last committed write.
@@ -113,8 +113,8 @@ impl Timeline {
     pub(super) fn create(&mut self, group: ClassicGroup) -> Incarnation {
         let incarnation = Incarnation(self.next_incarnation);
         self.next_incarnation += 1;
-        self.now.next_incarnation = self.next_incarnation;
-        self.now.groups.insert(group.group_id.clone(), incarnation);
+        self.current.next_incarnation = self.next_incarnation;
+        self.current.groups.insert(group.group_id.clone(), incarnation);
         self.groups.insert(incarnation, Arc::new(group));
         incarnation
     }
@@ -123,23 +123,23 @@ impl Timeline {
     pub(super) fn replay(&mut self, record: &GroupRecord, write: Option<WriteId>) {
         match record {
             GroupRecord::OffsetCommit(key, Some(value)) => self.put_offset(key, value, None),
-            GroupRecord::OffsetCommit(key, None) => self.now.offsets.remove(key),
+            GroupRecord::OffsetCommit(key, None) => self.current.offsets.remove(key),
             GroupRecord::GroupMetadata(key, value) => {
-                self.delete(&key.group, write);
+                self.delete_classic_group(&key.group, write);
                 if let Some(value) = value {
                     self.create(ClassicGroup::from_record(key.group.clone(), value));
                 }
             }
             GroupRecord::Share(key, value) => {
-                if self.now.share_group(&key.group_id).is_none() && !value.is_tombstone() {
-                    self.delete(&key.group_id, write);
-                    self.now.share_groups.push(Arc::new(ShareGroup::new(key.group_id.clone())));
+                if self.current.share_group(&key.group_id).is_none() && !value.is_tombstone() {
+                    self.delete_classic_group(&key.group_id, write);
+                    self.current.share_groups.push(Arc::new(ShareGroup::new(key.group_id.clone())));
                 }
-                let groups = &mut self.now.share_groups;
+                let groups = &mut self.current.share_groups;
                 groups
                     .retain_mut(|group| group.id != key.group_id || Arc::make_mut(group).replay(&key.member_id, value));
             }
-            of_consumer_group => self.replay_of_consumer_group(of_consumer_group, write),
+            other => self.replay_consumer_group_record(other, write),
         }
     }
 
@@ -152,80 +152,80 @@ impl Timeline {
     }
 
     fn put_offset(&mut self, key: &OffsetCommitKey, value: &OffsetCommitValue, producer_id: Option<i64>) {
-        if !self.now.has_group(&key.group) {
+        if !self.current.has_group(&key.group) {
             self.create(ClassicGroup::new(key.group.clone(), None));
         }
-        self.now.offsets.put(key, value, producer_id);
+        self.current.offsets.insert(key, value, producer_id);
     }
 
     /// Ends a producer's transaction and returns its offsets by group.
     pub(super) fn end_transaction(&mut self, producer_id: i64, is_commit: bool) -> Vec<(StrBytes, TopicOffsets)> {
-        self.now.offsets.end_transaction(producer_id, is_commit)
+        self.current.offsets.end_transaction(producer_id, is_commit)
     }
 
     /// Applies a consumer group record. The first record creates the group, replacing any classic group that only
     /// existed to store offsets.
-    fn replay_of_consumer_group(&mut self, record: &GroupRecord, write: Option<WriteId>) {
+    fn replay_consumer_group_record(&mut self, record: &GroupRecord, write: Option<WriteId>) {
         let group_id = record.group();
-        if !self.now.consumer_groups.contains_key(group_id) {
+        if !self.current.consumer_groups.contains_key(group_id) {
             if record.is_tombstone() {
                 return;
             }
-            self.delete(group_id, write);
-            self.now.consumer_groups.insert(group_id.clone(), Arc::new(ConsumerGroup::new(group_id.clone())));
+            self.delete_classic_group(group_id, write);
+            self.current.consumer_groups.insert(group_id.clone(), Arc::new(ConsumerGroup::new(group_id.clone())));
         }
-        let group = self.now.consumer_groups.get_mut(group_id).expect("the group exists or was just created");
+        let group = self.current.consumer_groups.get_mut(group_id).expect("the group exists or was just created");
         if !Arc::make_mut(group).replay(record) {
-            self.now.consumer_groups.remove(group_id);
+            self.current.consumer_groups.remove(group_id);
         }
     }
 
     /// Stores a consumer group as updated by `write`, replacing any classic group with the same ID.
-    pub(super) fn put(&mut self, group: Arc<ConsumerGroup>, write: WriteId) {
-        self.delete(group.group_id(), Some(write));
-        self.now.consumer_groups.insert(group.group_id().clone(), group);
+    pub(super) fn put_consumer_group(&mut self, group: Arc<ConsumerGroup>, write: WriteId) {
+        self.delete_classic_group(group.group_id(), Some(write));
+        self.current.consumer_groups.insert(group.group_id().clone(), group);
     }
 
     /// Deletes a classic group, if it exists.
-    fn delete(&mut self, group_id: &StrBytes, write: Option<WriteId>) {
-        let Some(before) = self.now.groups.remove(group_id) else { return };
+    fn delete_classic_group(&mut self, group_id: &StrBytes, write: Option<WriteId>) {
+        let Some(incarnation) = self.current.groups.remove(group_id) else { return };
         match write {
-            Some(write) => self.deleted.push_back((write, before)),
+            Some(write) => self.deleted.push_back((write, incarnation)),
             // Loading is past the high watermark, so reads must see this group until the loaded records are committed.
-            None if self.committed.groups.get(group_id) == Some(&before) => {
-                self.deleted.push_back((WriteId(0), before))
+            None if self.committed.groups.get(group_id) == Some(&incarnation) => {
+                self.deleted.push_back((WriteId(0), incarnation))
             }
-            None => drop(self.groups.remove(&before)),
+            None => drop(self.groups.remove(&incarnation)),
         }
     }
 
     /// Removes a consumer group. The caller still has to append its tombstones.
     pub(super) fn remove_consumer_group(&mut self, group_id: &StrBytes) {
-        self.now.consumer_groups.remove(group_id);
+        self.current.consumer_groups.remove(group_id);
     }
 
     /// Takes a snapshot of the current state for `write`, which was just appended.
-    pub(super) fn written(&mut self, write: WriteId) {
-        self.written.insert(write, self.now.clone());
+    pub(super) fn take_snapshot(&mut self, write: WriteId) {
+        self.snapshots.insert(write, self.current.clone());
     }
 
     /// Returns the last uncommitted write in the log before `write`.
     pub(super) fn last_written_before(&self, write: WriteId) -> Option<WriteId> {
-        self.written.get_prev(&WriteId(write.0 - 1)).map(|(last, _)| *last)
+        self.snapshots.get_prev(&WriteId(write.0 - 1)).map(|(last, _)| *last)
     }
 
     /// Marks the current state as committed.
-    pub(super) fn all_committed(&mut self) {
-        self.committed = self.now.clone();
+    pub(super) fn commit_all(&mut self) {
+        self.committed = self.current.clone();
     }
 
     /// Marks `write` and all earlier writes as committed.
     pub(super) fn commit(&mut self, write: WriteId) {
-        let Some((_, known)) = self.written.get_prev(&write) else { return };
-        self.committed = known.clone();
-        while let Some((first, _)) = self.written.get_min().filter(|(first, _)| *first <= write) {
+        let Some((_, snapshot)) = self.snapshots.get_prev(&write) else { return };
+        self.committed = snapshot.clone();
+        while let Some((first, _)) = self.snapshots.get_min().filter(|(first, _)| *first <= write) {
             let first = *first;
-            self.written.remove(&first);
+            self.snapshots.remove(&first);
         }
         while self.deleted.front().is_some_and(|(deleted_by, _)| *deleted_by <= write) {
             let (_, incarnation) = self.deleted.pop_front().expect("the queue is not empty");
@@ -235,13 +235,13 @@ impl Timeline {
 
     /// Rolls back `write` and all later writes, which never reached the log.
     pub(super) fn revert(&mut self, write: WriteId) {
-        while let Some((last, _)) = self.written.get_max().filter(|(last, _)| *last >= write) {
+        while let Some((last, _)) = self.snapshots.get_max().filter(|(last, _)| *last >= write) {
             let last = *last;
-            self.written.remove(&last);
+            self.snapshots.remove(&last);
         }
-        self.now = self.written.get_max().map_or(&self.committed, |(_, known)| known).clone();
+        self.current = self.snapshots.get_max().map_or(&self.committed, |(_, snapshot)| snapshot).clone();
         self.deleted.retain(|(deleted_by, _)| *deleted_by < write);
-        let later = Incarnation(self.now.next_incarnation);
-        self.groups.retain(|incarnation, _| *incarnation < later);
+        let first_reverted = Incarnation(self.current.next_incarnation);
+        self.groups.retain(|incarnation, _| *incarnation < first_reverted);
     }
 }

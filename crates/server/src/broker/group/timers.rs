@@ -46,7 +46,7 @@ struct Entry {
     since: SimTime,
     deadline: SimTime,
     /// Breaks ties, so timers with the same deadline fire in the order they were scheduled.
-    number: u64,
+    sequence: u64,
     task: TimerTask,
 }
 
@@ -54,7 +54,7 @@ struct Entry {
 pub(super) struct Timers {
     by_key: OrdMap<TimerKey, Entry>,
     by_deadline: OrdMap<(SimTime, u64), TimerKey>,
-    next_number: u64,
+    next_sequence: u64,
 }
 
 impl Timers {
@@ -62,16 +62,16 @@ impl Timers {
     pub(super) fn schedule(&mut self, key: TimerKey, now: SimTime, delay_ms: i64, task: TimerTask) {
         self.cancel(&key);
         let deadline = now + SimDuration::from_millis(delay_ms.max(0) as u64);
-        let number = self.next_number;
-        self.next_number += 1;
-        self.by_deadline.insert((deadline, number), key.clone());
-        self.by_key.insert(key, Entry { since: now, deadline, number, task });
+        let sequence = self.next_sequence;
+        self.next_sequence += 1;
+        self.by_deadline.insert((deadline, sequence), key.clone());
+        self.by_key.insert(key, Entry { since: now, deadline, sequence, task });
     }
 
     /// Cancels a timer, if it's running.
     pub(super) fn cancel(&mut self, key: &TimerKey) {
         if let Some(entry) = self.by_key.remove(key) {
-            self.by_deadline.remove(&(entry.deadline, entry.number));
+            self.by_deadline.remove(&(entry.deadline, entry.sequence));
         }
     }
 

@@ -8,7 +8,7 @@ use super::join::StaticRejoin;
 use super::member::ParkedRequest;
 use super::offsets::PartitionOffsets;
 use super::shard::GroupShard;
-use super::sync::Assignment;
+use super::sync::PendingAssignment;
 use crate::base::{SimDuration, SimTime, Vector};
 use crate::wire::{ErrorCode, GroupRecord, StrBytes};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(super) enum Completion {
     /// Fails the JoinGroup that created a group, if the write failed and the request is still parked.
     NewGroup(ParkedRequest),
     /// Sends a generation's members their assignments.
-    Assign(Assignment),
+    Assign(PendingAssignment),
     /// Responds to a static member with its new ID, or restores the old ID on failure.
     StaticRejoin(Box<StaticRejoin>),
     /// Responds to a classic member of a consumer group and starts its timers.
@@ -58,7 +58,7 @@ pub(super) struct Writes {
 
 impl Writes {
     /// Allocates the ID for a write that is being appended.
-    fn next(&mut self) -> WriteId {
+    fn next_id(&mut self) -> WriteId {
         self.last_id += 1;
         self.written = self.last_id;
         WriteId(self.last_id)
@@ -80,7 +80,7 @@ impl GroupShard {
     /// Appends a classic group operation's records without replaying them, because the group has already been updated.
     pub(super) fn append(&mut self, turn: &mut Turn<'_>, write: Option<Write>) {
         if let Some(Write { records, completion }) = write {
-            self.append_records(turn, records, Replay::Not, true, completion);
+            self.append_records(turn, records, Replay::Skip, true, completion);
         }
     }
 
@@ -110,20 +110,20 @@ impl GroupShard {
         if !records.iter().all(GroupRecord::fits) {
             return self.complete(turn, completion, Err(ErrorCode::UNKNOWN_SERVER_ERROR));
         }
-        let write = self.writes.next();
+        let write = self.writes.next_id();
         let producer = match replay {
             Replay::InTransaction(producer) => Some(producer),
             _ => None,
         };
         match replay {
             Replay::Now => records.iter().for_each(|record| self.timeline.replay(record, Some(write))),
-            Replay::Done(group) => self.timeline.put(group, write),
+            Replay::Done(group) => self.timeline.put_consumer_group(group, write),
             Replay::InTransaction((producer_id, _)) => {
                 records.iter().for_each(|record| self.timeline.replay_in_transaction(record, producer_id));
             }
-            Replay::Not => {}
+            Replay::Skip => {}
         }
-        self.timeline.written(write);
+        self.timeline.take_snapshot(write);
         turn.push(Effect::Append { write, records, atomic, producer });
         self.defer(turn, completion);
     }
@@ -182,21 +182,21 @@ impl GroupShard {
     pub fn transaction_ended(&mut self, turn: &mut Turn<'_>, producer_id: i64, is_commit: bool) -> WriteId {
         let ended = self.timeline.end_transaction(producer_id, is_commit);
         for (group, topics) in ended {
-            let of_topic = |(topic, partitions): (&StrBytes, &PartitionOffsets)| {
-                partitions.iter().map(|(index, is)| (topic.clone(), *index, is.offset)).collect::<Vec<_>>()
+            let topic_offsets = |(topic, partitions): (&StrBytes, &PartitionOffsets)| {
+                partitions.iter().map(|(index, committed)| (topic.clone(), *index, committed.offset)).collect::<Vec<_>>()
             };
-            let offsets = topics.iter().flat_map(of_topic).collect();
+            let offsets = topics.iter().flat_map(topic_offsets).collect();
             turn.push(Effect::Event(GroupEvent::TransactionEnded { group, producer_id, is_commit, offsets }));
         }
-        let write = self.writes.next();
-        self.timeline.written(write);
+        let write = self.writes.next_id();
+        self.timeline.take_snapshot(write);
         write
     }
 
     /// Returns a write ID that represents all the records replayed during loading.
-    pub(super) fn begin_with_loaded(&mut self) -> WriteId {
-        let write = self.writes.next();
-        self.timeline.written(write);
+    pub(super) fn write_for_loaded_records(&mut self) -> WriteId {
+        let write = self.writes.next_id();
+        self.timeline.take_snapshot(write);
         write
     }
 
@@ -205,7 +205,7 @@ impl GroupShard {
             (Completion::Nothing | Completion::NewGroup(..), Ok(())) | (Completion::Nothing, Err(_)) => {}
             (Completion::Respond(request, response), Ok(())) => turn.push(Effect::Respond { request, response }),
             (Completion::Respond(request, response), Err(error)) => {
-                turn.push(Effect::Respond { request, response: failure(response, error) });
+                turn.push(Effect::Respond { request, response: to_error_response(response, error) });
             }
             (Completion::NewGroup(request), Err(error)) => self.fail_join(turn, request, error),
             (Completion::Assign(assignment), result) => self.complete_assignment(turn, assignment, result),
@@ -214,7 +214,7 @@ impl GroupShard {
                 change.error = result.map_or_else(response_error, |()| ErrorCode::NONE);
                 turn.push(Effect::Event(GroupEvent::Share(change)));
             }
-            (Completion::ClassicMember(answer), result) => self.complete_classic_member(turn, *answer, result),
+            (Completion::ClassicMember(pending), result) => self.complete_classic_member(turn, *pending, result),
         }
     }
 }
@@ -224,7 +224,7 @@ impl GroupShard {
 #[derive(Clone, Debug)]
 pub(super) enum Replay {
     Now,
-    Not,
+    Skip,
     /// The records were already applied to this copy of a consumer group.
     Done(Arc<ConsumerGroup>),
     /// The records are offsets in a transaction with this producer ID and epoch, and take effect when it commits.
@@ -247,21 +247,21 @@ pub(in crate::broker) fn response_error(error: ErrorCode) -> ErrorCode {
 }
 
 /// Converts a response into the error response for a failed write.
-fn failure(response: GroupResponse, error: ErrorCode) -> GroupResponse {
+fn to_error_response(response: GroupResponse, error: ErrorCode) -> GroupResponse {
     let code = response_error(error).0;
     match response {
-        GroupResponse::Join(_) => GroupResponse::Join(super::join::refusal("", response_error(error))),
-        GroupResponse::Sync(_) => GroupResponse::Sync(super::sync::refusal(response_error(error))),
+        GroupResponse::Join(_) => GroupResponse::Join(super::join::error_response("", response_error(error))),
+        GroupResponse::Sync(_) => GroupResponse::Sync(super::sync::error_response(response_error(error))),
         // Heartbeats succeed while the coordinator is loading, so the client can keep running.
         GroupResponse::Heartbeat(response) if response_error(error) == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => {
             GroupResponse::Heartbeat(response.with_error_code(0))
         }
         GroupResponse::Heartbeat(response) => GroupResponse::Heartbeat(response.with_error_code(code)),
         GroupResponse::ConsumerHeartbeat(_) => {
-            GroupResponse::ConsumerHeartbeat(super::consumer::refusal(response_error(error), None))
+            GroupResponse::ConsumerHeartbeat(super::consumer::error_response(response_error(error), None))
         }
         GroupResponse::ShareHeartbeat(_) => {
-            GroupResponse::ShareHeartbeat(super::share::refusal(response_error(error), None))
+            GroupResponse::ShareHeartbeat(super::share::error_response(response_error(error), None))
         }
         GroupResponse::Leave(response) => GroupResponse::Leave(response.with_error_code(code).with_members(Vec::new())),
         GroupResponse::OffsetCommit(mut response) => {
@@ -270,7 +270,7 @@ fn failure(response: GroupResponse, error: ErrorCode) -> GroupResponse {
             GroupResponse::OffsetCommit(response)
         }
         GroupResponse::OffsetFetch(response) => {
-            GroupResponse::OffsetFetch(super::offset_fetch::failure(response, error))
+            GroupResponse::OffsetFetch(super::offset_fetch::to_error_response(response, error))
         }
         GroupResponse::OffsetDelete(response) => {
             GroupResponse::OffsetDelete(response.with_error_code(code).with_topics(Vec::new()))

@@ -7,7 +7,7 @@
 //! Records that keep failing go out in smaller groups, so that a poison record doesn't use up its neighbors'
 //! deliveries. Starting at half the delivery limit, each delivery has half as many records, and the last has only one.
 
-use super::records::{Member, Rules, SharePartition};
+use super::records::{Member, ShareGroupConfig, SharePartition};
 use crate::base::reports::{ArchiveCause, ShareRecordState};
 use crate::machine::{Ctx, Mutant, ShareRecordEvent};
 use crate::storage::{Log, StoredBatch};
@@ -15,9 +15,9 @@ use crate::wire::records;
 use crate::wire::share::{AcquiredRecords, PartitionData};
 
 /// What a ShareFetch can still take.
-pub(super) struct Appetite<'a> {
+pub(super) struct AcquireLimits<'a> {
     pub(super) member: &'a Member,
-    pub(super) rules: &'a Rules,
+    pub(super) rules: &'a ShareGroupConfig,
     pub(super) max_records: i64,
     /// A partition's first batch is returned even if it's larger.
     pub(super) max_bytes: usize,
@@ -26,8 +26,8 @@ pub(super) struct Appetite<'a> {
 }
 
 /// Returns the offset up to which a group can read.
-pub(super) fn readable_end(log: &Log, rules: &Rules) -> i64 {
-    if rules.reads_committed { log.last_stable_offset() } else { log.high_watermark() }
+pub(super) fn readable_end(log: &Log, rules: &ShareGroupConfig) -> i64 {
+    if rules.is_read_committed { log.last_stable_offset() } else { log.high_watermark() }
 }
 
 fn is_aborted(log: &Log, batch: &StoredBatch) -> bool {
@@ -45,63 +45,63 @@ impl SharePartition {
     pub(super) fn acquire(
         &mut self,
         log: &Log,
-        wants: &Appetite<'_>,
+        limits: &AcquireLimits<'_>,
         data: &mut PartitionData,
         ctx: &mut Ctx<'_>,
     ) -> i64 {
         loop {
             let from = self.next_offset();
             if from < log.log_start_offset() {
-                self.skip((self.start, log.log_start_offset() - 1), ArchiveCause::Deleted, ctx);
-                self.advance(ctx);
+                self.skip((self.start_offset, log.log_start_offset() - 1), ArchiveCause::Deleted, ctx);
+                self.advance_start_offset(ctx);
                 continue;
             }
-            let room = wants.rules.max_in_flight - (self.end() - self.start);
+            let capacity = limits.rules.max_in_flight - (self.end_offset() - self.start_offset);
             // At the in-flight limit, only records that are already in flight can go out.
-            let (most, last) = match wants.max_records.min(room) {
-                ..=0 => (wants.max_records.min(self.end() - from), self.end() - 1),
-                most => (most, i64::MAX),
+            let (max_records, last) = match limits.max_records.min(capacity) {
+                ..=0 => (limits.max_records.min(self.end_offset() - from), self.end_offset() - 1),
+                max_records => (max_records, i64::MAX),
             };
-            let batches = self.read(log, from, most, wants);
-            let (Some(head), Some(tail)) = (batches.first(), batches.last()) else { return 0 };
-            if from < head.base_offset {
-                self.skip((from, head.base_offset - 1), ArchiveCause::Gap, ctx);
+            let batches = self.read_batches(log, from, max_records, limits);
+            let (Some(first_batch), Some(last_batch)) = (batches.first(), batches.last()) else { return 0 };
+            if from < first_batch.base_offset {
+                self.skip((from, first_batch.base_offset - 1), ArchiveCause::Gap, ctx);
             }
-            let last = last.min(tail.last_offset);
-            for batch in batches.iter().filter(|batch| wants.rules.reads_committed && is_aborted(log, batch)) {
+            let last = last.min(last_batch.last_offset);
+            for batch in batches.iter().filter(|batch| limits.rules.is_read_committed && is_aborted(log, batch)) {
                 self.skip((batch.base_offset, batch.last_offset), ArchiveCause::Aborted, ctx);
             }
             self.extend_to(last);
-            let taken = self.take(&batches, (most, last), wants, &mut data.acquired_records, ctx);
+            let acquired_count = self.acquire_available(&batches, (max_records, last), limits, &mut data.acquired_records, ctx);
             while self.runs.pop_if(|run| run.batch.is_none() && run.is_available()).is_some() {}
             if let (Some(first), Some(last)) = (data.acquired_records.first(), data.acquired_records.last()) {
                 let sent =
                     batches.iter().filter(|b| b.last_offset >= first.first_offset && b.base_offset <= last.last_offset);
                 data.records = sent
-                    .fold(Vec::new(), |mut all, batch| {
-                        all.extend_from_slice(&batch.bytes);
-                        all
+                    .fold(Vec::new(), |mut bytes, batch| {
+                        bytes.extend_from_slice(&batch.bytes);
+                        bytes
                     })
                     .into();
-                return taken;
+                return acquired_count;
             }
             // Everything that was read was skipped, so there may be more after it.
-            self.advance(ctx);
+            self.advance_start_offset(ctx);
             if self.next_offset() == from {
                 return 0;
             }
         }
     }
 
-    /// Returns the batches from offset `from` that could contain the next `most` available records.
-    fn read<'a>(&self, log: &'a Log, from: i64, most: i64, wants: &Appetite<'_>) -> Vec<&'a StoredBatch> {
-        let (mut batches, mut bytes, end) = (Vec::new(), 0, readable_end(log, wants.rules));
-        if most <= 0 || from >= end {
+    /// Returns the batches from offset `from` that could contain the next `max_records` available records.
+    fn read_batches<'a>(&self, log: &'a Log, from: i64, max_records: i64, limits: &AcquireLimits<'_>) -> Vec<&'a StoredBatch> {
+        let (mut batches, mut bytes, end) = (Vec::new(), 0, readable_end(log, limits.rules));
+        if max_records <= 0 || from >= end {
             return batches;
         }
         for batch in log.batches_from(from).take_while(|batch| batch.last_offset < end) {
             bytes += batch.bytes.len();
-            if !batches.is_empty() && (bytes > wants.max_bytes || batch.base_offset - self.end() >= most) {
+            if !batches.is_empty() && (bytes > limits.max_bytes || batch.base_offset - self.end_offset() >= max_records) {
                 break;
             }
             batches.push(batch);
@@ -109,72 +109,72 @@ impl SharePartition {
         batches
     }
 
-    /// Locks about `most` available records up to offset `last`, one in-flight batch at a time.
-    fn take(
+    /// Locks about `max_records` available records up to offset `last`, one in-flight batch at a time.
+    fn acquire_available(
         &mut self,
         batches: &[&StoredBatch],
-        (most, last): (i64, i64),
-        wants: &Appetite<'_>,
+        (max_records, last): (i64, i64),
+        limits: &AcquireLimits<'_>,
         acquired: &mut Vec<AcquiredRecords>,
         ctx: &mut Ctx<'_>,
     ) -> i64 {
-        let limit = wants.rules.delivery_limit;
+        let limit = limits.rules.delivery_limit;
         let throttled_from = ((limit + 1) / 2).max(2);
-        let steals = ctx.is_mutant(Mutant::ShareLeaderIgnoresLocks);
-        let next = |this: &Self, from: i64, to: i64| {
+        let ignores_locks = ctx.is_mutant(Mutant::ShareLeaderIgnoresLocks);
+        let next_available = |this: &Self, from: i64, to: i64| {
             let is_free =
-                |run: &super::records::Run| run.is_available() || steals && run.state == ShareRecordState::Acquired;
-            this.runs.iter().position(|run| run.first >= from && run.first <= to && is_free(run))
+                |run: &super::records::Run| run.is_available() || ignores_locks && run.state == ShareRecordState::Acquired;
+            this.runs.iter().position(|run| run.first_offset >= from && run.first_offset <= to && is_free(run))
         };
-        let (mut taken, mut from) = (0, if steals { batches[0].base_offset } else { self.start });
-        while let Some(at) = next(self, from, last).filter(|_| taken < most) {
-            let (first, wanted) = (self.runs[at].first, most - taken);
-            let (batch_first, batch_last) = self.runs[at].batch.unwrap_or_else(|| {
-                let enough = first + wants.batch_size.map_or(wanted, |size| size.clamp(1, wanted)) - 1;
-                let end = batches.iter().map(|batch| batch.last_offset).find(|end| *end >= enough);
-                let end = end.unwrap_or(last).min(last).min(self.runs[at].last);
-                self.cut(first, end);
-                *self.runs[at].batch.insert((first, end))
+        let (mut acquired_count, mut from) = (0, if ignores_locks { batches[0].base_offset } else { self.start_offset });
+        while let Some(index) = next_available(self, from, last).filter(|_| acquired_count < max_records) {
+            let (first, remaining) = (self.runs[index].first_offset, max_records - acquired_count);
+            let (batch_first, batch_last) = self.runs[index].batch.unwrap_or_else(|| {
+                let min_last_offset = first + limits.batch_size.map_or(remaining, |size| size.clamp(1, remaining)) - 1;
+                let end = batches.iter().map(|batch| batch.last_offset).find(|end| *end >= min_last_offset);
+                let end = end.unwrap_or(last).min(last).min(self.runs[index].last_offset);
+                self.split_range(first, end);
+                *self.runs[index].batch.insert((first, end))
             });
             let to = batch_last.min(last);
-            let mut rest = self.runs[at..].iter().take_while(|run| run.first <= to);
-            let is_throttled = rest.any(|run| run.is_available() && run.count >= throttled_from);
-            if is_throttled && taken > 0 {
+            let mut rest = self.runs[index..].iter().take_while(|run| run.first_offset <= to);
+            let is_throttled = rest.any(|run| run.is_available() && run.delivery_count >= throttled_from);
+            if is_throttled && acquired_count > 0 {
                 break;
             }
-            let (mut of_batch, mut allowed) = (0, if wants.batch_size.is_some() { i64::MAX } else { wanted });
-            while let Some(at) = next(self, from, to) {
-                let (first, count) = (self.runs[at].first, self.runs[at].count);
+            let (mut batch_count, mut allowed) = (0, if limits.batch_size.is_some() { i64::MAX } else { remaining });
+            while let Some(index) = next_available(self, from, to) {
+                let (first, count) = (self.runs[index].first_offset, self.runs[index].delivery_count);
                 if limit > 2 && count == limit - 1 {
                     allowed = 1;
                 } else if count >= throttled_from {
                     let halvings = (count - throttled_from + 1).min(62);
                     allowed = allowed.min(((batch_last - batch_first + 1) >> halvings).max(1));
                 }
-                let records = (self.runs[at].last.min(to) - first + 1).min(allowed - of_batch);
+                let records = (self.runs[index].last_offset.min(to) - first + 1).min(allowed - batch_count);
                 if records <= 0 {
                     break;
                 }
                 let (last_offset, delivery_count) = (first + records - 1, count.saturating_add(1));
-                self.cut(first, last_offset);
-                self.runs[at].count = delivery_count;
-                self.lock(at, wants.member, wants.rules, ctx.now());
-                let (member, lock) = (wants.member.name.clone(), wants.rules.lock);
-                self.tell_run(ctx, at, ShareRecordEvent::Acquired { member, lock });
-                let continues = |before: &&mut AcquiredRecords| {
-                    of_batch > 0 && (before.last_offset + 1, before.delivery_count) == (first, delivery_count)
+                self.split_range(first, last_offset);
+                self.runs[index].delivery_count = delivery_count;
+                self.lock(index, limits.member, limits.rules, ctx.now());
+                let (member, lock) = (limits.member.name.clone(), limits.rules.lock_duration);
+                self.emit_run_event(ctx, index, ShareRecordEvent::Acquired { member, lock });
+                let is_contiguous = |previous: &&mut AcquiredRecords| {
+                    batch_count > 0 && (previous.last_offset + 1, previous.delivery_count) == (first, delivery_count)
                 };
-                match acquired.last_mut().filter(continues) {
-                    Some(before) => before.last_offset = last_offset,
+                match acquired.last_mut().filter(is_contiguous) {
+                    Some(previous) => previous.last_offset = last_offset,
                     None => acquired.push(AcquiredRecords { first_offset: first, last_offset, delivery_count }),
                 }
-                (of_batch, from) = (of_batch + records, last_offset + 1);
+                (batch_count, from) = (batch_count + records, last_offset + 1);
             }
-            (taken, from) = (taken + of_batch, to + 1);
+            (acquired_count, from) = (acquired_count + batch_count, to + 1);
             if is_throttled {
                 break;
             }
         }
-        taken
+        acquired_count
     }
 }

@@ -4,10 +4,10 @@
 //! to do, calls the share coordinators, and then logs the result.
 
 use super::calls::{Call, Purpose};
-use super::{Broker, Served, Serving, message};
+use super::{Broker, Served, Serving, error_message};
 use crate::base::TopicPartition;
-use crate::broker::group::share::{StateChange, refusal};
-use crate::broker::switched_off::GROUP_OPERATIONS;
+use crate::broker::group::share::{StateChange, error_response};
+use crate::broker::disabled_features::GROUP_OPERATIONS;
 use crate::cluster::Resource;
 use crate::network::Pending;
 use crate::wire::acl::AclOperation;
@@ -25,12 +25,12 @@ use std::sync::Arc;
 pub(super) struct Operation {
     change: StateChange,
     /// `None` if a heartbeat started it.
-    asker: Option<Asker>,
+    admin_request: Option<AdminRequest>,
 }
 
 /// An admin request. Its groups are handled one at a time.
 #[derive(Clone, Debug)]
-struct Asker {
+struct AdminRequest {
     pending: Pending,
     request: Arc<Request>,
     next_group: usize,
@@ -50,8 +50,8 @@ impl Broker {
             topics.try_for_each(|topic| self.authorize(pending.conn, AclOperation::Describe, Resource::Topic(topic)))
         });
         match allowed {
-            Ok(()) => self.ask_coordinator(pending, request, serving),
-            Err(error) => Served::Now(ResponseKind::ShareGroupHeartbeat(refusal(error, None))),
+            Ok(()) => self.send_to_group_coordinator(pending, request, serving),
+            Err(error) => Served::Now(ResponseKind::ShareGroupHeartbeat(error_response(error, None))),
         }
     }
 
@@ -61,7 +61,7 @@ impl Broker {
     }
 
     /// Like `check_share_group`, for an admin request that must go to the group's coordinator.
-    fn coordinating(
+    fn share_group_coordinator(
         &self,
         pending: &Pending,
         operation: AclOperation,
@@ -77,11 +77,11 @@ impl Broker {
 
     pub(super) fn describe_share_groups(&self, pending: &Pending, body: &ShareGroupDescribeRequest) -> Served {
         let describe = |group_id: &StrBytes| {
-            let described = self.coordinating(pending, AclOperation::Describe, group_id).and_then(|shard| {
+            let described = self.share_group_coordinator(pending, AclOperation::Describe, group_id).and_then(|shard| {
                 let group = shard.describe_share_group(group_id);
                 let mut topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
-                topics.try_for_each(|it| {
-                    self.authorize(pending.conn, AclOperation::Describe, Resource::Topic(&it.topic_name))
+                topics.try_for_each(|topic| {
+                    self.authorize(pending.conn, AclOperation::Describe, Resource::Topic(&topic.topic_name))
                 })?;
                 Ok(group)
             });
@@ -106,19 +106,19 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         self.next_share_operation(
-            Asker { pending: pending.clone(), request: request.clone(), next_group: 0, described: Vec::new() },
+            AdminRequest { pending: pending.clone(), request: request.clone(), next_group: 0, described: Vec::new() },
             serving,
         )
     }
 
-    fn next_share_operation(&mut self, mut asker: Asker, serving: &mut Serving<'_, '_>) -> Served {
-        let (pending, request) = (asker.pending.clone(), asker.request.clone());
+    fn next_share_operation(&mut self, mut admin_request: AdminRequest, serving: &mut Serving<'_, '_>) -> Served {
+        let (pending, request) = (admin_request.pending.clone(), admin_request.request.clone());
         let mut change = match &request.body {
             RequestKind::DeleteGroups(body) => loop {
-                let Some(group) = body.groups_names.get(asker.next_group) else {
+                let Some(group) = body.groups_names.get(admin_request.next_group) else {
                     return self.delete_groups(&pending, &request, body, serving);
                 };
-                asker.next_group += 1;
+                admin_request.next_group += 1;
                 let shard = self
                     .authorize(pending.conn, AclOperation::Delete, Resource::Group(group))
                     .ok()
@@ -128,10 +128,10 @@ impl Broker {
                     break StateChange::new(ApiKey::DeleteShareGroupState, group, topics);
                 }
             },
-            RequestKind::DescribeShareGroupOffsets(body) => match body.groups.get(asker.described.len()) {
+            RequestKind::DescribeShareGroupOffsets(body) => match body.groups.get(admin_request.described.len()) {
                 Some(group) => self.offsets_to_describe(&pending, group),
                 None => {
-                    let response = DescribeShareGroupOffsetsResponse { throttle_time_ms: 0, groups: asker.described };
+                    let response = DescribeShareGroupOffsetsResponse { throttle_time_ms: 0, groups: admin_request.described };
                     return Served::Now(ResponseKind::DescribeShareGroupOffsets(response));
                 }
             },
@@ -141,9 +141,9 @@ impl Broker {
             other => unreachable!("expected a share admin request, found {other:?}"),
         };
         change.operation = self.shares.next_id();
-        self.shares.operations.push(Operation { change: change.clone(), asker: Some(asker) });
+        self.shares.operations.push(Operation { change: change.clone(), admin_request: Some(admin_request) });
         if change.api == ApiKey::ReadShareGroupStateSummary || !change.error.is_ok() {
-            self.shares.logged(change);
+            self.shares.on_change_logged(change);
         } else {
             self.with_shard(self.partition_of_group(&change.group), serving, |shard, turn| {
                 shard.start_state_change(turn, change)
@@ -154,17 +154,17 @@ impl Broker {
 
     /// Fills in a topic's ID, or else an error if the topic is unknown or the client isn't authorized.
     fn resolve_topic(&self, pending: &Pending, operation: AclOperation, topic: &mut TopicOffsets) {
-        let known = self.metadata.topics().by_name(&topic.topic_name);
+        let info = self.metadata.topics().by_name(&topic.topic_name);
         let allowed = self.authorize(pending.conn, operation, Resource::Topic(&topic.topic_name));
-        let found = allowed.and(known.ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
+        let found = allowed.and(info.ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
         match found {
-            Ok(known) => topic.topic_id = known.id,
-            Err(error) => (topic.error_code, topic.error_message) = (error.0, message(error.message())),
+            Ok(info) => topic.topic_id = info.id,
+            Err(error) => (topic.error_code, topic.error_message) = (error.0, error_message(error.message())),
         }
         for partition in &mut topic.partitions {
-            if !found.is_ok_and(|known| known.partitions.contains_key(&partition.partition_index)) {
+            if !found.is_ok_and(|info| info.partitions.contains_key(&partition.partition_index)) {
                 let error = found.err().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-                (partition.error_code, partition.error_message) = (error.0, message(error.message()));
+                (partition.error_code, partition.error_message) = (error.0, error_message(error.message()));
             }
         }
     }
@@ -176,22 +176,22 @@ impl Broker {
         };
         let mut change = StateChange::new(api, &body.group_id, body.topics.clone());
         change.topics.iter_mut().for_each(|topic| self.resolve_topic(pending, AclOperation::Read, topic));
-        change.error = self.coordinating(pending, operation, &body.group_id).err().unwrap_or(ErrorCode::NONE);
+        change.error = self.share_group_coordinator(pending, operation, &body.group_id).err().unwrap_or(ErrorCode::NONE);
         change
     }
 
-    fn offsets_to_describe(&self, pending: &Pending, asked: &DescribeOffsetsGroup) -> StateChange {
-        let mut change = StateChange::new(ApiKey::ReadShareGroupStateSummary, &asked.group_id, Vec::new());
-        match self.coordinating(pending, AclOperation::Describe, &asked.group_id) {
-            Ok(shard) if asked.topics.is_none() => change.topics = shard.share_state_topics(&asked.group_id, true),
+    fn offsets_to_describe(&self, pending: &Pending, requested: &DescribeOffsetsGroup) -> StateChange {
+        let mut change = StateChange::new(ApiKey::ReadShareGroupStateSummary, &requested.group_id, Vec::new());
+        match self.share_group_coordinator(pending, AclOperation::Describe, &requested.group_id) {
+            Ok(shard) if requested.topics.is_none() => change.topics = shard.share_state_topics(&requested.group_id, true),
             Ok(_) => {}
             Err(error) => change.error = error,
         }
-        for topic in asked.topics.iter().flatten() {
-            change.topics.push(StateChange::topic(&topic.topic_name, uuid::Uuid::nil(), &topic.partitions, -1));
+        for topic in requested.topics.iter().flatten() {
+            change.topics.push(StateChange::topic_offsets(&topic.topic_name, uuid::Uuid::nil(), &topic.partitions, -1));
         }
         change.topics.iter_mut().for_each(|topic| self.resolve_topic(pending, AclOperation::Describe, topic));
-        change.topics.retain(|topic| asked.topics.is_some() || topic.error_code == 0);
+        change.topics.retain(|topic| requested.topics.is_some() || topic.error_code == 0);
         change
     }
 
@@ -199,10 +199,10 @@ impl Broker {
     pub(super) fn send_share_change(&mut self, mut change: StateChange, serving: &mut Serving<'_, '_>) {
         if change.operation == 0 {
             change.operation = self.shares.next_id();
-            self.shares.operations.push(Operation { change: change.clone(), asker: None });
+            self.shares.operations.push(Operation { change: change.clone(), admin_request: None });
         }
-        for (nth, topic) in change.topics.iter().enumerate().filter(|_| change.error.is_ok()) {
-            for (place, partition) in topic.partitions.iter().enumerate().filter(|(_, it)| it.error_code == 0) {
+        for (topic_index, topic) in change.topics.iter().enumerate().filter(|_| change.error.is_ok()) {
+            for (partition_index, partition) in topic.partitions.iter().enumerate().filter(|(_, it)| it.error_code == 0) {
                 let key = ShareStateKey {
                     group_id: change.group.clone(),
                     topic_id: topic.topic_id,
@@ -218,75 +218,75 @@ impl Broker {
                     change.api,
                     (&key, &tp),
                     state,
-                    (change.operation, Purpose::Operation(nth, place)),
+                    (change.operation, Purpose::Operation(topic_index, partition_index)),
                 );
             }
         }
-        let at = self.operation_at(change.operation);
-        self.shares.operations[at].change = change;
-        self.finish_share_operation(at, serving);
+        let index = self.operation_index(change.operation);
+        self.shares.operations[index].change = change;
+        self.finish_share_operation(index, serving);
     }
 
-    fn operation_at(&self, id: u64) -> usize {
+    fn operation_index(&self, id: u64) -> usize {
         self.shares.operations.iter().position(|it| it.change.operation == id).expect("an operation outlives its calls")
     }
 
-    pub(super) fn share_call_done(
+    pub(super) fn handle_share_call_result(
         &mut self,
         call: &Call,
-        (nth, place): (usize, usize),
+        (topic_index, partition_index): (usize, usize),
         result: PartitionState,
         serving: &mut Serving<'_, '_>,
     ) {
-        let at = self.operation_at(call.owner);
-        let topic = &mut self.shares.operations[at].change.topics[nth];
-        let partition = &mut topic.partitions[place];
+        let index = self.operation_index(call.owner);
+        let topic = &mut self.shares.operations[index].change.topics[topic_index];
+        let partition = &mut topic.partitions[partition_index];
         match (call.api, ErrorCode(result.error_code)) {
             (ApiKey::ListOffsets, ErrorCode::NONE) => {
-                let done = partition.start_offset.saturating_add(call.state.delivery_complete_count.into());
-                partition.lag = result.start_offset - done;
+                let completed_offset = partition.start_offset.saturating_add(call.state.delivery_complete_count.into());
+                partition.lag = result.start_offset - completed_offset;
             }
             (ApiKey::ReadShareGroupStateSummary, ErrorCode::NONE) => {
                 (partition.start_offset, partition.leader_epoch) = (result.start_offset, result.leader_epoch);
                 if result.start_offset >= 0 && result.delivery_complete_count >= 0 {
-                    let owner = (call.owner, Purpose::Operation(nth, place));
+                    let owner = (call.owner, Purpose::Operation(topic_index, partition_index));
                     self.shares.calls.push(ApiKey::ListOffsets, (&call.key, &call.tp), result, owner);
                 }
             }
             (ApiKey::ReadShareGroupStateSummary, _) | (_, ErrorCode::NONE) => {}
             (_, error) => {
-                (partition.error_code, partition.error_message) = (error.0, message(error.message()));
-                (topic.error_code, topic.error_message) = (error.0, message(error.message()));
+                (partition.error_code, partition.error_message) = (error.0, error_message(error.message()));
+                (topic.error_code, topic.error_message) = (error.0, error_message(error.message()));
             }
         }
-        self.finish_share_operation(at, serving);
+        self.finish_share_operation(index, serving);
     }
 
     /// If an operation has no calls left, logs its result, and responds or continues with the request's next group.
-    fn finish_share_operation(&mut self, at: usize, serving: &mut Serving<'_, '_>) {
-        if self.shares.calls.has_owner(self.shares.operations[at].change.operation) {
+    fn finish_share_operation(&mut self, index: usize, serving: &mut Serving<'_, '_>) {
+        if self.shares.calls.has_owner(self.shares.operations[index].change.operation) {
             return;
         }
-        let Operation { change, asker } = self.shares.operations.remove(at);
+        let Operation { change, admin_request } = self.shares.operations.remove(index);
         if change.api != ApiKey::ReadShareGroupStateSummary && change.error.is_ok() {
             self.with_shard(self.partition_of_group(&change.group), serving, |shard, turn| {
                 shard.finish_state_change(turn, &change)
             });
         }
-        let Some(mut asker) = asker else { return };
-        let StateChange { group, mut topics, error, message: why, .. } = change;
-        let (pending, error_code, error_message) = (asker.pending.clone(), error.0, why.or(message(error.message())));
+        let Some(mut admin_request) = admin_request else { return };
+        let StateChange { group, mut topics, error, message: change_message, .. } = change;
+        let (pending, error_code, error_message) = (admin_request.pending.clone(), error.0, change_message.or(error_message(error.message())));
         topics.retain(|_| error.is_ok());
         let served = match pending.api {
-            ApiKey::DeleteGroups => self.next_share_operation(asker, serving),
+            ApiKey::DeleteGroups => self.next_share_operation(admin_request, serving),
             ApiKey::DescribeShareGroupOffsets => {
                 // A partition that doesn't exist has no start offset, which isn't an error.
-                let is_unknown = |it: &&mut PartitionOffset| it.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
+                let is_unknown = |partition: &&mut PartitionOffset| partition.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
                 for partition in topics.iter_mut().flat_map(|topic| &mut topic.partitions).filter(is_unknown) {
                     (partition.error_code, partition.error_message) = (0, None);
                 }
-                asker.described.push(GroupOffsets { group_id: group, topics, error_code, error_message });
-                self.next_share_operation(asker, serving)
+                admin_request.described.push(GroupOffsets { group_id: group, topics, error_code, error_message });
+                self.next_share_operation(admin_request, serving)
             }
             api => {
                 let response =

@@ -21,7 +21,7 @@ const BACKOFF: SimDuration = SimDuration::from_secs(1);
 const MAX_BACKOFF: SimDuration = SimDuration::from_secs(30);
 
 /// The names of the network clients. They're separate so that a slow dead-letter queue doesn't delay acknowledgments.
-const CLIENTS: [&str; 3] = ["Persister", "ShareGroupDLQManager", "PartitionMetadata"];
+const CLIENT_NAMES: [&str; 3] = ["Persister", "ShareGroupDLQManager", "PartitionMetadata"];
 
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
@@ -57,8 +57,8 @@ enum Progress {
 }
 
 impl Call {
-    /// Returns the call's index in [`CLIENTS`].
-    fn client(&self) -> usize {
+    /// Returns the call's index in [`CLIENT_NAMES`].
+    fn client_index(&self) -> usize {
         match self.api {
             ApiKey::Produce => 1,
             ApiKey::ListOffsets => 2,
@@ -68,9 +68,9 @@ impl Call {
 }
 
 #[derive(Clone, Debug)]
-pub(in crate::broker) struct Calls {
+pub(in crate::broker) struct CallQueue {
     clients: Vec<NetworkClient<()>>,
-    all: Vec<Call>,
+    pending: Vec<Call>,
     broker: i32,
     request_timeout: SimDuration,
 }
@@ -79,9 +79,9 @@ pub(super) fn is_retriable(error: ErrorCode) -> bool {
     error.treatment() != ErrorHandling::Fatal
 }
 
-impl Calls {
+impl CallQueue {
     pub(super) fn new(broker: i32, request_timeout: SimDuration) -> Self {
-        Self { clients: Vec::new(), all: Vec::new(), broker, request_timeout }
+        Self { clients: Vec::new(), pending: Vec::new(), broker, request_timeout }
     }
 
     pub(super) fn push(
@@ -91,7 +91,7 @@ impl Calls {
         state: PartitionState,
         (owner, purpose): (u64, Purpose),
     ) {
-        for name in &CLIENTS[self.clients.len()..] {
+        for name in &CLIENT_NAMES[self.clients.len()..] {
             let config = NetworkConfig::new(format!("{name}-client-{}", self.broker));
             self.clients.push(NetworkClient::new(NetworkConfig {
                 request_timeout: self.request_timeout,
@@ -100,11 +100,11 @@ impl Calls {
             }));
         }
         let (state, progress) = (PartitionState { partition: key.partition, ..state }, Progress::Due(SimTime::ZERO));
-        self.all.push(Call { api, key: key.clone(), tp: tp.clone(), state, owner, purpose, attempts: 0, progress });
+        self.pending.push(Call { api, key: key.clone(), tp: tp.clone(), state, owner, purpose, attempts: 0, progress });
     }
 
     pub(super) fn has_owner(&self, owner: u64) -> bool {
-        self.all.iter().any(|call| call.owner == owner)
+        self.pending.iter().any(|call| call.owner == owner)
     }
 
     pub(super) fn owns(&self, conn: ConnId) -> bool {
@@ -116,17 +116,17 @@ impl Calls {
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
-        let of_calls = self.all.iter().map(|call| match call.progress {
+        let call_deadlines = self.pending.iter().map(|call| match call.progress {
             Progress::Due(at) => Some(at),
-            Progress::Queued(broker) => self.clients[call.client()].retry_at(broker),
+            Progress::Queued(broker) => self.clients[call.client_index()].retry_at(broker),
             Progress::Sent(_) => None,
         });
-        of_calls.chain(self.clients.iter().map(NetworkClient::next_deadline)).fold(None, earlier)
+        call_deadlines.chain(self.clients.iter().map(NetworkClient::next_deadline)).fold(None, earlier)
     }
 }
 
 /// Returns each call's result, in request order. A ListOffsets result has its offset in `start_offset`.
-fn results(response: &ResponseKind) -> Vec<PartitionState> {
+fn call_results(response: &ResponseKind) -> Vec<PartitionState> {
     let result = |error_code, start_offset| vec![PartitionState { error_code, start_offset, ..Default::default() }];
     match response {
         ResponseKind::Produce(body) => result(body.responses[0].partition_responses[0].error_code, 0),
@@ -159,21 +159,21 @@ impl Broker {
 
     /// Sends the calls that are due. Returns `true` if any failed because its broker is unknown.
     pub(super) fn send_share_calls(&mut self, serving: &mut Serving<'_, '_>) -> bool {
-        for at in 0..self.shares.calls.all.len() {
-            let call = &self.shares.calls.all[at];
+        for index in 0..self.shares.calls.pending.len() {
+            let call = &self.shares.calls.pending[index];
             if matches!(call.progress, Progress::Due(due) if due <= serving.ctx.now()) {
                 let tp = self.destination(call);
                 let topic = self.metadata.topics().by_name(&tp.topic);
                 let leader = topic.and_then(|topic| topic.partitions.get(&tp.partition)).map_or(-1, |it| it.leader);
                 if topic.is_none() && &*tp.topic == SHARE_STATE_TOPIC {
-                    self.create_coordinators_topic(SHARE_STATE_TOPIC, serving);
+                    self.create_coordinator_topic(SHARE_STATE_TOPIC, serving);
                 }
-                self.shares.calls.all[at].progress = Progress::Queued(leader);
+                self.shares.calls.pending[index].progress = Progress::Queued(leader);
             }
         }
-        for at in 0..self.shares.calls.all.len() {
-            let call = &self.shares.calls.all[at];
-            let (Progress::Queued(broker), client) = (call.progress, call.client()) else { continue };
+        for index in 0..self.shares.calls.pending.len() {
+            let call = &self.shares.calls.pending[index];
+            let (Progress::Queued(broker), client) = (call.progress, call.client_index()) else { continue };
             let Some(endpoint) = self.metadata.brokers().endpoint(broker) else {
                 let error =
                     if client == 0 { ErrorCode::COORDINATOR_NOT_AVAILABLE } else { ErrorCode::LEADER_NOT_AVAILABLE };
@@ -181,7 +181,7 @@ impl Broker {
                 return true;
             };
             if self.shares.calls.clients[client].ready(broker, &endpoint, serving.ctx) {
-                let (api, body) = (self.shares.calls.all[at].api, self.take_request(at, broker));
+                let (api, body) = (self.shares.calls.pending[index].api, self.take_request(index, broker));
                 self.shares.calls.clients[client].send(broker, api, Some(()), serving.ctx, |_| body);
             }
         }
@@ -189,9 +189,9 @@ impl Broker {
     }
 
     /// Builds the request for a call and any that can go with it, and marks them as sent.
-    fn take_request(&mut self, at: usize, broker: i32) -> RequestKind {
-        self.shares.calls.all[at].progress = Progress::Sent(broker);
-        let call = &self.shares.calls.all[at];
+    fn take_request(&mut self, index: usize, broker: i32) -> RequestKind {
+        self.shares.calls.pending[index].progress = Progress::Sent(broker);
+        let call = &self.shares.calls.pending[index];
         if let Purpose::DeadLetter(topic, batch) = &call.purpose {
             let id = self.metadata.topics().by_name(topic).map(|topic| topic.id).unwrap_or_default();
             let data = PartitionProduceData::default()
@@ -208,8 +208,8 @@ impl Broker {
             return ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]).into();
         }
         let (api, mut body) = (call.api, StateRequest { group_id: call.key.group_id.clone(), topics: Vec::new() });
-        for (nth, call) in self.shares.calls.all[at..].iter_mut().enumerate() {
-            if nth == 0
+        for (position, call) in self.shares.calls.pending[index..].iter_mut().enumerate() {
+            if position == 0
                 || (call.progress, call.api, &call.key.group_id) == (Progress::Queued(broker), api, &body.group_id)
             {
                 call.progress = Progress::Sent(broker);
@@ -231,15 +231,15 @@ impl Broker {
     }
 
     /// Handles a wakeup, or an input on one of the calls' connections.
-    pub(in crate::broker) fn share_calls_input(&mut self, input: &Input, serving: &mut Serving<'_, '_>) {
+    pub(in crate::broker) fn handle_share_calls_input(&mut self, input: &Input, serving: &mut Serving<'_, '_>) {
         for client in 0..self.shares.calls.clients.len() {
-            let net = &mut self.shares.calls.clients[client];
-            if input.connection().is_some_and(|conn| !net.owns(conn)) {
+            let network_client = &mut self.shares.calls.clients[client];
+            if input.connection().is_some_and(|conn| !network_client.owns(conn)) {
                 continue;
             }
-            for event in net.handle(input.clone(), serving.ctx) {
+            for event in network_client.handle(input.clone(), serving.ctx) {
                 let (progress, results) = match event {
-                    NetEvent::Response(broker, (), response) => (Progress::Sent(broker), results(&response.body)),
+                    NetEvent::Response(broker, (), response) => (Progress::Sent(broker), call_results(&response.body)),
                     NetEvent::Failed(broker, (), _) => (Progress::Sent(broker), Vec::new()),
                     NetEvent::Disconnected(broker) => (Progress::Queued(broker), Vec::new()),
                 };
@@ -251,35 +251,35 @@ impl Broker {
     /// Retries or completes one client's calls that are at `progress`. Those without a result fail with `otherwise`.
     fn finish_share_calls(
         &mut self,
-        which: (usize, Progress),
+        client_and_progress: (usize, Progress),
         results: Vec<PartitionState>,
         otherwise: ErrorCode,
         serving: &mut Serving<'_, '_>,
     ) {
         let mut results = results.into_iter();
-        while let Some(at) = self.shares.calls.all.iter().position(|call| (call.client(), call.progress) == which) {
+        while let Some(index) = self.shares.calls.pending.iter().position(|call| (call.client_index(), call.progress) == client_and_progress) {
             let result =
                 results.next().unwrap_or_else(|| PartitionState { error_code: otherwise.0, ..Default::default() });
-            let (call, error) = (&mut self.shares.calls.all[at], ErrorCode(result.error_code));
+            let (call, error) = (&mut self.shares.calls.pending[index], ErrorCode(result.error_code));
             call.attempts += 1;
             // A leader that has been fenced stays fenced, and an admin is waiting for the lag.
-            let retries =
+            let should_retry =
                 is_retriable(error) && error != ErrorCode::FENCED_LEADER_EPOCH && call.api != ApiKey::ListOffsets;
-            if retries && call.attempts < MAX_ATTEMPTS {
+            if should_retry && call.attempts < MAX_ATTEMPTS {
                 let backoff = exponential_backoff(call.attempts, BACKOFF, MAX_BACKOFF, serving.ctx.rng());
                 call.progress = Progress::Due(serving.ctx.after(backoff));
                 continue;
             }
-            let call = self.shares.calls.all.remove(at);
+            let call = self.shares.calls.pending.remove(index);
             match &call.purpose {
-                Purpose::Load => self.share_state_read(&call, &result, serving),
-                Purpose::Save(request) => self.share_state_saved(&call, *request, error, serving),
+                Purpose::Load => self.on_share_state_read(&call, &result, serving),
+                Purpose::Save(request) => self.on_share_state_saved(&call, *request, error, serving),
                 Purpose::DeadLetter(topic, _) => {
                     let failure = (!error.is_ok()).then(|| format!("The write failed with {error}."));
-                    self.dead_letters_sent(&call, topic.clone(), failure, serving.ctx);
+                    self.on_dead_letters_sent(&call, topic.clone(), failure, serving.ctx);
                 }
                 Purpose::Operation(topic, partition) => {
-                    self.share_call_done(&call, (*topic, *partition), result, serving)
+                    self.handle_share_call_result(&call, (*topic, *partition), result, serving)
                 }
             }
         }

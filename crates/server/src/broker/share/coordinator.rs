@@ -7,11 +7,11 @@
 //! Unlike the other coordinators, this one appends each record before it applies it, so it has nothing to roll back. A
 //! response waits until the high watermark passes everything that it could reveal.
 
-use super::records::{SharePartition, tell};
-use super::{Broker, Served, Serving, message};
+use super::records::{SharePartition, emit_event};
+use super::{Broker, Served, Serving, error_message};
 use crate::base::reports::SharePartitionInfo;
 use crate::base::{SimDuration, SimTime, TopicPartition, uuid_text};
-use crate::broker::auto_topic_creation::topic_with;
+use crate::broker::auto_topic_creation::internal_topic;
 use crate::broker::coordinators::LOAD_DELAY;
 use crate::broker::group::{coordinator_partition, response_error};
 use crate::cluster::Resource;
@@ -40,7 +40,7 @@ pub(super) struct Shard {
 
 /// A response that is waiting for high watermarks.
 #[derive(Clone, Debug)]
-pub(super) struct Commit {
+pub(super) struct PendingCommit {
     pending: Pending,
     pub(super) deadline: SimTime,
     response: StateResponse,
@@ -48,56 +48,56 @@ pub(super) struct Commit {
     awaited: Vec<Option<(TopicPartition, i64)>>,
 }
 
-impl Commit {
+impl PendingCommit {
     /// Ends the waits for which `result` returns an error code.
-    fn settle(&mut self, result: &dyn Fn(&TopicPartition, i64) -> Option<ErrorCode>) {
+    fn resolve_waits(&mut self, result: &dyn Fn(&TopicPartition, i64) -> Option<ErrorCode>) {
         let partitions = self.response.results.iter_mut().flat_map(|topic| &mut topic.partitions);
         for (partition, awaited) in partitions.zip(&mut self.awaited) {
             let Some(error) = awaited.as_ref().and_then(|(tp, offset)| result(tp, *offset)) else { continue };
             *awaited = None;
             if !error.is_ok() {
-                *partition = failed(partition.partition, (error, error.message()));
+                *partition = error_result(partition.partition, (error, error.message()));
             }
         }
     }
 }
 
-fn failed(partition: i32, (error, why): (ErrorCode, &'static str)) -> PartitionState {
-    PartitionState { partition, error_code: error.0, error_message: message(why), ..PartitionState::default() }
+fn error_result(partition: i32, (error, reason): (ErrorCode, &'static str)) -> PartitionState {
+    PartitionState { partition, error_code: error.0, error_message: error_message(reason), ..PartitionState::default() }
 }
 
 /// Merges a batch into sorted, disjoint ones. Where they overlap, the higher delivery count wins, and then the later
 /// state, so it doesn't matter if writes are retried or reordered (`PersisterStateBatchCombiner`).
-fn overlay(old: &[StateBatch], new: &StateBatch) -> Vec<StateBatch> {
+fn merge_batch(old: &[StateBatch], new: &StateBatch) -> Vec<StateBatch> {
     let rank = |batch: &StateBatch| (batch.delivery_count, batch.delivery_state);
-    let mut all: Vec<StateBatch> = Vec::new();
-    let mut add = |first_offset: i64, last_offset: i64, like: &StateBatch| match all.last_mut() {
+    let mut merged: Vec<StateBatch> = Vec::new();
+    let mut add = |first_offset: i64, last_offset: i64, template: &StateBatch| match merged.last_mut() {
         _ if first_offset > last_offset => {}
-        Some(before) if before.last_offset + 1 == first_offset && rank(before) == rank(like) => {
-            before.last_offset = last_offset;
+        Some(previous) if previous.last_offset + 1 == first_offset && rank(previous) == rank(template) => {
+            previous.last_offset = last_offset;
         }
-        _ => all.push(StateBatch { first_offset, last_offset, ..*like }),
+        _ => merged.push(StateBatch { first_offset, last_offset, ..*template }),
     };
-    let mut next = new.first_offset;
+    let mut next_offset = new.first_offset;
     for batch in old {
         add(batch.first_offset, batch.last_offset.min(new.first_offset - 1), batch);
-        add(next, new.last_offset.min(batch.first_offset - 1), new);
+        add(next_offset, new.last_offset.min(batch.first_offset - 1), new);
         let winner = if rank(new) > rank(batch) { new } else { batch };
         add(batch.first_offset.max(new.first_offset), batch.last_offset.min(new.last_offset), winner);
         add(batch.first_offset.max(new.last_offset + 1), batch.last_offset, batch);
-        next = next.max(batch.last_offset + 1);
+        next_offset = next_offset.max(batch.last_offset + 1);
     }
-    add(next, new.last_offset, new);
-    all
+    add(next_offset, new.last_offset, new);
+    merged
 }
 
 /// Returns `state` after `update`, without the batches before the start offset or any with impossible offsets.
-fn updated(state: &ShareState, update: &ShareState) -> ShareState {
+fn apply_update(state: &ShareState, update: &ShareState) -> ShareState {
     let (mut batches, start_offset) = (state.batches.clone(), update.start_offset);
     for batch in
         update.batches.iter().filter(|it| it.first_offset >= 0 && (it.first_offset..i64::MAX).contains(&it.last_offset))
     {
-        batches = overlay(&batches, batch);
+        batches = merge_batch(&batches, batch);
     }
     batches.retain_mut(|batch| {
         batch.first_offset = batch.first_offset.max(start_offset);
@@ -109,12 +109,12 @@ fn updated(state: &ShareState, update: &ShareState) -> ShareState {
 
 impl Shard {
     fn apply(&mut self, record: ShareStateRecord) {
-        let before = self.states.iter().position(|(key, ..)| *key == record.key).map(|at| self.states.remove(at));
-        let (state, updates) = match (record.value, before) {
+        let previous = self.states.iter().position(|(key, ..)| *key == record.key).map(|at| self.states.remove(at));
+        let (state, updates) = match (record.value, previous) {
             (Some(snapshot), _) if !record.is_update => {
-                (updated(&ShareState { batches: Vec::new(), ..snapshot }, &snapshot), 0)
+                (apply_update(&ShareState { batches: Vec::new(), ..snapshot }, &snapshot), 0)
             }
-            (Some(update), Some((_, state, updates))) => (updated(&state, &update), updates + 1),
+            (Some(update), Some((_, state, updates))) => (apply_update(&state, &update), updates + 1),
             _ => return,
         };
         self.states.push((record.key, state, updates));
@@ -137,9 +137,9 @@ impl Shard {
 impl Broker {
     /// Returns the partition of `__share_group_state` for a key of the form `group:topicId:partition`.
     pub(in crate::broker) fn partition_of_share_key(&self, key: &str) -> i32 {
-        let known = self.metadata.topics().by_name(SHARE_STATE_TOPIC).map(|topic| topic.partitions.len() as i32);
+        let existing_count = self.metadata.topics().by_name(SHARE_STATE_TOPIC).map(|topic| topic.partitions.len() as i32);
         let configured = || self.share_settings("").number("share.coordinator.state.topic.num.partitions");
-        coordinator_partition(key, known.unwrap_or_else(configured))
+        coordinator_partition(key, existing_count.unwrap_or_else(configured))
     }
 
     pub(super) fn partition_of_share_state(&self, key: &ShareStateKey) -> i32 {
@@ -156,7 +156,7 @@ impl Broker {
             ("segment.bytes", number("segment.bytes").to_string()),
             ("retention.ms", "-1".to_owned()),
         ];
-        topic_with(number("num.partitions"), number("replication.factor") as i16, configs)
+        internal_topic(number("num.partitions"), number("replication.factor") as i16, configs)
     }
 
     pub(super) fn start_share_shard(&mut self, tp: &TopicPartition, serving: &Serving<'_, '_>) {
@@ -176,10 +176,10 @@ impl Broker {
     }
 
     pub(super) fn stop_share_shard(&mut self, tp: &TopicPartition, ctx: &mut Ctx<'_>) {
-        let Some(at) = self.shares.shards.iter().position(|shard| shard.tp == *tp) else { return };
-        self.shares.shards.remove(at);
+        let Some(index) = self.shares.shards.iter().position(|shard| shard.tp == *tp) else { return };
+        self.shares.shards.remove(index);
         for commit in &mut self.shares.commits {
-            commit.settle(&|awaited, _| (awaited == tp).then_some(ErrorCode::NOT_COORDINATOR));
+            commit.resolve_waits(&|awaited, _| (awaited == tp).then_some(ErrorCode::NOT_COORDINATOR));
         }
         ctx.fact(Fact::CoordinatorUnloaded { partition: tp.clone() });
     }
@@ -210,25 +210,25 @@ impl Broker {
         let timeout = self.share_settings("").number("share.coordinator.write.timeout.ms");
         let deadline = serving.ctx.after(SimDuration::from_millis(timeout as u64));
         let mut commit =
-            Commit { pending: pending.clone(), deadline, response: StateResponse::default(), awaited: Vec::new() };
+            PendingCommit { pending: pending.clone(), deadline, response: StateResponse::default(), awaited: Vec::new() };
         for topic in body.topics.iter().filter(|_| !body.group_id.is_empty()) {
             let mut partitions = Vec::new();
-            for asked in &topic.partitions {
+            for requested in &topic.partitions {
                 let key = ShareStateKey {
                     group_id: body.group_id.clone(),
                     topic_id: topic.topic_id,
-                    partition: asked.partition,
+                    partition: requested.partition,
                 };
                 let tp = TopicPartition::new(SHARE_STATE_TOPIC, self.partition_of_share_state(&key));
                 let shard = allowed.and_then(|()| match self.shares.shards.iter().position(|shard| shard.tp == tp) {
-                    Some(at) if self.shares.shards[at].loads_at.is_none() => Ok(at),
+                    Some(index) if self.shares.shards[index].loads_at.is_none() => Ok(index),
                     Some(_) => Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
                     None => Err(ErrorCode::NOT_COORDINATOR),
                 });
-                let result = shard.and_then(|at| self.change_share_state(at, pending.api, &key, asked, serving));
+                let result = shard.and_then(|index| self.change_share_state(index, pending.api, &key, requested, serving));
                 let end = serving.disk.log(&tp).filter(|_| result.is_ok()).map(Log::log_end_offset);
                 commit.awaited.push(end.map(|end| (tp, end)));
-                partitions.push(result.unwrap_or_else(|error| failed(asked.partition, (error, error.message()))));
+                partitions.push(result.unwrap_or_else(|error| error_result(requested.partition, (error, error.message()))));
             }
             commit.response.results.push(StateTopic { topic_id: topic.topic_id, partitions });
         }
@@ -237,71 +237,71 @@ impl Broker {
         Served::Parked
     }
 
-    /// Serves one partition of a request on the shard at index `at`.
+    /// Serves one partition of a request on the shard at index `shard_index`.
     fn change_share_state(
         &mut self,
-        at: usize,
+        shard_index: usize,
         api: ApiKey,
         key: &ShareStateKey,
-        asked: &PartitionState,
+        requested: &PartitionState,
         serving: &mut Serving<'_, '_>,
     ) -> Result<PartitionState, ErrorCode> {
         use ApiKey::{
             InitializeShareGroupState as Initialize, ReadShareGroupState as Read, WriteShareGroupState as Write,
         };
-        let stored = self.shares.shards[at].states.iter().find(|(known, ..)| known == key);
+        let stored = self.shares.shards[shard_index].states.iter().find(|(stored_key, ..)| stored_key == key);
         let (is_stored, updates) = (stored.is_some(), stored.map_or(0, |(.., updates)| *updates));
-        let none =
+        let uninitialized =
             ShareState { snapshot_epoch: -1, start_offset: -1, delivery_complete_count: -1, ..ShareState::default() };
-        let state = stored.map_or(none, |(_, state, _)| state.clone());
-        let answer = PartitionState { partition: key.partition, ..PartitionState::default() };
+        let state = stored.map_or(uninitialized, |(_, state, _)| state.clone());
+        let response = PartitionState { partition: key.partition, ..PartitionState::default() };
         match api {
             _ if key.partition < 0
-                || asked.leader_epoch < 0 && matches!(api, Read | Write)
-                || asked.state_epoch < 0 =>
+                || requested.leader_epoch < 0 && matches!(api, Read | Write)
+                || requested.state_epoch < 0 =>
             {
                 return Err(ErrorCode::INVALID_REQUEST);
             }
             Read | Write if !is_stored => {
-                let why = match api {
+                let reason = match api {
                     Read => "Read operation on uninitialized share partition not allowed.",
                     _ => "Write operation on uninitialized share partition not allowed.",
                 };
-                return Ok(failed(key.partition, (ErrorCode::INVALID_REQUEST, why)));
+                return Ok(error_result(key.partition, (ErrorCode::INVALID_REQUEST, reason)));
             }
-            Read | Write if asked.leader_epoch < state.leader_epoch => return Err(ErrorCode::FENCED_LEADER_EPOCH),
-            Initialize | Write if asked.state_epoch < state.state_epoch => return Err(ErrorCode::FENCED_STATE_EPOCH),
+            Read | Write if requested.leader_epoch < state.leader_epoch => return Err(ErrorCode::FENCED_LEADER_EPOCH),
+            Initialize | Write if requested.state_epoch < state.state_epoch => return Err(ErrorCode::FENCED_STATE_EPOCH),
             _ => {}
         }
         let topic =
             self.metadata.topics().by_id(key.topic_id).filter(|topic| topic.partitions.contains_key(&key.partition));
         let tp = TopicPartition::new(topic.ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?.name.clone(), key.partition);
-        let PartitionState { state_epoch, leader_epoch, start_offset, .. } = *asked;
+        let PartitionState { state_epoch, leader_epoch, start_offset, .. } = *requested;
         let update = match api {
             Initialize => {
                 let delivery_complete_count = if start_offset == -1 { -1 } else { 0 };
                 let empty =
                     ShareState { state_epoch, start_offset, delivery_complete_count, batches: Vec::new(), ..state };
-                self.append_share_snapshot(at, key, Some(empty), serving)?;
-                tell(serving.ctx, &key.group_id, &tp, SharePartitionEvent::Initialized { state_epoch, start_offset });
-                return Ok(answer);
+                self.append_share_snapshot(shard_index, key, Some(empty), serving)?;
+                emit_event(serving.ctx, &key.group_id, &tp, SharePartitionEvent::Initialized { state_epoch, start_offset });
+                return Ok(response);
             }
             ApiKey::DeleteShareGroupState if is_stored => {
-                self.append_share_snapshot(at, key, None, serving)?;
-                tell(serving.ctx, &key.group_id, &tp, SharePartitionEvent::Deleted);
-                return Ok(answer);
+                self.append_share_snapshot(shard_index, key, None, serving)?;
+                emit_event(serving.ctx, &key.group_id, &tp, SharePartitionEvent::Deleted);
+                return Ok(response);
             }
             // A read from a new leader fences the old one.
             Read if leader_epoch > state.leader_epoch => {
                 Some(ShareState { leader_epoch, batches: Vec::new(), ..state })
             }
             Write => {
-                let (start_offset, delivery_complete_count) = (start_offset, asked.delivery_complete_count)
+                let (start_offset, delivery_complete_count) = (start_offset, requested.delivery_complete_count)
                     .max((state.start_offset, state.delivery_complete_count));
                 Some(ShareState {
                     start_offset,
                     delivery_complete_count,
-                    batches: asked.state_batches.clone(),
+                    batches: requested.state_batches.clone(),
                     ..state
                 })
             }
@@ -309,25 +309,25 @@ impl Broker {
         };
         if let Some(update) = update {
             if updates >= self.share_settings("").number("share.coordinator.snapshot.update.records.per.snapshot") {
-                self.append_share_snapshot(at, key, Some(updated(&state, &update)), serving)?;
+                self.append_share_snapshot(shard_index, key, Some(apply_update(&state, &update)), serving)?;
             } else {
                 self.append_share_record(
-                    at,
+                    shard_index,
                     ShareStateRecord { key: key.clone(), is_update: true, value: Some(update) },
                     serving,
                 )?;
             }
-            self.prune_share_state(at, serving)?;
+            self.prune_share_state(shard_index, serving)?;
         }
         let ShareState { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches, .. } = state;
         let state_batches = if api == Read { batches } else { Vec::new() };
-        Ok(PartitionState { state_epoch, leader_epoch, start_offset, delivery_complete_count, state_batches, ..answer })
+        Ok(PartitionState { state_epoch, leader_epoch, start_offset, delivery_complete_count, state_batches, ..response })
     }
 
     /// Appends a state's next snapshot, or its tombstone.
     fn append_share_snapshot(
         &mut self,
-        at: usize,
+        shard_index: usize,
         key: &ShareStateKey,
         state: Option<ShareState>,
         serving: &mut Serving<'_, '_>,
@@ -339,12 +339,12 @@ impl Broker {
             write_timestamp_ms: now_ms,
             ..state
         });
-        self.append_share_record(at, ShareStateRecord { key: key.clone(), is_update: false, value }, serving)
+        self.append_share_record(shard_index, ShareStateRecord { key: key.clone(), is_update: false, value }, serving)
     }
 
     fn append_share_record(
         &mut self,
-        at: usize,
+        shard_index: usize,
         record: ShareStateRecord,
         serving: &mut Serving<'_, '_>,
     ) -> Result<(), ErrorCode> {
@@ -355,31 +355,31 @@ impl Broker {
             value,
             headers: Vec::new(),
         }]);
-        let tp = self.shares.shards[at].tp.clone();
-        self.append_of_coordinator(&tp, &batch, false, serving).map_err(response_error)?;
-        self.shares.shards[at].apply(record);
+        let tp = self.shares.shards[shard_index].tp.clone();
+        self.append_from_coordinator(&tp, &batch, false, serving).map_err(response_error)?;
+        self.shares.shards[shard_index].apply(record);
         Ok(())
     }
 
     /// Once per prune interval, deletes the records before the last full set of snapshots, and writes a new set.
-    fn prune_share_state(&mut self, at: usize, serving: &mut Serving<'_, '_>) -> Result<(), ErrorCode> {
+    fn prune_share_state(&mut self, shard_index: usize, serving: &mut Serving<'_, '_>) -> Result<(), ErrorCode> {
         let interval = self.share_settings("").number("share.coordinator.state.topic.prune.interval.ms");
-        let shard = &mut self.shares.shards[at];
+        let shard = &mut self.shares.shards[shard_index];
         if serving.ctx.now().since(shard.pruned_at).as_millis() < interval as u64 {
             return Ok(());
         }
         shard.pruned_at = serving.ctx.now();
         let (tp, states) = (shard.tp.clone(), shard.states.clone());
         let log = serving.disk.log(&tp).expect("a leader has a log");
-        let from = log.log_end_offset();
+        let snapshots_start = log.log_end_offset();
         if let Some((redundant, _)) = shard.snapshots.take().filter(|(_, end)| *end <= log.high_watermark()) {
             self.advance_log_start(&tp, redundant, serving).map_err(response_error)?;
         }
         for (key, state, _) in states {
             let exists = self.metadata.topics().by_id(key.topic_id).is_some();
-            self.append_share_snapshot(at, &key, exists.then_some(state), serving)?;
+            self.append_share_snapshot(shard_index, &key, exists.then_some(state), serving)?;
         }
-        self.shares.shards[at].snapshots = serving.disk.log(&tp).map(|log| (from, log.log_end_offset()));
+        self.shares.shards[shard_index].snapshots = serving.disk.log(&tp).map(|log| (snapshots_start, log.log_end_offset()));
         Ok(())
     }
 
@@ -387,10 +387,10 @@ impl Broker {
     pub(super) fn finish_share_commits(&mut self, serving: &Serving<'_, '_>) {
         let shares = &mut self.shares;
         shares.commits.retain_mut(|commit| {
-            let late = (commit.deadline <= serving.ctx.now()).then_some(ErrorCode::COORDINATOR_NOT_AVAILABLE);
+            let timeout_error = (commit.deadline <= serving.ctx.now()).then_some(ErrorCode::COORDINATOR_NOT_AVAILABLE);
             let is_committed =
                 |tp: &TopicPartition, end| serving.disk.log(tp).is_some_and(|log| log.high_watermark() >= end);
-            commit.settle(&|tp, end| is_committed(tp, end).then_some(ErrorCode::NONE).or(late));
+            commit.resolve_waits(&|tp, end| is_committed(tp, end).then_some(ErrorCode::NONE).or(timeout_error));
             if commit.awaited.iter().any(Option::is_some) {
                 return true;
             }
@@ -418,9 +418,9 @@ impl Broker {
                 (SharePartition::new(0, key.clone(), tp, 0), self.share_delivery_limit(&key.group_id));
             partition.restore(state.start_offset, &state.batches, limit);
             let mut info = partition.info(limit);
-            let done = info.records.iter().take_while(|records| records.state.is_done()).count();
+            let done_count = info.records.iter().take_while(|records| records.state.is_done()).count();
             info.start_offset =
-                info.records.drain(..done).next_back().map_or(info.start_offset, |it| it.last_offset + 1);
+                info.records.drain(..done_count).next_back().map_or(info.start_offset, |it| it.last_offset + 1);
             Some(info)
         };
         states.filter_map(info).collect()
@@ -445,12 +445,12 @@ mod tests {
                 let batches =
                     vec![StateBatch { first_offset, last_offset, delivery_count: rank.0, delivery_state: rank.1 }];
                 let start_offset = state.start_offset + rng.below(2) as i64;
-                state = updated(&state, &ShareState { start_offset, batches, ..ShareState::default() });
+                state = apply_update(&state, &ShareState { start_offset, batches, ..ShareState::default() });
                 let rank = |batch: &StateBatch| (batch.delivery_count, batch.delivery_state);
-                let each =
+                let actual =
                     state.batches.iter().flat_map(|it| (it.first_offset..=it.last_offset).map(|at| (at, rank(it))));
                 let expected = (start_offset..24).filter_map(|at| Some((at, model[at as usize]?)));
-                assert_eq!(each.collect::<Vec<_>>(), expected.collect::<Vec<_>>(), "seed {seed}");
+                assert_eq!(actual.collect::<Vec<_>>(), expected.collect::<Vec<_>>(), "seed {seed}");
                 assert!(state.batches.is_sorted_by(|a, b| a.last_offset + 1 < b.first_offset || rank(a) != rank(b)));
             }
         }

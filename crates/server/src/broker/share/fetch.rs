@@ -4,9 +4,9 @@
 //! drops, the member's records are released without waiting for their locks to expire. A leader never asks whether the
 //! member is still in the group.
 
-use super::acquire::{Appetite, readable_end};
+use super::acquire::{AcquireLimits, readable_end};
 use super::records::{Failure, Member};
-use super::{Broker, Served, Serving, message};
+use super::{Broker, Served, Serving, error_message};
 use crate::base::{ConnId, SimDuration, SimTime, TopicPartition, member_name};
 use crate::cluster::Resource;
 use crate::machine::Ctx;
@@ -21,8 +21,7 @@ use crate::wire::share_records::ShareStateKey;
 use crate::wire::{ApiKey, ErrorCode, Request, RequestKind, ResponseKind, StrBytes};
 use std::sync::Arc;
 
-/// The longest member ID that a leader accepts.
-const MAX_MEMBER_ID: usize = 36;
+const MAX_MEMBER_ID_LEN: usize = 36;
 
 #[derive(Clone, Debug)]
 pub(super) struct Session {
@@ -44,14 +43,13 @@ pub(super) struct ParkedFetch {
     member: Member,
     /// When to stop waiting for records, or `None` if it already has.
     pub(super) deadline: Option<SimTime>,
-    is_stirred: bool,
+    is_woken: bool,
     error: ErrorCode,
-    parts: Vec<Part>,
+    partitions: Vec<FetchPartition>,
 }
 
-/// One partition of a request.
 #[derive(Clone, Debug)]
-struct Part {
+struct FetchPartition {
     key: ShareStateKey,
     /// The topic is empty if its ID is unknown.
     tp: TopicPartition,
@@ -61,19 +59,19 @@ struct Part {
     data: PartitionData,
 }
 
-impl Part {
-    fn fail(&mut self, (error, why): Failure) {
-        (self.is_fetched, self.data.error_code, self.data.error_message) = (false, error.0, message(why));
+impl FetchPartition {
+    fn fail(&mut self, (error, reason): Failure) {
+        (self.is_fetched, self.data.error_code, self.data.error_message) = (false, error.0, error_message(reason));
     }
 
-    fn fail_acknowledgment(&mut self, (error, why): Failure) {
-        (self.data.acknowledge_error_code, self.data.acknowledge_error_message) = (error.0, message(why));
+    fn fail_acknowledgment(&mut self, (error, reason): Failure) {
+        (self.data.acknowledge_error_code, self.data.acknowledge_error_message) = (error.0, error_message(reason));
     }
 }
 
 impl ParkedFetch {
-    pub(super) fn stir(&mut self, tp: &TopicPartition) {
-        self.is_stirred |= self.parts.iter().any(|part| part.tp == *tp);
+    pub(super) fn wake(&mut self, tp: &TopicPartition) {
+        self.is_woken |= self.partitions.iter().any(|partition| partition.tp == *tp);
     }
 }
 
@@ -84,7 +82,7 @@ fn body_of(request: &Request) -> &ShareFetchRequest {
     }
 }
 
-fn plain(error: ErrorCode) -> Failure {
+fn with_default_message(error: ErrorCode) -> Failure {
     (error, error.message())
 }
 
@@ -97,19 +95,19 @@ fn response_to(pending: &Pending, body: ShareFetchResponse) -> ResponseKind {
 }
 
 /// Checks that the batches ascend, and that each has either a single valid type or one per offset.
-fn are_well_formed(batches: &[AcknowledgementBatch], is_renewal: bool) -> bool {
-    let highest = if is_renewal { AcknowledgeType::Renew } else { AcknowledgeType::Reject } as i8;
-    let mut before = -1;
+fn are_well_formed(batches: &[AcknowledgementBatch], is_renew_ack: bool) -> bool {
+    let max_type = if is_renew_ack { AcknowledgeType::Renew } else { AcknowledgeType::Reject } as i8;
+    let mut previous_last_offset = -1;
     batches.iter().all(|AcknowledgementBatch { first_offset, last_offset, acknowledge_types: types }| {
-        std::mem::replace(&mut before, *last_offset) < *first_offset
+        std::mem::replace(&mut previous_last_offset, *last_offset) < *first_offset
             && first_offset <= last_offset
             && (types.len() == 1 || types.len() as i64 - 1 == last_offset - first_offset)
-            && types.iter().all(|kind| (0..=highest).contains(kind))
+            && types.iter().all(|kind| (0..=max_type).contains(kind))
     })
 }
 
 impl Broker {
-    pub(super) fn share_fetch(
+    pub(super) fn handle_share_fetch(
         &mut self,
         pending: &Pending,
         request: &Arc<Request>,
@@ -119,13 +117,13 @@ impl Broker {
         let (group, id) = (body.group_id.clone().unwrap_or_default(), body.member_id.clone().unwrap_or_default());
         let member = Member { name: member_name::of(&request.client_id, &id).into(), id };
         let (keys, error) =
-            match self.check_share_fetch(pending, body).and_then(|()| self.use_session(pending, body, &member)) {
+            match self.check_share_fetch(pending, body).and_then(|()| self.update_share_session(pending, body, &member)) {
                 Ok(keys) => (keys, ErrorCode::NONE),
                 // This response waits for `max_wait_ms`, so that the client doesn't retry in a tight loop.
                 Err(error @ ErrorCode::SHARE_SESSION_LIMIT_REACHED) => (Vec::new(), error),
                 Err(error) => {
-                    let refused = ShareFetchResponse { error_code: error.0, ..ShareFetchResponse::default() };
-                    return Served::Now(response_to(pending, refused));
+                    let response = ShareFetchResponse { error_code: error.0, ..ShareFetchResponse::default() };
+                    return Served::Now(response_to(pending, response));
                 }
             };
         let mut fetch = ParkedFetch {
@@ -135,17 +133,17 @@ impl Broker {
             group,
             member,
             deadline: Some(serving.ctx.after(SimDuration::from_millis(body.max_wait_ms.max(0) as u64))),
-            is_stirred: error.is_ok(),
+            is_woken: error.is_ok(),
             error,
-            parts: Vec::new(),
+            partitions: Vec::new(),
         };
         for key in keys {
-            let (mut part, allowed) = self.part_for(pending.conn, key);
-            part.is_fetched = true;
-            if let Err(error) = allowed.and_then(|()| self.load_share_partition(&part.key, &part.tp)) {
-                part.fail(plain(error));
+            let (mut partition, allowed) = self.new_fetch_partition(pending.conn, key);
+            partition.is_fetched = true;
+            if let Err(error) = allowed.and_then(|()| self.load_share_partition(&partition.key, &partition.tp)) {
+                partition.fail(with_default_message(error));
             }
-            fetch.parts.push(part);
+            fetch.partitions.push(partition);
         }
         for topic in &body.topics {
             for partition in &topic.partitions {
@@ -164,13 +162,13 @@ impl Broker {
         self.check_share_version()?;
         let group = body.group_id.as_ref().ok_or(ErrorCode::INVALID_REQUEST)?;
         self.authorize(pending.conn, AclOperation::Read, Resource::Group(group))?;
-        let has_id = body.member_id.as_ref().is_some_and(|id| (1..=MAX_MEMBER_ID).contains(&id.chars().count()));
-        let fetches = [body.max_bytes, body.min_bytes, body.max_records, body.max_wait_ms] != [0; 4];
-        if has_id && !(body.is_renew_ack && fetches) { Ok(()) } else { Err(ErrorCode::INVALID_REQUEST) }
+        let has_id = body.member_id.as_ref().is_some_and(|id| (1..=MAX_MEMBER_ID_LEN).contains(&id.chars().count()));
+        let has_fetch_params = [body.max_bytes, body.min_bytes, body.max_records, body.max_wait_ms] != [0; 4];
+        if has_id && !(body.is_renew_ack && has_fetch_params) { Ok(()) } else { Err(ErrorCode::INVALID_REQUEST) }
     }
 
     /// Opens or updates the member's session. Returns the partitions to fetch, each of which takes a turn at being first.
-    fn use_session(
+    fn update_share_session(
         &mut self,
         pending: &Pending,
         body: &ShareFetchRequest,
@@ -178,7 +176,7 @@ impl Broker {
     ) -> Result<Vec<ShareStateKey>, ErrorCode> {
         let (group, epoch) = (body.group_id.clone().unwrap_or_default(), body.share_session_epoch);
         let is_fetch = pending.api == ApiKey::ShareFetch;
-        let is_own = |session: &Session| session.group == group && session.member.id == member.id;
+        let is_member_session = |session: &Session| session.group == group && session.member.id == member.id;
         if epoch == OPEN_SESSION {
             if !is_fetch {
                 return Err(ErrorCode::INVALID_SHARE_SESSION_EPOCH);
@@ -186,16 +184,16 @@ impl Broker {
             if body.topics.iter().flat_map(|topic| &topic.partitions).any(|it| !it.acknowledgement_batches.is_empty()) {
                 return Err(ErrorCode::INVALID_REQUEST);
             }
-            let most = self.share_settings("").number("group.share.max.share.sessions") as usize;
+            let max_sessions = self.share_settings("").number("group.share.max.share.sessions") as usize;
             let sessions = &mut self.shares.sessions;
-            sessions.retain(|it| !(is_own(it) || (it.conn, it.epoch) == (pending.conn, CLOSE_SESSION)));
-            if sessions.iter().filter(|session| session.epoch != CLOSE_SESSION).count() >= most {
+            sessions.retain(|it| !(is_member_session(it) || (it.conn, it.epoch) == (pending.conn, CLOSE_SESSION)));
+            if sessions.iter().filter(|session| session.epoch != CLOSE_SESSION).count() >= max_sessions {
                 return Err(ErrorCode::SHARE_SESSION_LIMIT_REACHED);
             }
             let (group, member) = (group.clone(), member.clone());
             sessions.push(Session { group, member, conn: pending.conn, epoch, partitions: Vec::new() });
         }
-        let session = self.shares.sessions.iter_mut().find(|session| is_own(session) && session.epoch != CLOSE_SESSION);
+        let session = self.shares.sessions.iter_mut().find(|session| is_member_session(session) && session.epoch != CLOSE_SESSION);
         let session = session.ok_or(ErrorCode::SHARE_SESSION_NOT_FOUND)?;
         if epoch == CLOSE_SESSION {
             return Ok(Vec::new());
@@ -205,11 +203,11 @@ impl Broker {
         }
         session.epoch = epoch.checked_add(1).unwrap_or(1);
         for topic in body.topics.iter().filter(|_| is_fetch) {
-            for asked in &topic.partitions {
+            for requested in &topic.partitions {
                 let key = ShareStateKey {
                     group_id: group.clone(),
                     topic_id: topic.topic_id,
-                    partition: asked.partition_index,
+                    partition: requested.partition_index,
                 };
                 if !session.partitions.contains(&key) {
                     session.partitions.push(key);
@@ -222,12 +220,12 @@ impl Broker {
                 .retain(|key| key.topic_id != topic.topic_id || !topic.partitions.contains(&key.partition));
         }
         let keys = session.partitions.iter().cycle().skip(epoch as usize % session.partitions.len().max(1));
-        let fetches = body.max_records > 0 && body.max_bytes > 0;
-        Ok(keys.take(if fetches { session.partitions.len() } else { 0 }).cloned().collect())
+        let wants_records = body.max_records > 0 && body.max_bytes > 0;
+        Ok(keys.take(if wants_records { session.partitions.len() } else { 0 }).cloned().collect())
     }
 
     /// Returns an empty part for a partition, and whether the client may read it.
-    fn part_for(&self, conn: ConnId, key: ShareStateKey) -> (Part, Result<(), ErrorCode>) {
+    fn new_fetch_partition(&self, conn: ConnId, key: ShareStateKey) -> (FetchPartition, Result<(), ErrorCode>) {
         let topic = self.metadata.topics().by_id(key.topic_id).map(|topic| topic.name.clone());
         let allowed = match &topic {
             Some(topic) => self.authorize(conn, AclOperation::Read, Resource::Topic(topic)),
@@ -235,7 +233,7 @@ impl Broker {
         };
         let tp = TopicPartition::new(topic.unwrap_or_default(), key.partition);
         let data = PartitionData { partition_index: key.partition, ..PartitionData::default() };
-        (Part { key, tp, is_fetched: false, is_acknowledged: false, is_saving: false, data }, allowed)
+        (FetchPartition { key, tp, is_fetched: false, is_acknowledged: false, is_saving: false, data }, allowed)
     }
 
     /// Applies one partition's acknowledgments, and starts saving them.
@@ -246,115 +244,115 @@ impl Broker {
         batches: &[AcknowledgementBatch],
         ctx: &mut Ctx<'_>,
     ) {
-        let (new, allowed) = self.part_for(fetch.pending.conn, key);
-        let place = fetch.parts.iter().position(|part| part.key == new.key).unwrap_or_else(|| {
-            fetch.parts.push(new);
-            fetch.parts.len() - 1
+        let (new_partition, allowed) = self.new_fetch_partition(fetch.pending.conn, key);
+        let position = fetch.partitions.iter().position(|partition| partition.key == new_partition.key).unwrap_or_else(|| {
+            fetch.partitions.push(new_partition);
+            fetch.partitions.len() - 1
         });
-        let part = &mut fetch.parts[place];
-        let is_repeated = std::mem::replace(&mut part.is_acknowledged, true);
+        let partition = &mut fetch.partitions[position];
+        let is_repeated = std::mem::replace(&mut partition.is_acknowledged, true);
         let is_valid = !is_repeated && are_well_formed(batches, body_of(&fetch.request).is_renew_ack);
         let found = allowed.and_then(|()| match is_valid {
-            true => self.share_partition_at(&part.key).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+            true => self.share_partition_index(&partition.key).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
             false => Err(ErrorCode::INVALID_REQUEST),
         });
-        let at = match found {
-            Ok(at) => at,
-            Err(error) => return part.fail_acknowledgment(plain(error)),
+        let index = match found {
+            Ok(index) => index,
+            Err(error) => return partition.fail_acknowledgment(with_default_message(error)),
         };
         let rules = self.share_rules(&fetch.group);
-        match self.shares.partitions[at].acknowledge(&fetch.member, batches, &rules, ctx) {
+        match self.shares.partitions[index].acknowledge(&fetch.member, batches, &rules, ctx) {
             Ok(changes) => {
-                part.is_saving = !changes.is_empty();
-                self.save_share_state(at, changes, Some(fetch.id));
+                partition.is_saving = !changes.is_empty();
+                self.save_share_state(index, changes, Some(fetch.id));
             }
-            Err(failure) => part.fail_acknowledgment(failure),
+            Err(failure) => partition.fail_acknowledgment(failure),
         }
-        self.shares.stir(&part.tp);
+        self.shares.wake_fetches(&partition.tp);
     }
 
     /// Records the result of saving a request's acknowledgments for one partition.
-    pub(super) fn acknowledgment_saved(&mut self, request: u64, key: &ShareStateKey, error: ErrorCode) {
-        let fetches = self.shares.fetches.iter_mut().filter(|fetch| fetch.id == request);
-        if let Some(part) = fetches.flat_map(|fetch| &mut fetch.parts).find(|part| part.key == *key) {
-            part.is_saving = false;
+    pub(super) fn on_acknowledgment_saved(&mut self, request_id: u64, key: &ShareStateKey, error: ErrorCode) {
+        let fetches = self.shares.fetches.iter_mut().filter(|fetch| fetch.id == request_id);
+        if let Some(partition) = fetches.flat_map(|fetch| &mut fetch.partitions).find(|partition| partition.key == *key) {
+            partition.is_saving = false;
             if !error.is_ok() {
-                part.fail_acknowledgment(plain(error));
+                partition.fail_acknowledgment(with_default_message(error));
             }
         }
     }
 
     /// Fails the fetches that are waiting for a share partition that couldn't be loaded.
     pub(super) fn fail_share_fetches(&mut self, key: &ShareStateKey, error: ErrorCode) {
-        let parts = self.shares.fetches.iter_mut().flat_map(|fetch| &mut fetch.parts);
-        parts.filter(|part| part.is_fetched && part.key == *key).for_each(|part| part.fail(plain(error)));
+        let partitions = self.shares.fetches.iter_mut().flat_map(|fetch| &mut fetch.partitions);
+        partitions.filter(|partition| partition.is_fetched && partition.key == *key).for_each(|partition| partition.fail(with_default_message(error)));
     }
 
     /// Lets the waiting fetches acquire records, oldest first, and responds to the ones that are complete.
     pub(super) fn run_share_fetches(&mut self, serving: &mut Serving<'_, '_>) {
-        let mut at = 0;
-        while let Some(fetch) = self.shares.fetches.get(at) {
-            let is_late = fetch.deadline.is_some_and(|deadline| deadline <= serving.ctx.now());
-            let tries = is_late || fetch.is_stirred && fetch.deadline.is_some();
-            let is_complete = |it: &ParkedFetch| it.deadline.is_none() && it.parts.iter().all(|part| !part.is_saving);
-            if !tries && !is_complete(fetch) {
-                at += 1;
+        let mut index = 0;
+        while let Some(fetch) = self.shares.fetches.get(index) {
+            let is_expired = fetch.deadline.is_some_and(|deadline| deadline <= serving.ctx.now());
+            let should_try = is_expired || fetch.is_woken && fetch.deadline.is_some();
+            let is_complete = |fetch: &ParkedFetch| fetch.deadline.is_none() && fetch.partitions.iter().all(|partition| !partition.is_saving);
+            if !should_try && !is_complete(fetch) {
+                index += 1;
                 continue;
             }
-            let mut fetch = self.shares.fetches.remove(at);
-            if tries && (self.try_share_fetch(&mut fetch, is_late, serving) || is_late) {
+            let mut fetch = self.shares.fetches.remove(index);
+            if should_try && (self.try_share_fetch(&mut fetch, is_expired, serving) || is_expired) {
                 fetch.deadline = None;
             }
             if is_complete(&fetch) {
-                self.answer_share_fetch(fetch, serving.ctx);
+                self.respond_to_share_fetch(fetch, serving.ctx);
             } else {
-                self.shares.fetches.insert(at, ParkedFetch { is_stirred: false, ..fetch });
-                at += 1;
+                self.shares.fetches.insert(index, ParkedFetch { is_woken: false, ..fetch });
+                index += 1;
             }
         }
     }
 
     /// Acquires records if at least `min_bytes` are there. Returns `true` if the fetch has no reason to keep waiting.
-    fn try_share_fetch(&mut self, fetch: &mut ParkedFetch, is_late: bool, serving: &mut Serving<'_, '_>) -> bool {
+    fn try_share_fetch(&mut self, fetch: &mut ParkedFetch, is_expired: bool, serving: &mut Serving<'_, '_>) -> bool {
         let (body, rules) = (body_of(&fetch.request), self.share_rules(&fetch.group));
-        let quota_limit = self.most_to_fetch(fetch.pending.conn).unwrap_or(usize::MAX);
+        let quota_limit = self.max_fetch_bytes_in_quota(fetch.pending.conn).unwrap_or(usize::MAX);
         let max_bytes = (body.max_bytes.max(0) as usize).min(quota_limit);
         let min_bytes = (body.min_bytes.max(0) as usize).min(max_bytes);
         let (mut ready, mut bytes) = (Vec::new(), 0);
-        for (place, part) in fetch.parts.iter_mut().enumerate().filter(|(_, part)| part.is_fetched) {
-            if let Err(error) = self.led_partition(&part.tp) {
-                part.fail(plain(error));
-            } else if let Some(at) =
-                self.share_partition_at(&part.key).filter(|at| self.shares.partitions[*at].state_epoch.is_some())
+        for (position, partition) in fetch.partitions.iter_mut().enumerate().filter(|(_, partition)| partition.is_fetched) {
+            if let Err(error) = self.leader_partition(&partition.tp) {
+                partition.fail(with_default_message(error));
+            } else if let Some(index) =
+                self.share_partition_index(&partition.key).filter(|index| self.shares.partitions[*index].state_epoch.is_some())
             {
-                let log = serving.disk.log(&part.tp).expect("a leader has a log");
-                let (from, end) = (self.shares.partitions[at].next_offset(), readable_end(log, &rules));
+                let log = serving.disk.log(&partition.tp).expect("a leader has a log");
+                let (from, end) = (self.shares.partitions[index].next_offset(), readable_end(log, &rules));
                 if from < end {
                     bytes += log.bytes_between(from.max(log.log_start_offset()), end, min_bytes).max(1);
-                    ready.push((place, at));
+                    ready.push((position, index));
                 }
             }
         }
-        let mut wants = Appetite {
+        let mut limits = AcquireLimits {
             member: &fetch.member,
             rules: &rules,
             max_records: body.max_records.into(),
             max_bytes: max_bytes / ready.len().max(1),
             batch_size: (body.share_acquire_mode != RECORD_LIMIT).then_some(body.batch_size.into()),
         };
-        for (place, at) in ready.into_iter().filter(|_| is_late || bytes >= min_bytes) {
-            let part = &mut fetch.parts[place];
-            let log = serving.disk.log(&part.tp).expect("a leader has a log");
-            wants.max_records -= self.shares.partitions[at].acquire(log, &wants, &mut part.data, serving.ctx);
+        for (position, index) in ready.into_iter().filter(|_| is_expired || bytes >= min_bytes) {
+            let partition = &mut fetch.partitions[position];
+            let log = serving.disk.log(&partition.tp).expect("a leader has a log");
+            limits.max_records -= self.shares.partitions[index].acquire(log, &limits, &mut partition.data, serving.ctx);
         }
-        wants.max_records < body.max_records.into() || fetch.parts.iter().all(|part| !part.is_fetched)
+        limits.max_records < body.max_records.into() || fetch.partitions.iter().all(|partition| !partition.is_fetched)
     }
 
-    fn answer_share_fetch(&mut self, fetch: ParkedFetch, ctx: &mut Ctx<'_>) {
-        let ParkedFetch { pending, request, group, member, error, parts, .. } = fetch;
+    fn respond_to_share_fetch(&mut self, fetch: ParkedFetch, ctx: &mut Ctx<'_>) {
+        let ParkedFetch { pending, request, group, member, error, partitions, .. } = fetch;
         let epoch = body_of(&request).share_session_epoch;
         let (mut responses, mut leaders) = (Vec::<TopicResponse>::new(), Vec::new());
-        for Part { key, is_acknowledged, mut data, .. } in parts {
+        for FetchPartition { key, is_acknowledged, mut data, .. } in partitions {
             if pending.api == ApiKey::ShareAcknowledge {
                 data.error_code = std::mem::take(&mut data.acknowledge_error_code);
                 data.error_message = data.acknowledge_error_message.take();
@@ -365,9 +363,9 @@ impl Broker {
             }
             let topic = self.metadata.topics().by_id(key.topic_id);
             let partition = topic.and_then(|topic| topic.partitions.get(&key.partition));
-            if let Some(it) = partition.filter(|_| data.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER.0) {
-                data.current_leader = LeaderIdAndEpoch { leader_id: it.leader, leader_epoch: it.leader_epoch };
-                leaders.push(it.leader);
+            if let Some(partition) = partition.filter(|_| data.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER.0) {
+                data.current_leader = LeaderIdAndEpoch { leader_id: partition.leader, leader_epoch: partition.leader_epoch };
+                leaders.push(partition.leader);
             }
             match responses.iter_mut().find(|topic| topic.topic_id == key.topic_id) {
                 Some(topic) => topic.partitions.push(data),
@@ -382,9 +380,9 @@ impl Broker {
             node_endpoints: self.node_endpoints(pending.conn, leaders, endpoint),
             ..ShareFetchResponse::default()
         };
-        let is_own = |session: &Session| session.group == group && session.member.id == member.id;
-        if let Some(at) = self.shares.sessions.iter().position(is_own).filter(|_| epoch == CLOSE_SESSION) {
-            self.close_share_session(at, ctx);
+        let is_member_session = |session: &Session| session.group == group && session.member.id == member.id;
+        if let Some(index) = self.shares.sessions.iter().position(is_member_session).filter(|_| epoch == CLOSE_SESSION) {
+            self.close_share_session(index, ctx);
         }
         let mut body = response_to(&pending, body);
         self.throttle_share_fetch(pending.conn, &request, &mut body, ctx);
@@ -408,8 +406,8 @@ impl Broker {
         body.throttle_time_ms = wait.as_millis() as i32;
         body.node_endpoints.clear();
         for topic in &mut body.responses {
-            let asked = body_of(request).topics.iter().filter(|it| it.topic_id == topic.topic_id);
-            let acknowledged = asked.flat_map(|it| &it.partitions).filter(|it| !it.acknowledgement_batches.is_empty());
+            let requested = body_of(request).topics.iter().filter(|it| it.topic_id == topic.topic_id);
+            let acknowledged = requested.flat_map(|it| &it.partitions).filter(|it| !it.acknowledgement_batches.is_empty());
             let acknowledged: Vec<i32> = acknowledged.map(|it| it.partition_index).collect();
             topic.partitions.retain(|data| acknowledged.contains(&data.partition_index));
             for data in &mut topic.partitions {
@@ -426,25 +424,25 @@ impl Broker {
 
     /// Ends the sessions whose connections have dropped.
     pub(super) fn close_share_sessions(&mut self, ctx: &mut Ctx<'_>) {
-        while let Some(conn) = self.shares.closed.pop() {
+        while let Some(conn) = self.shares.closed_connections.pop() {
             self.shares.fetches.iter_mut().filter(|it| it.pending.conn == conn).for_each(|it| it.deadline = None);
-            while let Some(at) = self.shares.sessions.iter().position(|session| session.conn == conn) {
-                self.close_share_session(at, ctx);
-                self.shares.sessions.remove(at);
+            while let Some(index) = self.shares.sessions.iter().position(|session| session.conn == conn) {
+                self.close_share_session(index, ctx);
+                self.shares.sessions.remove(index);
             }
         }
     }
 
-    fn close_share_session(&mut self, at: usize, ctx: &mut Ctx<'_>) {
-        let session = &mut self.shares.sessions[at];
+    fn close_share_session(&mut self, session_index: usize, ctx: &mut Ctx<'_>) {
+        let session = &mut self.shares.sessions[session_index];
         let (member, keys) = (session.member.clone(), std::mem::take(&mut session.partitions));
         session.epoch = CLOSE_SESSION;
         for key in keys {
-            let Some(at) = self.share_partition_at(&key) else { continue };
+            let Some(partition_index) = self.share_partition_index(&key) else { continue };
             let rules = self.share_rules(&key.group_id);
-            let changes = self.shares.partitions[at].release(&member, &rules, ctx);
+            let changes = self.shares.partitions[partition_index].release(&member, &rules, ctx);
             // No request waits for this, but it's rolled back like an acknowledgment if it fails.
-            self.save_share_state(at, changes, Some(0));
+            self.save_share_state(partition_index, changes, Some(0));
         }
     }
 }

@@ -33,7 +33,7 @@ use crate::cluster::{ConfigControl, ConfigMap, ResourceType};
 use crate::network::Pending;
 use crate::wire::share::{SHARE_FEATURE, SHARE_STATE_TOPIC};
 use crate::wire::{ErrorCode, Request, RequestKind, ResponseKind, StrBytes};
-use records::{Rules, SharePartition};
+use records::{ShareGroupConfig, SharePartition};
 use std::sync::Arc;
 
 /// A broker's state for share groups, in all three roles.
@@ -46,12 +46,12 @@ pub(super) struct Shares {
     fetches: Vec<fetch::ParkedFetch>,
     partitions: Vec<SharePartition>,
     shards: Vec<coordinator::Shard>,
-    commits: Vec<coordinator::Commit>,
+    commits: Vec<coordinator::PendingCommit>,
     operations: Vec<admin::Operation>,
     /// The changes that a group coordinator has logged, and that now go to the share coordinators.
     changes: Vec<StateChange>,
-    pub(super) calls: calls::Calls,
-    closed: Vec<ConnId>,
+    pub(super) calls: calls::CallQueue,
+    closed_connections: Vec<ConnId>,
     responses: Vec<(Pending, ResponseKind)>,
 }
 
@@ -67,8 +67,8 @@ impl Shares {
             commits: Vec::new(),
             operations: Vec::new(),
             changes: Vec::new(),
-            calls: calls::Calls::new(broker, request_timeout),
-            closed: Vec::new(),
+            calls: calls::CallQueue::new(broker, request_timeout),
+            closed_connections: Vec::new(),
             responses: Vec::new(),
         }
     }
@@ -83,25 +83,25 @@ impl Shares {
         self.is_used && self.calls.owns(conn)
     }
 
-    pub(super) fn disconnected(&mut self, conn: ConnId) {
+    pub(super) fn on_disconnected(&mut self, conn: ConnId) {
         if self.is_used {
-            self.closed.push(conn);
+            self.closed_connections.push(conn);
         }
     }
 
-    pub(super) fn logged(&mut self, change: StateChange) {
+    pub(super) fn on_change_logged(&mut self, change: StateChange) {
         self.is_used = true;
         self.changes.push(change);
     }
 
-    pub(super) fn high_watermark_moved(&mut self, tp: &TopicPartition, to: i64) {
-        self.partitions.iter_mut().filter(|it| it.tp == *tp).for_each(|it| it.high_watermark = to);
-        self.stir(tp);
+    pub(super) fn on_high_watermark_moved(&mut self, tp: &TopicPartition, high_watermark: i64) {
+        self.partitions.iter_mut().filter(|it| it.tp == *tp).for_each(|it| it.high_watermark = high_watermark);
+        self.wake_fetches(tp);
     }
 
     /// Makes the fetches that are waiting for a partition try again.
-    fn stir(&mut self, tp: &TopicPartition) {
-        self.fetches.iter_mut().for_each(|fetch| fetch.stir(tp));
+    fn wake_fetches(&mut self, tp: &TopicPartition) {
+        self.fetches.iter_mut().for_each(|fetch| fetch.wake(tp));
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -110,7 +110,7 @@ impl Shares {
         }
         let mut deadline = self.calls.next_deadline();
         self.fetches.iter().for_each(|fetch| deadline = earlier(deadline, fetch.deadline));
-        self.partitions.iter().for_each(|partition| deadline = earlier(deadline, partition.expiry));
+        self.partitions.iter().for_each(|partition| deadline = earlier(deadline, partition.next_lock_expiry));
         self.shards.iter().for_each(|shard| deadline = earlier(deadline, shard.loads_at));
         self.commits.iter().fold(deadline, |deadline, commit| earlier(deadline, Some(commit.deadline)))
     }
@@ -119,23 +119,23 @@ impl Shares {
 /// Looks up the configs that apply to one group.
 #[derive(Clone, Copy)]
 pub(super) struct Settings<'a> {
-    own: Option<&'a ConfigMap>,
-    file: &'a ConfigMap,
+    group_overrides: Option<&'a ConfigMap>,
+    static_configs: &'a ConfigMap,
 }
 
 impl<'a> Settings<'a> {
-    pub(super) fn new(configs: &'a ConfigControl, file: &'a ConfigMap, group: &str) -> Self {
-        Self { own: configs.of(ResourceType::Group, group), file }
+    pub(super) fn new(configs: &'a ConfigControl, static_configs: &'a ConfigMap, group: &str) -> Self {
+        Self { group_overrides: configs.of(ResourceType::Group, group), static_configs }
     }
 
     /// Returns a group or broker config. A group overrides a broker config by using its name without `group.`.
     fn text(self, name: &str) -> &'a str {
-        let own = self.own.and_then(|own| own.get(name.strip_prefix("group.").unwrap_or(name)));
+        let group_override = self.group_overrides.and_then(|group_override| group_override.get(name.strip_prefix("group.").unwrap_or(name)));
         let default = || match broker_config(name) {
             Some(key) => key.default,
             None => find(group_configs(), name, |key| key.name)?.default,
         };
-        own.or_else(|| self.file.get(name))
+        group_override.or_else(|| self.static_configs.get(name))
             .map(|value| value.trim())
             .or_else(default)
             .expect("the config has a default")
@@ -145,12 +145,12 @@ impl<'a> Settings<'a> {
         self.text(name).parse().expect("the value was validated")
     }
 
-    fn truth(self, name: &str) -> bool {
+    fn boolean(self, name: &str) -> bool {
         self.text(name).eq_ignore_ascii_case("true")
     }
 }
 
-fn message(text: &'static str) -> Option<StrBytes> {
+fn error_message(text: &'static str) -> Option<StrBytes> {
     (!text.is_empty()).then_some(StrBytes::from_static_str(text))
 }
 
@@ -161,7 +161,7 @@ impl Broker {
     }
 
     fn share_settings(&self, group: &str) -> Settings<'_> {
-        Settings::new(self.metadata.configs(), &self.file, group)
+        Settings::new(self.metadata.configs(), &self.static_configs, group)
     }
 
     /// Returns how many times a share group's records can be delivered, according to this broker.
@@ -169,14 +169,14 @@ impl Broker {
         self.share_settings(group).number("group.share.delivery.count.limit") as i16
     }
 
-    fn share_rules(&self, group: &str) -> Rules {
+    fn share_rules(&self, group: &str) -> ShareGroupConfig {
         let settings = self.share_settings(group);
-        Rules {
-            lock: SimDuration::from_millis(settings.number("group.share.record.lock.duration.ms") as u64),
+        ShareGroupConfig {
+            lock_duration: SimDuration::from_millis(settings.number("group.share.record.lock.duration.ms") as u64),
             delivery_limit: self.share_delivery_limit(group),
             max_in_flight: settings.number("group.share.partition.max.record.locks").into(),
-            reads_committed: settings.text("share.isolation.level") == "read_committed",
-            may_renew: settings.truth("share.renew.acknowledge.enable"),
+            is_read_committed: settings.text("share.isolation.level") == "read_committed",
+            is_renew_enabled: settings.boolean("share.renew.acknowledge.enable"),
             has_dead_letter_queue: self.share_version() >= 2 && !settings.text(dead_letters::TOPIC_CONFIG).is_empty(),
         }
     }
@@ -198,7 +198,7 @@ impl Broker {
             RequestKind::ShareGroupHeartbeat(body) => self.share_heartbeat(pending, request, body, serving),
             RequestKind::ShareGroupDescribe(body) => self.describe_share_groups(pending, body),
             RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
-                self.share_fetch(pending, request, body, serving)
+                self.handle_share_fetch(pending, request, body, serving)
             }
             RequestKind::InitializeShareGroupState(body)
             | RequestKind::ReadShareGroupState(body)
@@ -229,14 +229,14 @@ impl Broker {
             }
             for (pending, body) in responses {
                 if self.server.owns(pending.conn) {
-                    self.complete(&pending, body, serving);
+                    self.complete_request(&pending, body, serving);
                 }
             }
         }
     }
 
     /// Handles becoming a partition's leader.
-    pub(super) fn share_partition_led(
+    pub(super) fn on_share_leadership_gained(
         &mut self,
         tp: &TopicPartition,
         leader_epoch: i32,
@@ -250,7 +250,7 @@ impl Broker {
     }
 
     /// Handles losing a partition's leadership or replica.
-    pub(super) fn share_partition_lost(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
+    pub(super) fn on_share_leadership_lost(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
         self.unload_share_partitions(serving.ctx, &|it| it.tp == *tp);
         if &*tp.topic == SHARE_STATE_TOPIC {
             self.stop_share_shard(tp, serving.ctx);
@@ -258,7 +258,7 @@ impl Broker {
     }
 
     /// Drops every session and lock if share groups have been disabled.
-    pub(super) fn share_version_changed(&mut self, serving: &mut Serving<'_, '_>) {
+    pub(super) fn on_share_version_changed(&mut self, serving: &mut Serving<'_, '_>) {
         if self.share_version() == 0 {
             self.shares.sessions.clear();
             self.unload_share_partitions(serving.ctx, &|_| true);

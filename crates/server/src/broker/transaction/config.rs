@@ -42,7 +42,7 @@ impl TransactionConfig {
             timeout_check_interval: layers.millis("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
             id_expiration_ms: layers.number("transactional.id.expiration.ms"),
             expiration_check_interval: layers.millis("transaction.remove.expired.transaction.cleanup.interval.ms"),
-            verifies_partitions: layers.truth("transaction.partition.verification.enable"),
+            verifies_partitions: layers.boolean("transaction.partition.verification.enable"),
             add_retry_backoff: layers.millis("add.partitions.to.txn.retry.backoff.ms"),
             add_retry_backoff_max: layers.millis("add.partitions.to.txn.retry.backoff.max.ms"),
             request_timeout: layers.millis("request.timeout.ms"),

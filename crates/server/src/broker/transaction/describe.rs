@@ -23,12 +23,12 @@ impl TransactionShard {
             TopicData::default().with_topic(name).with_partitions(partitions)
         };
         described
-            .with_producer_id(ProducerId(entry.is.producer_id))
-            .with_producer_epoch(entry.is.epoch)
-            .with_transaction_state(StrBytes::from_static_str(entry.is.state.name()))
-            .with_transaction_timeout_ms(entry.is.timeout_ms)
-            .with_transaction_start_time_ms(entry.is.start_ms)
-            .with_topics(by_topic(entry.is.partitions.iter()).into_iter().map(topic).collect())
+            .with_producer_id(ProducerId(entry.metadata.producer_id))
+            .with_producer_epoch(entry.metadata.epoch)
+            .with_transaction_state(StrBytes::from_static_str(entry.metadata.state.name()))
+            .with_transaction_timeout_ms(entry.metadata.timeout_ms)
+            .with_transaction_start_time_ms(entry.metadata.start_ms)
+            .with_topics(by_topic(entry.metadata.partitions.iter()).into_iter().map(topic).collect())
     }
 
     /// Returns the transactional IDs that match a ListTransactions request. `pattern` is its regular expression, if
@@ -36,19 +36,19 @@ impl TransactionShard {
     pub fn list(&self, request: &ListTransactionsRequest, pattern: Option<&Regex>, now_ms: i64) -> Vec<Listed> {
         let states: Vec<TransactionState> =
             request.state_filters.iter().filter_map(|name| TransactionState::of_name(name)).collect();
-        let is_wanted = |is: &Transaction| {
+        let matches_filters = |txn: &Transaction| {
             (request.producer_id_filters.is_empty()
-                || request.producer_id_filters.contains(&ProducerId(is.producer_id)))
-                && (request.state_filters.is_empty() || states.contains(&is.state))
-                && (request.duration_filter < 0 || now_ms - is.start_ms > request.duration_filter)
+                || request.producer_id_filters.contains(&ProducerId(txn.producer_id)))
+                && (request.state_filters.is_empty() || states.contains(&txn.state))
+                && (request.duration_filter < 0 || now_ms - txn.start_ms > request.duration_filter)
         };
-        let listed = |(id, is): (&StrBytes, &Transaction)| {
+        let listed = |(id, txn): (&StrBytes, &Transaction)| {
             Listed::default()
                 .with_transactional_id(TransactionalId(id.clone()))
-                .with_producer_id(ProducerId(is.producer_id))
-                .with_transaction_state(StrBytes::from_static_str(is.state.name()))
+                .with_producer_id(ProducerId(txn.producer_id))
+                .with_transaction_state(StrBytes::from_static_str(txn.state.name()))
         };
         let matches = |id: &str| pattern.is_none_or(|pattern| pattern.is_match(id));
-        self.transactions().filter(|(id, is)| is_wanted(is) && matches(id)).map(listed).collect()
+        self.transactions().filter(|(id, txn)| matches_filters(txn) && matches(id)).map(listed).collect()
     }
 }

@@ -9,14 +9,13 @@ use crate::wire::StrBytes;
 use crate::wire::transaction_records::{PartitionsSchema, TransactionLogValue};
 use std::sync::Arc;
 
-/// Means "no producer ID" or "no epoch."
-pub(super) const NONE: i64 = -1;
+pub(super) const NO_PRODUCER_ID: i64 = -1;
 
 /// The highest epoch that a producer can have. The one above it is reserved for fencing.
-const LAST_EPOCH: i16 = i16::MAX - 1;
+const MAX_PRODUCER_EPOCH: i16 = i16::MAX - 1;
 
 /// The first transaction version that bumps the producer epoch at the end of every transaction (KIP-890).
-pub(super) const WITH_EPOCH_BUMP: i16 = 2;
+pub(super) const TXN_VERSION_WITH_EPOCH_BUMP: i16 = 2;
 
 /// A transactional ID's producer and most recent transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,8 +49,8 @@ impl Transaction {
     pub(super) fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
         Self {
             producer_id,
-            previous_producer_id: NONE,
-            next_producer_id: NONE,
+            previous_producer_id: NO_PRODUCER_ID,
+            next_producer_id: NO_PRODUCER_ID,
             epoch: -1,
             last_epoch: -1,
             timeout_ms,
@@ -65,11 +64,11 @@ impl Transaction {
 
     /// Returns `true` if the producer ID has no epochs left.
     pub(super) fn is_epoch_exhausted(&self) -> bool {
-        self.epoch >= LAST_EPOCH
+        self.epoch >= MAX_PRODUCER_EPOCH
     }
 
     /// Returns the copy that every transition starts from.
-    fn changed(&self, state: TransactionState, now_ms: i64) -> Self {
+    fn transition_to(&self, state: TransactionState, now_ms: i64) -> Self {
         Self { state, previous_producer_id: self.producer_id, updated_ms: now_ms, ..self.clone() }
     }
 
@@ -90,57 +89,57 @@ impl Transaction {
             Some(expected) if expected == self.last_epoch => (self.epoch, self.last_epoch),
             Some(_) => return Err(ErrorCode::PRODUCER_FENCED),
         };
-        let next = self.initialised(timeout_ms, now_ms);
+        let next = self.prepare_empty(timeout_ms, now_ms);
         Ok(Self { epoch, last_epoch, ..next })
     }
 
     /// Switches to a new producer ID because the epochs are exhausted.
-    pub(super) fn with_new_producer_id(&self, id: i64, timeout_ms: i32, goes_on: bool, now_ms: i64) -> Self {
-        let last_epoch = if goes_on { self.epoch } else { -1 };
-        Self { producer_id: id, epoch: 0, last_epoch, ..self.initialised(timeout_ms, now_ms) }
+    pub(super) fn with_new_producer_id(&self, id: i64, timeout_ms: i32, record_last_epoch: bool, now_ms: i64) -> Self {
+        let last_epoch = if record_last_epoch { self.epoch } else { -1 };
+        Self { producer_id: id, epoch: 0, last_epoch, ..self.prepare_empty(timeout_ms, now_ms) }
     }
 
-    fn initialised(&self, timeout_ms: i32, now_ms: i64) -> Self {
-        let next = self.changed(TransactionState::Empty, now_ms);
-        Self { timeout_ms, partitions: OrdSet::new(), start_ms: -1, next_producer_id: NONE, ..next }
+    fn prepare_empty(&self, timeout_ms: i32, now_ms: i64) -> Self {
+        let next = self.transition_to(TransactionState::Empty, now_ms);
+        Self { timeout_ms, partitions: OrdSet::new(), start_ms: -1, next_producer_id: NO_PRODUCER_ID, ..next }
     }
 
     /// Adds partitions to the transaction. The first one begins it.
     pub(super) fn with_partitions(&self, added: &[TopicPartition], client_version: i16, now_ms: i64) -> Self {
-        let mut next = self.changed(TransactionState::Ongoing, now_ms);
+        let mut next = self.transition_to(TransactionState::Ongoing, now_ms);
         next.partitions.extend(added.iter().cloned());
-        let start_ms = if self.state.is_at_rest() { now_ms } else { self.start_ms };
+        let start_ms = if self.state.is_idle() { now_ms } else { self.start_ms };
         Self { start_ms, client_version, ..next }
     }
 
     /// Moves to PrepareCommit or PrepareAbort. `next_producer_id` is set if the producer's epochs are exhausted.
-    pub(super) fn ending(&self, commit: bool, client_version: i16, next_producer_id: i64, now_ms: i64) -> Self {
+    pub(super) fn prepare_abort_or_commit(&self, commit: bool, client_version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let state = if commit { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
-        let (epoch, last_epoch) = match client_version >= WITH_EPOCH_BUMP {
+        let (epoch, last_epoch) = match client_version >= TXN_VERSION_WITH_EPOCH_BUMP {
             true => (self.epoch.saturating_add(1), self.epoch),
             false => (self.epoch, self.last_epoch),
         };
         // A transaction that is aborted before any write has no start time yet.
-        let start_ms = if self.state.is_at_rest() { now_ms } else { self.start_ms };
-        let next = self.changed(state, now_ms);
+        let start_ms = if self.state.is_idle() { now_ms } else { self.start_ms };
+        let next = self.transition_to(state, now_ms);
         Self { epoch, last_epoch, start_ms, next_producer_id, client_version, ..next }
     }
 
     /// Fences a producer under an older transaction version by moving to an epoch that no producer is given.
-    pub(super) fn fenced(&self, has_failed_before: bool) -> Self {
+    pub(super) fn prepare_fence_producer_epoch(&self, has_failed_before: bool) -> Self {
         let epoch = if has_failed_before { self.epoch } else { self.epoch.saturating_add(1) };
         Self { epoch, last_epoch: -1, ..self.clone() }
     }
 
     /// Moves to CompleteCommit or CompleteAbort once all markers are written.
-    pub(super) fn completed(&self, now_ms: i64) -> Self {
+    pub(super) fn prepare_complete(&self, now_ms: i64) -> Self {
         let state = match self.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let next = Self { partitions: OrdSet::new(), next_producer_id: NONE, ..self.changed(state, now_ms) };
+        let next = Self { partitions: OrdSet::new(), next_producer_id: NO_PRODUCER_ID, ..self.transition_to(state, now_ms) };
         match self.next_producer_id {
-            NONE => next,
+            NO_PRODUCER_ID => next,
             producer_id => Self { producer_id, epoch: 0, ..next },
         }
     }

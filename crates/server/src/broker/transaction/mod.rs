@@ -30,7 +30,7 @@
 mod config;
 mod describe;
 mod end;
-mod initialise;
+mod init_producer_id;
 mod metadata;
 mod partitions;
 mod shard;
@@ -39,8 +39,6 @@ mod state;
 #[cfg(test)]
 mod tests;
 
-#[deprecated(note = "renamed to `TxnShardResponse`")]
-pub use self::TxnShardResponse as Answer;
 pub use config::TransactionConfig;
 pub use metadata::Transaction;
 pub use partitions::Writer;

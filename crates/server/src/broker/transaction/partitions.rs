@@ -24,16 +24,16 @@ impl TransactionShard {
         &mut self,
         turn: &mut Turn<'_>,
         token: RequestToken,
-        writer: &Writer,
+        producer: &Writer,
         partitions: &[TopicPartition],
     ) {
-        match self.joined_by(writer, partitions, turn.now_ms()) {
+        match self.prepare_add_partitions(producer, partitions, turn.now_ms()) {
             Ok(Some(next)) => {
-                self.change(
+                self.start_transition(
                     turn,
-                    &writer.id,
+                    &producer.id,
                     next,
-                    AfterCommit::Answer(token, TxnShardResponse::Added(ErrorCode::NONE)),
+                    AfterCommit::Respond(token, TxnShardResponse::Added(ErrorCode::NONE)),
                 );
             }
             Ok(None) => {
@@ -44,53 +44,53 @@ impl TransactionShard {
     }
 
     /// Returns the transaction with these partitions added, or `None` if it already has them all.
-    fn joined_by(
+    fn prepare_add_partitions(
         &self,
-        writer: &Writer,
+        producer: &Writer,
         partitions: &[TopicPartition],
         now_ms: i64,
     ) -> Result<Option<Transaction>, ErrorCode> {
         // Check this first, because the producer may already be using the ID from the pending change.
-        if self.entries.get(&writer.id).is_some_and(|entry| entry.pending.is_some()) {
+        if self.entries.get(&producer.id).is_some_and(|entry| entry.pending_state.is_some()) {
             return Err(ErrorCode::CONCURRENT_TRANSACTIONS);
         }
-        let Entry { is, .. } = self.entry_of(writer)?;
-        if is.state.is_ending() {
+        let Entry { metadata: txn, .. } = self.validated_entry(producer)?;
+        if txn.state.is_ending() {
             return Err(ErrorCode::CONCURRENT_TRANSACTIONS);
         }
-        let has_all = is.state == TransactionState::Ongoing && partitions.iter().all(|tp| is.partitions.contains(tp));
-        Ok((!has_all).then(|| is.with_partitions(partitions, writer.version, now_ms)))
+        let has_all = txn.state == TransactionState::Ongoing && partitions.iter().all(|tp| txn.partitions.contains(tp));
+        Ok((!has_all).then(|| txn.with_partitions(partitions, producer.version, now_ms)))
     }
 
     /// Checks that each partition is in the transaction, and returns an error code for each. Leaders request this for
     /// clients that add partitions themselves.
     ///
     /// # Errors
-    /// Fails if `writer` isn't the ID's current producer, or if the transaction is ending.
+    /// Fails if `producer` isn't the ID's current producer, or if the transaction is ending.
     pub fn verify_partitions(
         &self,
-        writer: &Writer,
+        producer: &Writer,
         partitions: &[TopicPartition],
     ) -> Result<Vec<ErrorCode>, ErrorCode> {
-        let Entry { is, .. } = self.entry_of(writer)?;
-        if is.state.is_ending() {
+        let Entry { metadata: txn, .. } = self.validated_entry(producer)?;
+        if txn.state.is_ending() {
             return Err(ErrorCode::CONCURRENT_TRANSACTIONS);
         }
-        let verify = |tp: &TopicPartition| match is.partitions.contains(tp) {
+        let verify = |tp: &TopicPartition| match txn.partitions.contains(tp) {
             true => ErrorCode::NONE,
             false => ErrorCode::TRANSACTION_ABORTABLE,
         };
         Ok(partitions.iter().map(verify).collect())
     }
 
-    fn entry_of(&self, writer: &Writer) -> Result<&Entry, ErrorCode> {
-        if writer.id.is_empty() {
+    fn validated_entry(&self, producer: &Writer) -> Result<&Entry, ErrorCode> {
+        if producer.id.is_empty() {
             return Err(ErrorCode::INVALID_REQUEST);
         }
-        let entry = self.entries.get(&writer.id).ok_or(ErrorCode::INVALID_PRODUCER_ID_MAPPING)?;
+        let entry = self.entries.get(&producer.id).ok_or(ErrorCode::INVALID_PRODUCER_ID_MAPPING)?;
         match () {
-            () if entry.is.producer_id != writer.producer_id => Err(ErrorCode::INVALID_PRODUCER_ID_MAPPING),
-            () if entry.is.epoch != writer.epoch => Err(ErrorCode::PRODUCER_FENCED),
+            () if entry.metadata.producer_id != producer.producer_id => Err(ErrorCode::INVALID_PRODUCER_ID_MAPPING),
+            () if entry.metadata.epoch != producer.epoch => Err(ErrorCode::PRODUCER_FENCED),
             () => Ok(entry),
         }
     }

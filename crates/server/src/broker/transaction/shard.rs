@@ -1,7 +1,7 @@
 //! Manages a transaction shard's lifecycle, pending writes, and timers.
 
 use super::config::TransactionConfig;
-use super::metadata::{Transaction, WITH_EPOCH_BUMP};
+use super::metadata::{Transaction, TXN_VERSION_WITH_EPOCH_BUMP};
 use super::state::TransactionState;
 use crate::base::{OrdMap, OrdSet, SimDuration, SimTime, TopicPartition, Vector, earlier};
 use crate::broker::coordinators::{self, RequestToken, WriteId};
@@ -21,7 +21,7 @@ pub enum TxnShardResponse {
 
 impl TxnShardResponse {
     /// Returns the same variant with `error` as its result.
-    fn failed(&self, error: ErrorCode) -> Self {
+    fn with_error(&self, error: ErrorCode) -> Self {
         match self {
             Self::Initialised(_) => Self::Initialised(Err(error)),
             Self::Added(_) => Self::Added(error),
@@ -68,9 +68,9 @@ pub type Turn<'a> = coordinators::Turn<'a, Effect>;
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     /// The committed metadata.
-    pub(super) is: Arc<Transaction>,
+    pub(super) metadata: Arc<Transaction>,
     /// The target state of the transition in progress. No other transition can start until it finishes.
-    pub(super) pending: Option<TransactionState>,
+    pub(super) pending_state: Option<TransactionState>,
     /// Whether a write that fences an older-version producer has failed. If so, the retry doesn't bump the epoch again.
     pub(super) has_failed_fence: bool,
 }
@@ -79,27 +79,27 @@ pub(super) struct Entry {
 #[derive(Clone, Debug)]
 pub(super) enum AfterCommit {
     /// Responds to the request.
-    Answer(RequestToken, TxnShardResponse),
+    Respond(RequestToken, TxnShardResponse),
     /// Responds to the request, if there is one, and starts writing markers.
-    Mark(Option<(RequestToken, TxnShardResponse)>),
+    WriteMarkers(Option<(RequestToken, TxnShardResponse)>),
     /// Completes the transaction.
     Complete,
     /// Removes the transactional ID.
-    Forget,
+    Remove,
 }
 
 /// The backoff before retrying a failed completion record. Kafka retries in its sender's next iteration.
-const REWRITE_AFTER: SimDuration = SimDuration::from_millis(100);
+const COMPLETION_RETRY_BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 /// A record that is appended but not yet committed.
 #[derive(Clone, Debug)]
-struct Write {
-    number: WriteId,
-    id: StrBytes,
-    becomes: Arc<Transaction>,
+struct PendingWrite {
+    write_id: WriteId,
+    transactional_id: StrBytes,
+    new_metadata: Arc<Transaction>,
     /// When the write times out and the waiting request fails.
     deadline: SimTime,
-    then: AfterCommit,
+    after_commit: AfterCommit,
 }
 
 /// The coordinator for the transactional IDs in one partition of `__transaction_state`.
@@ -112,60 +112,60 @@ pub struct TransactionShard {
     pub(super) epoch: i32,
     pub(super) entries: OrdMap<StrBytes, Entry>,
     /// The IDs that have an open transaction.
-    open: OrdSet<StrBytes>,
-    writes: Vector<Write>,
+    open_transactions: OrdSet<StrBytes>,
+    pending_writes: Vector<PendingWrite>,
     /// Completion records that failed to be written, each with its retry time.
-    unwritten: Vector<(SimTime, StrBytes, Arc<Transaction>)>,
-    last_write: u64,
+    completion_retries: Vector<(SimTime, StrBytes, Arc<Transaction>)>,
+    last_write_id: u64,
     /// When the broker started serving. Periodic checks are aligned to this time.
-    since: SimTime,
-    looked_for_timeouts: SimTime,
-    looked_for_expired: SimTime,
+    started_at: SimTime,
+    last_timeout_check: SimTime,
+    last_expiration_check: SimTime,
 }
 
 impl TransactionShard {
     /// Creates an empty shard. `version` is the `transaction.version` feature level, `epoch` is the partition's leader
-    /// epoch, and `since` is when the broker started serving.
-    pub fn new(config: TransactionConfig, version: i16, epoch: i32, since: SimTime) -> Self {
+    /// epoch, and `started_at` is when the broker started serving.
+    pub fn new(config: TransactionConfig, version: i16, epoch: i32, started_at: SimTime) -> Self {
         Self {
             config,
             version,
             epoch,
             entries: OrdMap::new(),
-            open: OrdSet::new(),
-            writes: Vector::new(),
-            unwritten: Vector::new(),
-            last_write: 0,
-            since,
-            looked_for_timeouts: since,
-            looked_for_expired: since,
+            open_transactions: OrdSet::new(),
+            pending_writes: Vector::new(),
+            completion_retries: Vector::new(),
+            last_write_id: 0,
+            started_at,
+            last_timeout_check: started_at,
+            last_expiration_check: started_at,
         }
     }
 
     /// Replays the partition's next record during loading.
     pub fn replay(&mut self, record: &TransactionRecord) {
         match record.value.as_ref().and_then(Transaction::from_record) {
-            Some(transaction) => self.put(&record.transactional_id, Arc::new(transaction)),
-            None => self.forget(&record.transactional_id),
+            Some(transaction) => self.store_metadata(&record.transactional_id, Arc::new(transaction)),
+            None => self.remove_entry(&record.transactional_id),
         }
     }
 
     /// Finishes loading, and resumes writing any markers that the previous coordinator didn't finish. Returns a write
     /// ID that represents the loaded records.
     pub fn loaded(&mut self, turn: &mut Turn<'_>) -> WriteId {
-        (self.looked_for_timeouts, self.looked_for_expired) = (turn.now, turn.now);
-        let read = self.next_write();
-        let ending = self.entries.iter().filter(|(_, entry)| entry.is.state.is_ending()).map(|(id, _)| id.clone());
+        (self.last_timeout_check, self.last_expiration_check) = (turn.now, turn.now);
+        let write_id = self.next_write_id();
+        let ending = self.entries.iter().filter(|(_, entry)| entry.metadata.state.is_ending()).map(|(id, _)| id.clone());
         for id in ending.collect::<Vec<_>>() {
             self.write_markers(turn, &id);
         }
-        read
+        write_id
     }
 
     /// Unloads the shard after a leadership change, failing all waiting requests with NOT_COORDINATOR.
     pub fn unload(mut self, turn: &mut Turn<'_>) {
-        while let Some(write) = self.writes.pop_front() {
-            self.answer_failure(turn, write.then, ErrorCode::NOT_COORDINATOR);
+        while let Some(write) = self.pending_writes.pop_front() {
+            self.respond_with_error(turn, write.after_commit, ErrorCode::NOT_COORDINATOR);
         }
     }
 
@@ -181,174 +181,173 @@ impl TransactionShard {
 
     /// Returns a transactional ID's committed metadata.
     pub fn transaction(&self, id: &StrBytes) -> Option<&Transaction> {
-        self.entries.get(id).map(|entry| &*entry.is)
+        self.entries.get(id).map(|entry| &*entry.metadata)
     }
 
     /// Returns all transactional IDs in sorted order, with their metadata.
     pub fn transactions(&self) -> impl Iterator<Item = (&StrBytes, &Transaction)> {
-        self.entries.iter().map(|(id, entry)| (id, &*entry.is))
+        self.entries.iter().map(|(id, entry)| (id, &*entry.metadata))
     }
 
     /// Stores a transactional ID's metadata and clears any pending transition.
-    pub(super) fn put(&mut self, id: &StrBytes, is: Arc<Transaction>) {
-        match is.state == TransactionState::Ongoing {
-            true => drop(self.open.insert(id.clone())),
-            false => drop(self.open.remove(id)),
+    pub(super) fn store_metadata(&mut self, id: &StrBytes, metadata: Arc<Transaction>) {
+        match metadata.state == TransactionState::Ongoing {
+            true => drop(self.open_transactions.insert(id.clone())),
+            false => drop(self.open_transactions.remove(id)),
         }
-        self.entries.insert(id.clone(), Entry { is, pending: None, has_failed_fence: false });
+        self.entries.insert(id.clone(), Entry { metadata, pending_state: None, has_failed_fence: false });
     }
 
-    fn forget(&mut self, id: &StrBytes) {
+    fn remove_entry(&mut self, id: &StrBytes) {
         self.entries.remove(id);
-        self.open.remove(id);
+        self.open_transactions.remove(id);
     }
 
-    fn next_write(&mut self) -> WriteId {
-        self.last_write += 1;
-        WriteId(self.last_write)
+    fn next_write_id(&mut self) -> WriteId {
+        self.last_write_id += 1;
+        WriteId(self.last_write_id)
     }
 
     /// Starts a transition by appending the transactional ID's new metadata.
-    pub(super) fn change(&mut self, turn: &mut Turn<'_>, id: &StrBytes, becomes: Transaction, then: AfterCommit) {
-        let number = self.next_write();
+    pub(super) fn start_transition(&mut self, turn: &mut Turn<'_>, id: &StrBytes, new_metadata: Transaction, after_commit: AfterCommit) {
+        let write_id = self.next_write_id();
         let record = TransactionRecord {
             transactional_id: id.clone(),
-            value: Some(becomes.to_record()),
+            value: Some(new_metadata.to_record()),
             version: self.version.min(1),
         };
         if !record.fits() {
-            return self.answer_failure(turn, then, ErrorCode::UNKNOWN_SERVER_ERROR);
+            return self.respond_with_error(turn, after_commit, ErrorCode::UNKNOWN_SERVER_ERROR);
         }
-        self.entries.get_mut(id).expect("the transactional ID exists").pending = Some(becomes.state);
-        turn.push(Effect::Append { write: number, records: vec![record], atomic: true, producer: None });
-        let deadline = turn.now + SimDuration::from_millis(becomes.timeout_ms.max(0) as u64);
-        self.writes.push_back(Write { number, id: id.clone(), becomes: Arc::new(becomes), deadline, then });
+        self.entries.get_mut(id).expect("the transactional ID exists").pending_state = Some(new_metadata.state);
+        turn.push(Effect::Append { write: write_id, records: vec![record], atomic: true, producer: None });
+        let deadline = turn.now + SimDuration::from_millis(new_metadata.timeout_ms.max(0) as u64);
+        self.pending_writes.push_back(PendingWrite { write_id, transactional_id: id.clone(), new_metadata: Arc::new(new_metadata), deadline, after_commit });
     }
 
     /// Applies this write and all earlier ones, now that the high watermark has passed them.
-    pub fn committed(&mut self, turn: &mut Turn<'_>, number: WriteId) {
-        while self.writes.front().is_some_and(|first| first.number <= number) {
-            let Write { id, becomes, then, .. } = self.writes.pop_front().expect("the queue is not empty");
-            if matches!(then, AfterCommit::Forget) {
-                self.forget(&id);
+    pub fn committed(&mut self, turn: &mut Turn<'_>, write_id: WriteId) {
+        while self.pending_writes.front().is_some_and(|first| first.write_id <= write_id) {
+            let PendingWrite { transactional_id: id, new_metadata, after_commit, .. } = self.pending_writes.pop_front().expect("the queue is not empty");
+            if matches!(after_commit, AfterCommit::Remove) {
+                self.remove_entry(&id);
                 turn.push(Effect::Event(Event::Expired(id)));
                 continue;
             }
-            self.put(&id, becomes.clone());
-            turn.push(Effect::Event(Event::Changed(id.clone(), becomes)));
-            match then {
-                AfterCommit::Answer(request, response) => turn.push(Effect::Respond { request, response }),
-                AfterCommit::Mark(asked) => {
-                    if let Some((request, response)) = asked {
+            self.store_metadata(&id, new_metadata.clone());
+            turn.push(Effect::Event(Event::Changed(id.clone(), new_metadata)));
+            match after_commit {
+                AfterCommit::Respond(request, response) => turn.push(Effect::Respond { request, response }),
+                AfterCommit::WriteMarkers(response) => {
+                    if let Some((request, response)) = response {
                         turn.push(Effect::Respond { request, response });
                     }
                     self.write_markers(turn, &id);
                 }
-                AfterCommit::Complete | AfterCommit::Forget => {}
+                AfterCommit::Complete | AfterCommit::Remove => {}
             }
         }
     }
 
     /// Fails a write that the log rejected.
-    pub fn failed(&mut self, turn: &mut Turn<'_>, number: WriteId, error: ErrorCode) {
-        while let Some(at) = self.writes.iter().position(|write| write.number == number) {
-            let write = self.writes.remove(at);
-            self.give_up(turn, write, coordinator_error(error));
+    pub fn failed(&mut self, turn: &mut Turn<'_>, write_id: WriteId, error: ErrorCode) {
+        while let Some(index) = self.pending_writes.iter().position(|write| write.write_id == write_id) {
+            let write = self.pending_writes.remove(index);
+            self.fail_write(turn, write, coordinator_error(error));
         }
     }
 
     /// Abandons a failed transition, leaving the ID in its old state. A completion record is retried instead if the
     /// error is COORDINATOR_NOT_AVAILABLE.
-    fn give_up(&mut self, turn: &mut Turn<'_>, write: Write, error: ErrorCode) {
-        let Write { id, becomes, then, .. } = write;
-        if matches!(then, AfterCommit::Complete) && error == ErrorCode::COORDINATOR_NOT_AVAILABLE {
-            return self.unwritten.push_back((turn.now + REWRITE_AFTER, id, becomes));
+    fn fail_write(&mut self, turn: &mut Turn<'_>, write: PendingWrite, error: ErrorCode) {
+        let PendingWrite { transactional_id: id, new_metadata, after_commit, .. } = write;
+        if matches!(after_commit, AfterCommit::Complete) && error == ErrorCode::COORDINATOR_NOT_AVAILABLE {
+            return self.completion_retries.push_back((turn.now + COMPLETION_RETRY_BACKOFF, id, new_metadata));
         }
         if let Some(entry) = self.entries.get_mut(&id) {
-            entry.pending = None;
+            entry.pending_state = None;
             // Keep the epoch that was meant to fence a version 1 producer. No producer received it, so the retry can
             // reuse it.
-            if becomes.client_version < WITH_EPOCH_BUMP && becomes.epoch > entry.is.epoch && entry.is.epoch >= 0 {
-                entry.is = Arc::new(Transaction { epoch: becomes.epoch, last_epoch: -1, ..(*entry.is).clone() });
+            if new_metadata.client_version < TXN_VERSION_WITH_EPOCH_BUMP && new_metadata.epoch > entry.metadata.epoch && entry.metadata.epoch >= 0 {
+                entry.metadata = Arc::new(Transaction { epoch: new_metadata.epoch, last_epoch: -1, ..(*entry.metadata).clone() });
                 entry.has_failed_fence = true;
             }
         }
-        self.answer_failure(turn, then, error);
+        self.respond_with_error(turn, after_commit, error);
     }
 
-    fn answer_failure(&self, turn: &mut Turn<'_>, then: AfterCommit, error: ErrorCode) {
-        if let AfterCommit::Answer(request, answer) | AfterCommit::Mark(Some((request, answer))) = then {
-            turn.push(Effect::Respond { request, response: answer.failed(error) });
+    fn respond_with_error(&self, turn: &mut Turn<'_>, after_commit: AfterCommit, error: ErrorCode) {
+        if let AfterCommit::Respond(request, response) | AfterCommit::WriteMarkers(Some((request, response))) = after_commit {
+            turn.push(Effect::Respond { request, response: response.with_error(error) });
         }
     }
 
     /// Times out writes, retries completion records, and runs the periodic checks that are due.
     pub fn poll(&mut self, turn: &mut Turn<'_>) {
-        while self.writes.front().is_some_and(|first| first.deadline <= turn.now) {
-            let write = self.writes.pop_front().expect("the queue is not empty");
-            self.give_up(turn, write, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+        while self.pending_writes.front().is_some_and(|first| first.deadline <= turn.now) {
+            let write = self.pending_writes.pop_front().expect("the queue is not empty");
+            self.fail_write(turn, write, ErrorCode::COORDINATOR_NOT_AVAILABLE);
         }
-        while self.unwritten.front().is_some_and(|(at, ..)| *at <= turn.now) {
-            let (_, id, becomes) = self.unwritten.pop_front().expect("the queue is not empty");
-            self.change(turn, &id, (*becomes).clone(), AfterCommit::Complete);
+        while self.completion_retries.front().is_some_and(|(at, ..)| *at <= turn.now) {
+            let (_, id, new_metadata) = self.completion_retries.pop_front().expect("the queue is not empty");
+            self.start_transition(turn, &id, (*new_metadata).clone(), AfterCommit::Complete);
         }
-        if self.next_look(self.looked_for_timeouts, self.config.timeout_check_interval) <= turn.now {
-            self.looked_for_timeouts = turn.now;
-            self.abort_late(turn);
+        if self.next_check(self.last_timeout_check, self.config.timeout_check_interval) <= turn.now {
+            self.last_timeout_check = turn.now;
+            self.abort_timed_out_transactions(turn);
         }
-        if self.next_look(self.looked_for_expired, self.config.expiration_check_interval) <= turn.now {
-            self.looked_for_expired = turn.now;
-            self.expire(turn);
+        if self.next_check(self.last_expiration_check, self.config.expiration_check_interval) <= turn.now {
+            self.last_expiration_check = turn.now;
+            self.expire_transactional_ids(turn);
         }
     }
 
     /// Returns the first check time after `last`. Checks run at multiples of `interval` after `since`.
-    fn next_look(&self, last: SimTime, interval: SimDuration) -> SimTime {
-        let rounds = last.since(self.since).0 / interval.0.max(1);
-        self.since + SimDuration((rounds + 1) * interval.0.max(1))
+    fn next_check(&self, last: SimTime, interval: SimDuration) -> SimTime {
+        let rounds = last.since(self.started_at).0 / interval.0.max(1);
+        self.started_at + SimDuration((rounds + 1) * interval.0.max(1))
     }
 
     /// Returns the next time that the shard needs to be polled.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        let timeouts = || self.next_look(self.looked_for_timeouts, self.config.timeout_check_interval);
-        let expiry = || self.next_look(self.looked_for_expired, self.config.expiration_check_interval);
-        let looks = earlier((!self.open.is_empty()).then(timeouts), (!self.entries.is_empty()).then(expiry));
-        let again = self.unwritten.front().map(|(at, ..)| *at);
-        earlier(earlier(self.writes.front().map(|first| first.deadline), again), looks)
+        let timeouts = || self.next_check(self.last_timeout_check, self.config.timeout_check_interval);
+        let expiry = || self.next_check(self.last_expiration_check, self.config.expiration_check_interval);
+        let checks = earlier((!self.open_transactions.is_empty()).then(timeouts), (!self.entries.is_empty()).then(expiry));
+        let next_retry = self.completion_retries.front().map(|(at, ..)| *at);
+        earlier(earlier(self.pending_writes.front().map(|first| first.deadline), next_retry), checks)
     }
 
-    /// Aborts transactions that have exceeded their timeout.
-    fn abort_late(&mut self, turn: &mut Turn<'_>) {
+    fn abort_timed_out_transactions(&mut self, turn: &mut Turn<'_>) {
         let now_ms = turn.now_ms();
-        let is_late = |id: &StrBytes| {
-            let Entry { is, pending, .. } = &self.entries[id];
-            pending.is_none() && is.start_ms + i64::from(is.timeout_ms) < now_ms
+        let is_timed_out = |id: &StrBytes| {
+            let Entry { metadata, pending_state: pending, .. } = &self.entries[id];
+            pending.is_none() && metadata.start_ms + i64::from(metadata.timeout_ms) < now_ms
         };
-        for id in self.open.iter().filter(|id| is_late(id)).cloned().collect::<Vec<_>>() {
+        for id in self.open_transactions.iter().filter(|id| is_timed_out(id)).cloned().collect::<Vec<_>>() {
             turn.push(Effect::Event(Event::TimedOut(id.clone())));
             self.fence(turn, &id, None);
         }
     }
 
     /// Expires transactional IDs that have been unused for too long.
-    fn expire(&mut self, turn: &mut Turn<'_>) {
-        let oldest = turn.now_ms() - self.config.id_expiration_ms;
-        let is_old =
-            |entry: &Entry| entry.pending.is_none() && entry.is.state.is_at_rest() && entry.is.updated_ms <= oldest;
-        let old: Vec<StrBytes> = self.entries.iter().filter(|(_, e)| is_old(e)).map(|(id, _)| id.clone()).collect();
-        if old.is_empty() {
+    fn expire_transactional_ids(&mut self, turn: &mut Turn<'_>) {
+        let cutoff_ms = turn.now_ms() - self.config.id_expiration_ms;
+        let is_expired =
+            |entry: &Entry| entry.pending_state.is_none() && entry.metadata.state.is_idle() && entry.metadata.updated_ms <= cutoff_ms;
+        let expired: Vec<StrBytes> = self.entries.iter().filter(|(_, e)| is_expired(e)).map(|(id, _)| id.clone()).collect();
+        if expired.is_empty() {
             return;
         }
         // All the tombstones share one write.
-        let (number, deadline) = (self.next_write(), turn.now + self.config.request_timeout);
+        let (write_id, deadline) = (self.next_write_id(), turn.now + self.config.request_timeout);
         let tombstone = |id: &StrBytes| TransactionRecord { transactional_id: id.clone(), value: None, version: 0 };
-        let records = old.iter().map(tombstone).collect();
-        turn.push(Effect::Append { write: number, records, atomic: false, producer: None });
-        for id in old {
+        let records = expired.iter().map(tombstone).collect();
+        turn.push(Effect::Append { write: write_id, records, atomic: false, producer: None });
+        for id in expired {
             let entry = self.entries.get_mut(&id).expect("the ID was just read from `entries`");
-            entry.pending = Some(TransactionState::Dead);
-            let becomes = entry.is.clone();
-            self.writes.push_back(Write { number, id, becomes, deadline, then: AfterCommit::Forget });
+            entry.pending_state = Some(TransactionState::Dead);
+            let new_metadata = entry.metadata.clone();
+            self.pending_writes.push_back(PendingWrite { write_id, transactional_id: id, new_metadata, deadline, after_commit: AfterCommit::Remove });
         }
     }
 }

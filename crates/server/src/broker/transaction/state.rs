@@ -64,7 +64,7 @@ impl TransactionState {
     }
 
     /// Returns `true` if no transaction is in progress, so a new one can begin or the ID can expire.
-    pub fn is_at_rest(self) -> bool {
+    pub fn is_idle(self) -> bool {
         matches!(self, Self::Empty | Self::CompleteCommit | Self::CompleteAbort)
     }
 
@@ -72,6 +72,9 @@ impl TransactionState {
     pub fn is_ending(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
+
+    #[deprecated(note = "renamed to `is_idle`")]
+    pub fn is_at_rest(self) -> bool { self.is_idle() }
 }
 
 #[cfg(test)]

@@ -11,10 +11,10 @@ const fn key(
     name: &'static str,
     kind: ConfigType,
     default: Option<&'static str>,
-    valid: Valid,
+    validator: Valid,
     scope: Scope,
 ) -> BrokerConfigKey {
-    BrokerConfigKey { name, kind, default, valid, scope }
+    BrokerConfigKey { name, kind, default, valid: validator, scope }
 }
 
 /// Configs that the authorizer reads from the broker's properties file. Kafka doesn't define them as broker configs.
@@ -31,8 +31,7 @@ pub(super) const ZOOKEEPER_CONFIGS: &[BrokerConfigKey] = &[
     key("zookeeper.session.timeout.ms", Int, Some("18000"), Any, ReadOnly),
 ];
 
-/// Configs for the SASL listener.
-pub(super) const LOGIN_CONFIGS: &[BrokerConfigKey] = &[
+pub(super) const SASL_LISTENER_CONFIGS: &[BrokerConfigKey] = &[
     key("listener.name.sasl_plaintext.plain.sasl.jaas.config", Password, None, Any, PerBroker),
     key("listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config", Password, None, Any, PerBroker),
     key("listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config", Password, None, Any, PerBroker),

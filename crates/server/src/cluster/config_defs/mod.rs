@@ -4,16 +4,16 @@
 
 #[rustfmt::skip]
 mod broker;
-mod built;
+mod simulated;
 #[rustfmt::skip]
 mod topic;
-mod unbuilt;
+mod unsimulated;
 
-pub use built::{
-    broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, is_built_in_mode, is_built_quota,
-    topic_config_meaning,
+pub use simulated::{
+    broker_config_description, is_simulated_config, is_simulated_broker_config, is_simulated_topic_config, is_simulated_in_mode, is_simulated_quota,
+    topic_config_description,
 };
-pub use unbuilt::{missing_feature, why_unbuilt};
+pub use unsimulated::{missing_feature, unsimulated_reason};
 
 use std::fmt;
 
@@ -131,7 +131,7 @@ pub fn dynamic_broker_configs() -> &'static [BrokerConfigKey] {
 /// Looks up a config that's allowed in a broker's properties file: a broker, authorizer, or SASL listener config.
 pub fn file_config(name: &str) -> Option<&'static BrokerConfigKey> {
     broker_config(name)
-        .or_else(|| broker::AUTHORIZER_CONFIGS.iter().chain(broker::LOGIN_CONFIGS).find(|key| key.name == name))
+        .or_else(|| broker::AUTHORIZER_CONFIGS.iter().chain(broker::SASL_LISTENER_CONFIGS).find(|key| key.name == name))
 }
 
 /// Looks up a broker config that only exists in ZooKeeper mode.
@@ -145,14 +145,14 @@ pub fn topic_config(name: &str) -> Option<&'static ConfigKey> {
 
 /// Looks up a config in a table, which must be sorted by name.
 pub fn find<T>(table: &'static [T], name: &str, name_of: impl Fn(&T) -> &'static str) -> Option<&'static T> {
-    table.binary_search_by(|key| name_of(key).cmp(name)).ok().map(|at| &table[at])
+    table.binary_search_by(|key| name_of(key).cmp(name)).ok().map(|index| &table[index])
 }
 
 impl ConfigKey {
-    /// Returns `true` if a topic with the overrides in `set` lists this config. One that is newer than Kafka 4.1 is only
+    /// Returns `true` if a topic with the overrides in `overrides` lists this config. One that is newer than Kafka 4.1 is only
     /// listed when it's set.
-    pub fn is_listed(&self, set: &super::ConfigMap) -> bool {
-        !self.name.starts_with("internal.") && (!self.name.starts_with("errors.") || set.contains_key(self.name))
+    pub fn is_listed(&self, overrides: &super::ConfigMap) -> bool {
+        !self.name.starts_with("internal.") && (!self.name.starts_with("errors.") || overrides.contains_key(self.name))
     }
 
     /// Validates a value.
@@ -160,7 +160,7 @@ impl ConfigKey {
     /// # Errors
     /// Returns Kafka's message if the value is invalid.
     pub fn check(&self, value: &str) -> Result<(), String> {
-        check(self.name, self.kind, self.valid, value)
+        check_value(self.name, self.kind, self.valid, value)
     }
 }
 
@@ -170,7 +170,7 @@ impl BrokerConfigKey {
     /// # Errors
     /// Returns Kafka's message if the value is invalid.
     pub fn check(&self, value: &str) -> Result<(), String> {
-        check(self.name, self.kind, self.valid, value)
+        check_value(self.name, self.kind, self.valid, value)
     }
 
     /// Returns `true` if DescribeConfigs hides the value.
@@ -185,78 +185,78 @@ pub fn list_parts(value: &str) -> impl Iterator<Item = &str> {
     value.split(',').map(str::trim).filter(move |_| !value.is_empty())
 }
 
-fn check(name: &str, kind: ConfigType, valid: Valid, value: &str) -> Result<(), String> {
+fn check_value(name: &str, kind: ConfigType, validator: Valid, value: &str) -> Result<(), String> {
     let value = if kind == ConfigType::Password { value } else { value.trim() };
-    let no_number = |kind: &str| invalid(name, value, &format!("Not a number of type {kind}"));
+    let not_a_number = |kind: &str| invalid(name, value, &format!("Not a number of type {kind}"));
     match kind {
         ConfigType::Boolean if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => Ok(()),
         ConfigType::Boolean => Err(invalid(name, value, "Expected value to be either true or false")),
-        ConfigType::Int => whole(name, valid, value.parse::<i32>().map_err(|_| no_number("INT"))?.into()),
-        ConfigType::Long => whole(name, valid, value.parse::<i64>().map_err(|_| no_number("LONG"))?),
-        ConfigType::Short => whole(name, valid, value.parse::<i16>().map_err(|_| no_number("SHORT"))?.into()),
-        ConfigType::Double => fraction(name, valid, value.parse().map_err(|_| no_number("DOUBLE"))?),
-        ConfigType::List => list(name, valid, value),
-        ConfigType::Class | ConfigType::Password | ConfigType::String => text(name, valid, value),
+        ConfigType::Int => check_integer(name, validator, value.parse::<i32>().map_err(|_| not_a_number("INT"))?.into()),
+        ConfigType::Long => check_integer(name, validator, value.parse::<i64>().map_err(|_| not_a_number("LONG"))?),
+        ConfigType::Short => check_integer(name, validator, value.parse::<i16>().map_err(|_| not_a_number("SHORT"))?.into()),
+        ConfigType::Double => check_double(name, validator, value.parse().map_err(|_| not_a_number("DOUBLE"))?),
+        ConfigType::List => check_list(name, validator, value),
+        ConfigType::Class | ConfigType::Password | ConfigType::String => check_string(name, validator, value),
     }
 }
 
-fn whole(name: &str, valid: Valid, value: i64) -> Result<(), String> {
-    let (least, most) = match valid {
-        Valid::AtLeast(least) => (least, i64::MAX),
-        Valid::Between(least, most) => (least, most),
+fn check_integer(name: &str, validator: Valid, value: i64) -> Result<(), String> {
+    let (min, max) = match validator {
+        Valid::AtLeast(min) => (min, i64::MAX),
+        Valid::Between(min, max) => (min, max),
         Valid::GzipLevel if value == -1 || (1..=9).contains(&value) => return Ok(()),
         Valid::GzipLevel => return Err(invalid(name, value, "Value must be between 1 and 9 or equal to -1")),
         _ => return Ok(()),
     };
-    if value < least {
-        return Err(invalid(name, value, &format!("Value must be at least {least}")));
+    if value < min {
+        return Err(invalid(name, value, &format!("Value must be at least {min}")));
     }
-    if value > most { Err(invalid(name, value, &format!("Value must be no more than {most}"))) } else { Ok(()) }
+    if value > max { Err(invalid(name, value, &format!("Value must be no more than {max}"))) } else { Ok(()) }
 }
 
-fn fraction(name: &str, valid: Valid, value: f64) -> Result<(), String> {
-    let Valid::Fraction(least, most) = valid else { return Ok(()) };
+fn check_double(name: &str, validator: Valid, value: f64) -> Result<(), String> {
+    let Valid::Fraction(min, max) = validator else { return Ok(()) };
     let printed = format!("{value:?}");
-    if value < least {
-        return Err(invalid(name, printed, &format!("Value must be at least {least}")));
+    if value < min {
+        return Err(invalid(name, printed, &format!("Value must be at least {min}")));
     }
-    if value > most { Err(invalid(name, printed, &format!("Value must be no more than {most}"))) } else { Ok(()) }
+    if value > max { Err(invalid(name, printed, &format!("Value must be no more than {max}"))) } else { Ok(()) }
 }
 
-fn list(name: &str, valid: Valid, value: &str) -> Result<(), String> {
-    match valid {
-        Valid::EachOf(these) => match list_parts(value).find(|part| !these.contains(part)) {
-            Some(part) => Err(invalid(name, part, &format!("String must be one of: {}", these.join(", ")))),
+fn check_list(name: &str, validator: Valid, value: &str) -> Result<(), String> {
+    match validator {
+        Valid::EachOf(allowed) => match list_parts(value).find(|part| !allowed.contains(part)) {
+            Some(part) => Err(invalid(name, part, &format!("String must be one of: {}", allowed.join(", ")))),
             None => Ok(()),
         },
         Valid::ThrottledReplicas => {
-            let replica = |part: &str| {
-                let number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-                part.split_once(':').is_some_and(|(partition, broker)| number(partition) && number(broker))
+            let is_replica = |part: &str| {
+                let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
+                part.split_once(':').is_some_and(|(partition, broker)| is_number(partition) && is_number(broker))
             };
-            if value == "*" || list_parts(value).all(replica) {
+            if value == "*" || list_parts(value).all(is_replica) {
                 return Ok(());
             }
             let format = "[partitionId]:[brokerId],[partitionId]:[brokerId],...";
-            let what =
+            let reason =
                 format!("{name} must be the literal '*' or a list of replicas in the following format: {format}");
-            Err(invalid(name, format!("[{}]", list_parts(value).collect::<Vec<_>>().join(", ")), &what))
+            Err(invalid(name, format!("[{}]", list_parts(value).collect::<Vec<_>>().join(", ")), &reason))
         }
         _ => Ok(()),
     }
 }
 
-fn text(name: &str, valid: Valid, value: &str) -> Result<(), String> {
-    let one_of = |these: &[&str]| format!("String must be one of: {}", these.join(", "));
-    match valid {
-        Valid::OneOf(these) if !these.contains(&value) => Err(invalid(name, value, &one_of(these))),
-        Valid::OneOfAnyCase(these) if !these.iter().any(|this| this.eq_ignore_ascii_case(value)) => {
-            Err(invalid(name, value, &format!("String must be one of (case insensitive): {}", these.join(", "))))
+fn check_string(name: &str, validator: Valid, value: &str) -> Result<(), String> {
+    let one_of = |allowed: &[&str]| format!("String must be one of: {}", allowed.join(", "));
+    match validator {
+        Valid::OneOf(allowed) if !allowed.contains(&value) => Err(invalid(name, value, &one_of(allowed))),
+        Valid::OneOfAnyCase(allowed) if !allowed.iter().any(|option| option.eq_ignore_ascii_case(value)) => {
+            Err(invalid(name, value, &format!("String must be one of (case insensitive): {}", allowed.join(", "))))
         }
         Valid::NonEmpty if value.is_empty() => Err(invalid(name, value, "String must be non-empty")),
         Valid::OffsetReset if !matches!(value, "earliest" | "latest") && reset_duration_ms(value).is_none() => {
-            let which = "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'";
-            Err(invalid(name, value, &format!("Invalid value `{value}` for configuration {name}. {which}.")))
+            let hint = "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'";
+            Err(invalid(name, value, &format!("Invalid value `{value}` for configuration {name}. {hint}.")))
         }
         _ => Ok(()),
     }
@@ -285,8 +285,8 @@ pub fn reset_duration_ms(policy: &str) -> Option<i64> {
 }
 
 /// Formats Kafka's error message for an invalid config value.
-pub fn invalid(name: &str, value: impl fmt::Display, why: &str) -> String {
-    format!("Invalid value {value} for configuration {name}: {why}")
+pub fn invalid(name: &str, value: impl fmt::Display, reason: &str) -> String {
+    format!("Invalid value {value} for configuration {name}: {reason}")
 }
 
 #[cfg(test)]
@@ -328,7 +328,7 @@ mod tests {
     /// The expected errors come from a real Kafka 4.1.1 cluster.
     #[test]
     fn validation_errors_match_kafka() {
-        for (name, value, why) in [
+        for (name, value, expected) in [
             (
                 "segment.bytes",
                 "2048",
@@ -371,7 +371,7 @@ mod tests {
                 "Invalid value [x] for configuration leader.replication.throttled.replicas: leader.replication.throttled.replicas must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
             ),
         ] {
-            assert_eq!(topic_config(name).unwrap().check(value), Err(why.to_string()));
+            assert_eq!(topic_config(name).unwrap().check(value), Err(expected.to_string()));
         }
     }
 }

@@ -11,10 +11,10 @@ const fn key(
     name: &'static str,
     kind: ConfigType,
     default: Option<&'static str>,
-    valid: Valid,
+    validator: Valid,
     synonyms: &'static [(&'static str, i64)],
 ) -> ConfigKey {
-    ConfigKey { name, kind, default, valid, synonyms }
+    ConfigKey { name, kind, default, valid: validator, synonyms }
 }
 
 /// Sorted by name. Configs that start with `internal.` are hidden.

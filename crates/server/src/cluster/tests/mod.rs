@@ -1,7 +1,7 @@
 //! A test harness for the controller's state machine.
 
-mod refusals;
-mod stories;
+mod rejections;
+mod scenarios;
 
 use super::*;
 use crate::base::{Rng, SimDuration, SimTime};
@@ -23,7 +23,7 @@ struct Cluster {
     log: Vec<MetadataRecord>,
     now: SimTime,
     random: Rng,
-    starts: u128,
+    incarnations: u128,
 }
 
 fn text(text: &str) -> StrBytes {
@@ -40,11 +40,11 @@ impl Cluster {
             log: Vec::new(),
             now: SimTime::ZERO + SECOND,
             random: Rng::stream(1, "controller"),
-            starts: 0,
+            incarnations: 0,
         };
         cluster.append(FeatureControl::bootstrap(1));
         for id in 1..=3 {
-            cluster.start(id, -1).unwrap();
+            cluster.register_broker(id, -1).unwrap();
             cluster.unfence(id);
         }
         cluster
@@ -52,22 +52,22 @@ impl Cluster {
 
     /// Appends and replays records, and returns a short summary of each.
     fn append(&mut self, records: Vec<VersionedRecord>) -> Vec<String> {
-        let short = records.iter().map(|record| self.short(record)).collect();
+        let summaries = records.iter().map(|record| self.summarize(record)).collect();
         for record in records {
             assert_eq!(VersionedRecord::decode(&record.encode()).as_ref(), Ok(&record), "it survives its bytes");
             self.controller.replay(&record.record, self.log.len() as i64);
             self.heartbeats.replay(&record.record, self.controller.brokers());
             self.log.push(record.record);
         }
-        short
+        summaries
     }
 
     fn epoch(&self, id: i32) -> i64 {
         self.controller.brokers().registration(id).unwrap().epoch
     }
 
-    fn start(&mut self, id: i32, previous_epoch: i64) -> Result<Vec<String>, ApiError> {
-        self.starts += 1;
+    fn register_broker(&mut self, id: i32, previous_epoch: i64) -> Result<Vec<String>, ApiError> {
+        self.incarnations += 1;
         let feature = |f: crate::wire::metadata_records::BrokerFeature| {
             crate::wire::messages::broker_registration_request::Feature::default()
                 .with_name(f.name)
@@ -77,7 +77,7 @@ impl Cluster {
         let request = BrokerRegistrationRequest::default()
             .with_broker_id(BrokerId(id))
             .with_cluster_id(text("cluster"))
-            .with_incarnation_id(Uuid::from_u128(self.starts))
+            .with_incarnation_id(Uuid::from_u128(self.incarnations))
             .with_features(supported_features().into_iter().map(feature).collect())
             .with_log_dirs(vec![Uuid::from_u128(id as u128 + 100)])
             .with_previous_broker_epoch(previous_epoch);
@@ -109,26 +109,26 @@ impl Cluster {
     /// Advances time while only the `alive` brokers send heartbeats. Returns summaries of the records that the
     /// controller wrote.
     fn wait(&mut self, seconds: u64, alive: &[i32]) -> Vec<String> {
-        let mut done = Vec::new();
+        let mut summaries = Vec::new();
         for _ in 0..seconds {
             self.now += SECOND;
             alive.iter().for_each(|id| drop(self.heartbeat(*id, false, false)));
             loop {
                 let outcome = self.controller.maybe_fence_stale_broker(&mut self.heartbeats, self.now);
-                done.extend(self.append(outcome.records));
+                summaries.extend(self.append(outcome.records));
                 if !outcome.response {
                     break;
                 }
             }
         }
-        done
+        summaries
     }
 
-    fn create(&mut self, name: &str, assignment: &[i32], configs: &[(&str, &str)]) -> ErrorCode {
-        self.create_with(name, assignment, configs, -1, -1).0
+    fn create_topic(&mut self, name: &str, assignment: &[i32], configs: &[(&str, &str)]) -> ErrorCode {
+        self.create_topic_with(name, assignment, configs, -1, -1).0
     }
 
-    fn create_with(
+    fn create_topic_with(
         &mut self,
         name: &str,
         assignment: &[i32],
@@ -165,13 +165,13 @@ impl Cluster {
             let state = alter_partition_request::BrokerState::default();
             state.with_broker_id(BrokerId(*id)).with_broker_epoch(self.epoch(*id))
         };
-        let asked = alter_partition_request::PartitionData::default()
+        let partition_data = alter_partition_request::PartitionData::default()
             .with_leader_epoch(partition.leader_epoch)
             .with_partition_epoch(partition.partition_epoch)
             .with_new_isr_with_epochs(isr.iter().map(state).collect());
         let topic = alter_partition_request::TopicData::default()
             .with_topic_id(self.controller.topics().by_name(topic).unwrap().id)
-            .with_partitions(vec![asked]);
+            .with_partitions(vec![partition_data]);
         let request = AlterPartitionRequest::default()
             .with_broker_id(BrokerId(partition.leader))
             .with_broker_epoch(self.epoch(partition.leader))
@@ -197,12 +197,12 @@ impl Cluster {
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
         let outcome = self.controller.incremental_alter_configs(&request);
-        let refused = outcome.response.responses[0].clone();
-        let message = refused.error_message.as_deref().map(str::to_string);
-        (self.append(outcome.records), message.unwrap_or_else(|| ErrorCode(refused.error_code).name().to_string()))
+        let result = outcome.response.responses[0].clone();
+        let message = result.error_message.as_deref().map(str::to_string);
+        (self.append(outcome.records), message.unwrap_or_else(|| ErrorCode(result.error_code).name().to_string()))
     }
 
-    fn short(&self, record: &VersionedRecord) -> String {
+    fn summarize(&self, record: &VersionedRecord) -> String {
         match &record.record {
             MetadataRecord::PartitionChange(r) => {
                 let mut out = self.controller.topics().by_id(r.topic_id).unwrap().name.to_string();
@@ -219,9 +219,9 @@ impl Cluster {
                 out
             }
             MetadataRecord::BrokerRegistrationChange(r) => {
-                let what = if r.fenced > 0 { "fenced" } else { "unfenced" };
-                let what = if r.in_controlled_shutdown > 0 { "shutting down" } else { what };
-                format!("{} {what} v{}", r.broker_id, record.version)
+                let change = if r.fenced > 0 { "fenced" } else { "unfenced" };
+                let change = if r.in_controlled_shutdown > 0 { "shutting down" } else { change };
+                format!("{} {change} v{}", r.broker_id, record.version)
             }
             MetadataRecord::RegisterBroker(r) => format!("{} registered", r.broker_id),
             MetadataRecord::Config(r) => format!("{} = {:?}", &*r.name, r.value.as_deref()),

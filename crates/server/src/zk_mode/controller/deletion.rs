@@ -4,9 +4,9 @@
 //! remain until every replica has confirmed the deletion. If even one broker with a replica is down, the topic stays
 //! "marked for deletion" and its name can't be reused.
 
-use super::super::calls::delete;
+use super::super::zk_client::delete;
 use super::super::znodes::{self, Assignment};
-use super::sending::text;
+use super::broker_requests::to_str_bytes;
 use super::{Io, KafkaController, PendingZkCall, Task};
 use crate::base::{SortedSet, TopicPartition};
 use crate::machine::{Ctx, Fact};
@@ -21,7 +21,7 @@ use std::sync::Arc;
 pub(super) struct Deletion {
     assignment: Assignment,
     /// The brokers that still have replicas of the topic.
-    waits_for: SortedSet<i32>,
+    pending_brokers: SortedSet<i32>,
 }
 
 impl Deletion {
@@ -33,67 +33,67 @@ impl Deletion {
 }
 
 impl KafkaController {
-    pub(super) fn take_in_deletions(&mut self, marked: &[String], ctx: &mut Ctx<'_>) {
-        let mut in_vain = Vec::new();
+    pub(super) fn process_topic_deletions(&mut self, marked: &[String], ctx: &mut Ctx<'_>) {
+        let mut ignored_markers = Vec::new();
         for topic in marked.iter().map(|name| Arc::<str>::from(name.as_str())) {
-            if self.deleting.contains_key(&topic) {
+            if self.topics_being_deleted.contains_key(&topic) {
                 continue;
             }
             let Some(assignment) = self.image.settings.delete_topic_enable.then(|| self.take_topic(&topic)).flatten()
             else {
-                in_vain.push(znodes::child(znodes::DELETIONS, topic));
+                ignored_markers.push(znodes::child_path(znodes::DELETIONS, topic));
                 continue;
             };
-            let waits_for = assignment.partitions.iter().flat_map(|it| it.replicas.iter().copied()).collect();
-            self.deleting.insert(topic.clone(), Deletion { assignment, waits_for });
+            let pending_brokers = assignment.partitions.iter().flat_map(|it| it.replicas.iter().copied()).collect();
+            self.topics_being_deleted.insert(topic.clone(), Deletion { assignment, pending_brokers });
             if self.is_ready {
                 self.send_deletion(&topic, &self.live_brokers(), ctx);
                 ctx.fact(Fact::TopicDeleted { topic });
             }
         }
-        self.next([Task::Delete(in_vain)]);
+        self.run_next([Task::DeleteZnodes(ignored_markers)]);
     }
 
     /// Removes a topic from the controller's state and returns its assignment.
     fn take_topic(&mut self, topic: &str) -> Option<Assignment> {
-        let known = self.image.topics().by_name(topic).map(|it| Assignment {
-            topic_id: it.id,
-            partitions: it.partitions.values().map(|partition| (**partition).clone()).collect(),
+        let assignment = self.image.topics().by_name(topic).map(|info| Assignment {
+            topic_id: info.id,
+            partitions: info.partitions.values().map(|partition| (**partition).clone()).collect(),
         });
-        if let Some(Assignment { topic_id, .. }) = known {
+        if let Some(Assignment { topic_id, .. }) = assignment {
             self.image.replay(&RemoveTopicRecord { topic_id }.into(), 0);
         }
-        self.offline.retain(|(tp, _)| *tp.topic != *topic);
-        self.growing.remove(topic).or(known)
+        self.offline_replicas.retain(|(tp, _)| *tp.topic != *topic);
+        self.topics_with_new_partitions.remove(topic).or(assignment)
     }
 
     /// Tells `brokers` that a topic is deleted, and tells those with replicas to delete them.
     pub(super) fn send_deletion(&mut self, topic: &Arc<str>, brokers: &[i32], ctx: &mut Ctx<'_>) {
-        let deletion = self.deleting[topic].clone();
-        let state = |(index, it)| UpdateMetadataPartition {
+        let deletion = self.topics_being_deleted[topic].clone();
+        let state = |(index, partition)| UpdateMetadataPartition {
             leader: DURING_DELETE,
             leader_epoch: 0,
             zk_version: 0,
-            ..self.metadata_state(index, it)
+            ..self.update_metadata_partition(index, partition)
         };
         let partition_states = (0..).zip(&deletion.assignment.partitions).map(state).collect();
-        let gone =
-            UpdateMetadataTopic { topic_name: text(topic), topic_id: deletion.assignment.topic_id, partition_states };
-        self.send_topics(brokers, vec![gone], ctx);
-        for broker in brokers.iter().filter(|broker| deletion.waits_for.contains(broker)) {
-            let own = deletion.partitions(topic).filter(|(_, replicas)| replicas.contains(broker));
-            let own: Vec<_> = own.map(|(tp, _)| (tp, DURING_DELETE)).collect();
-            self.send_stop_replica(*broker, &own, false, ctx);
-            self.send_stop_replica(*broker, &own, true, ctx);
+        let deleted_topic =
+            UpdateMetadataTopic { topic_name: to_str_bytes(topic), topic_id: deletion.assignment.topic_id, partition_states };
+        self.send_update_metadata_topics(brokers, vec![deleted_topic], ctx);
+        for broker in brokers.iter().filter(|broker| deletion.pending_brokers.contains(broker)) {
+            let hosted = deletion.partitions(topic).filter(|(_, replicas)| replicas.contains(broker));
+            let hosted: Vec<_> = hosted.map(|(tp, _)| (tp, DURING_DELETE)).collect();
+            self.send_stop_replica(*broker, &hosted, false, ctx);
+            self.send_stop_replica(*broker, &hosted, true, ctx);
         }
     }
 
-    pub(super) fn replicas_stopped(&mut self, broker: i32, request: &StopReplicaRequest) {
+    pub(super) fn handle_replicas_stopped(&mut self, broker: i32, request: &StopReplicaRequest) {
         for topic in &request.topic_states {
             let is_deleted =
                 topic.partition_states.iter().all(|it| it.delete_partition && it.leader_epoch == DURING_DELETE);
-            let Some(deletion) = self.deleting.get_mut(&*topic.topic_name).filter(|_| is_deleted) else { continue };
-            if deletion.waits_for.remove(&broker) && deletion.waits_for.is_empty() {
+            let Some(deletion) = self.topics_being_deleted.get_mut(&*topic.topic_name).filter(|_| is_deleted) else { continue };
+            if deletion.pending_brokers.remove(&broker) && deletion.pending_brokers.is_empty() {
                 self.tasks.push_back(Task::RemoveTopic((*topic.topic_name).into()));
             }
         }
@@ -101,13 +101,13 @@ impl KafkaController {
 
     /// Deletes a topic's znodes, leaves first. The marker is deleted last so that a new controller can finish the job.
     pub(super) fn remove_topic(&mut self, topic: Arc<str>, io: &mut Io<'_, '_>) {
-        let partitions = self.deleting[&topic].partitions(&topic);
+        let partitions = self.topics_being_deleted[&topic].partitions(&topic);
         let mut paths: Vec<String> =
             partitions.flat_map(|(tp, _)| [znodes::state_path(&tp), znodes::partition_path(&tp)]).collect();
         paths.push(znodes::partitions_path(&topic));
         paths.extend(
-            [znodes::TOPICS, znodes::TOPIC_CONFIGS, znodes::DELETIONS].map(|parent| znodes::child(parent, &topic)),
+            [znodes::TOPICS, znodes::TOPIC_CONFIGS, znodes::DELETIONS].map(|parent| znodes::child_path(parent, &topic)),
         );
-        self.write(PendingZkCall::TopicRemoval(topic), paths.into_iter().map(delete).collect(), io);
+        self.send_fenced_writes(PendingZkCall::TopicRemoval(topic), paths.into_iter().map(delete).collect(), io);
     }
 }

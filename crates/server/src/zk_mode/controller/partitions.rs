@@ -6,7 +6,7 @@
 //! - Every change that the controller initiates bumps the leader epoch, even if the leader stays the same. A broker
 //!   ignores a LeaderAndIsr with a leader epoch that it has already seen.
 
-use super::super::calls::{Call, create, set_data};
+use super::super::zk_client::{Call, create, set_data};
 use super::super::znodes::{self, Assignment};
 use super::{Io, KafkaController, PendingZkCall, Task};
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
@@ -59,15 +59,14 @@ impl Change {
         Self { tp: TopicPartition::new(topic.name.clone(), index), topic_id: topic.id, from: Some(from), to }
     }
 
-    /// Returns the replicas that this change removes.
-    pub(super) fn removed(&self) -> impl Iterator<Item = i32> {
+    pub(super) fn removed_replicas(&self) -> impl Iterator<Item = i32> {
         self.from.iter().flat_map(|from| &from.replicas).copied().filter(|id| !self.to.replicas.contains(id))
     }
 
     fn is_reassigned(&self) -> bool {
-        let lists =
-            |it: &PartitionRegistration| [&it.replicas, &it.adding_replicas, &it.removing_replicas].map(Vec::clone);
-        self.from.as_deref().is_some_and(|from| lists(from) != lists(&self.to))
+        let replica_lists =
+            |partition: &PartitionRegistration| [&partition.replicas, &partition.adding_replicas, &partition.removing_replicas].map(Vec::clone);
+        self.from.as_deref().is_some_and(|from| replica_lists(from) != replica_lists(&self.to))
     }
 }
 
@@ -100,15 +99,15 @@ impl KafkaController {
     }
 
     /// Converts the records from a `cluster` operation into one change per partition.
-    pub(super) fn changes_of(
+    pub(super) fn changes_from_records(
         &self,
         records: &[VersionedRecord],
-        by: fn(&TopicInfo, i32, PartitionRegistration) -> Change,
+        make_change: fn(&TopicInfo, i32, PartitionRegistration) -> Change,
     ) -> Vec<Change> {
         let change = |record: &VersionedRecord| {
-            let MetadataRecord::PartitionChange(it) = &record.record else { return None };
-            let topic = self.image.topics().by_id(it.topic_id)?;
-            let change = by(topic, it.partition_id, topic.partitions[&it.partition_id].merge(it));
+            let MetadataRecord::PartitionChange(change_record) = &record.record else { return None };
+            let topic = self.image.topics().by_id(change_record.topic_id)?;
+            let change = make_change(topic, change_record.partition_id, topic.partitions[&change_record.partition_id].merge(change_record));
             Some((change.tp.clone(), change))
         };
         records.iter().filter_map(change).collect::<SortedMap<_, _>>().into_values().collect()
@@ -119,15 +118,15 @@ impl KafkaController {
         if self.image.topics().by_id(topic_id).is_none() {
             self.image.replay(&TopicRecord { name: StrBytes::from_string(tp.topic.to_string()), topic_id }.into(), 0);
         }
-        let is_offline = |replica| self.offline.contains(&(tp.clone(), replica));
+        let is_offline = |replica| self.offline_replicas.contains(&(tp.clone(), replica));
         self.image.replay(&partition.replacing_record(topic_id, tp.partition, is_offline), 0);
     }
 
     /// Records whether a broker can serve its replica of a partition.
     pub(super) fn set_offline(&mut self, tp: &TopicPartition, broker: i32, is_offline: bool) {
         let replica = (tp.clone(), broker);
-        let is_news = if is_offline { self.offline.insert(replica) } else { self.offline.remove(&replica) };
-        let topic = self.image.topics().by_name(&tp.topic).filter(|_| is_news);
+        let has_changed = if is_offline { self.offline_replicas.insert(replica) } else { self.offline_replicas.remove(&replica) };
+        let topic = self.image.topics().by_name(&tp.topic).filter(|_| has_changed);
         if let Some((topic_id, partition)) =
             topic.and_then(|it| Some((it.id, it.partitions.get(&tp.partition)?.clone())))
         {
@@ -136,8 +135,8 @@ impl KafkaController {
     }
 
     /// Clears a broker's offline replicas. It will report them again when it comes back.
-    pub(super) fn forget_offline_replicas(&mut self, broker: i32) {
-        for (tp, _) in self.offline.clone().iter().filter(|(_, of)| *of == broker) {
+    pub(super) fn clear_offline_replicas(&mut self, broker: i32) {
+        for (tp, _) in self.offline_replicas.clone().iter().filter(|(_, replica)| *replica == broker) {
             self.set_offline(tp, broker, false);
         }
     }
@@ -154,10 +153,10 @@ impl KafkaController {
         ops.extend(new.iter().map(|change| create(znodes::partition_path(&change.tp), None)));
         // A state znode must never list a replica that isn't in the assignment, because the controller can die between
         // writes.
-        let adding: Vec<&Change> = reassigned.iter().copied().filter(|it| it.removed().next().is_none()).collect();
+        let adding: Vec<&Change> = reassigned.iter().copied().filter(|it| it.removed_replicas().next().is_none()).collect();
         ops.extend(self.assignment_writes(&adding));
         ops.extend(changes.iter().map(|Change { tp, from, to, .. }| {
-            let (path, state) = (znodes::state_path(tp), znodes::state(to, self.epoch.number));
+            let (path, state) = (znodes::state_path(tp), znodes::encode_state(to, self.epoch.number));
             match from {
                 Some(from) => set_data(path, state, from.partition_epoch),
                 None => create(path, Some(state)),
@@ -166,7 +165,7 @@ impl KafkaController {
         if adding.len() < reassigned.len() {
             ops.extend(self.assignment_writes(&reassigned));
         }
-        self.write(PendingZkCall::Changes(changes), ops, io);
+        self.send_fenced_writes(PendingZkCall::Changes(changes), ops, io);
     }
 
     fn assignment_writes(&self, changes: &[&Change]) -> Vec<Op> {
@@ -176,18 +175,18 @@ impl KafkaController {
                 topic.partitions.iter().map(|(index, it)| (*index, &**it)).collect();
             partitions.extend(changes.iter().filter(|it| it.topic_id == topic.id).map(|it| (it.tp.partition, &it.to)));
             let assignment = Assignment { topic_id: topic.id, partitions: partitions.into_values().cloned().collect() };
-            set_data(znodes::child(znodes::TOPICS, &topic.name), assignment.write(), ANY_VERSION)
+            set_data(znodes::child_path(znodes::TOPICS, &topic.name), assignment.encode(), ANY_VERSION)
         };
         topics.iter().filter_map(|id| self.image.topics().by_id(*id)).map(write).collect()
     }
 
-    pub(super) fn changes_written(&mut self, changes: &[Change], ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_changes_written(&mut self, changes: &[Change], ctx: &mut Ctx<'_>) {
         for change @ Change { tp, topic_id, to, .. } in changes {
             if self.image.topics().by_id(*topic_id).is_none() {
                 ctx.fact(Fact::TopicCreated { topic: tp.topic.clone(), id: *topic_id });
             }
-            for broker in change.removed() {
-                self.offline.remove(&(tp.clone(), broker));
+            for broker in change.removed_replicas() {
+                self.offline_replicas.remove(&(tp.clone(), broker));
             }
             self.put_partition(tp, *topic_id, to);
             ctx.fact(to.changed_fact(tp.clone()));
@@ -198,9 +197,9 @@ impl KafkaController {
     /// Initializes new partitions. The first live replica is the leader, and all live replicas are in the ISR.
     pub(super) fn create_partitions(&mut self, io: &mut Io<'_, '_>) {
         let mut changes = Vec::new();
-        for (name, assignment) in std::mem::take(&mut self.growing) {
-            let (topic_id, known) = (assignment.topic_id, self.image.topics().by_id(assignment.topic_id));
-            let first_state = |(index, assigned): (i32, &PartitionRegistration)| {
+        for (name, assignment) in std::mem::take(&mut self.topics_with_new_partitions) {
+            let (topic_id, existing) = (assignment.topic_id, self.image.topics().by_id(assignment.topic_id));
+            let initial_change = |(index, assigned): (i32, &PartitionRegistration)| {
                 let live: Vec<i32> =
                     assigned.replicas.iter().copied().filter(|id| self.image.brokers().is_active(*id)).collect();
                 let leader = live.first().copied().unwrap_or(LEADER_NONE);
@@ -210,11 +209,11 @@ impl KafkaController {
             };
             let new = (0..)
                 .zip(&assignment.partitions)
-                .filter(|(index, _)| known.is_none_or(|it| !it.partitions.contains_key(index)));
-            let new: Vec<Change> = new.map(first_state).collect();
-            if known.is_none() && new.iter().all(|change| !change.to.has_leader()) {
+                .filter(|(index, _)| existing.is_none_or(|it| !it.partitions.contains_key(index)));
+            let new: Vec<Change> = new.map(initial_change).collect();
+            if existing.is_none() && new.iter().all(|change| !change.to.has_leader()) {
                 // Wait until one of the topic's brokers is up.
-                self.growing.insert(name, assignment);
+                self.topics_with_new_partitions.insert(name, assignment);
             } else {
                 changes.extend(new);
             }
@@ -224,14 +223,14 @@ impl KafkaController {
 
     pub(super) fn repair(&mut self, repair: Repair, io: &mut Io<'_, '_>) {
         let changes = self.changes_where(|topic, from| {
-            let gone = self.image.brokers().offline_replicas(from);
-            let is_led = from.has_leader() && !gone.contains(&from.leader);
-            let rest: Vec<i32> = from.isr.iter().copied().filter(|id| !gone.contains(id)).collect();
+            let offline = self.image.brokers().offline_replicas(from);
+            let has_live_leader = from.has_leader() && !offline.contains(&from.leader);
+            let live_isr: Vec<i32> = from.isr.iter().copied().filter(|id| !offline.contains(id)).collect();
             let to = match repair {
-                Repair::Leaders if !is_led => self.image.without_replicas(topic, from, |id| gone.contains(&id)),
-                Repair::Isrs | Repair::AfterFailover if is_led => PartitionRegistration { isr: rest, ..from.clone() },
+                Repair::Leaders if !has_live_leader => self.image.without_replicas(topic, from, |id| offline.contains(&id)),
+                Repair::Isrs | Repair::AfterFailover if has_live_leader => PartitionRegistration { isr: live_isr, ..from.clone() },
                 Repair::AfterFailover => {
-                    let isr = if rest.is_empty() { from.isr.clone() } else { rest };
+                    let isr = if live_isr.is_empty() { from.isr.clone() } else { live_isr };
                     PartitionRegistration { leader: LEADER_NONE, isr, ..from.clone() }
                 }
                 Repair::Leaders | Repair::Isrs => return None,
@@ -243,30 +242,30 @@ impl KafkaController {
 
     /// Moves leadership back to each broker that has lost more than `leader.imbalance.per.broker.percentage` of its
     /// preferred partitions.
-    pub(super) fn balance(&mut self, io: &mut Io<'_, '_>) {
-        let percentage: usize = self.layers().number("leader.imbalance.per.broker.percentage");
+    pub(super) fn rebalance_leaders(&mut self, io: &mut Io<'_, '_>) {
+        let percentage: usize = self.config_layers().number("leader.imbalance.per.broker.percentage");
         let is_imbalanced = |broker: &i32| {
-            let own = self.partitions_where(|it| it.replicas[0] == *broker);
-            own.iter().filter(|tp| !self.partition(tp).has_preferred_leader()).count() * 100
-                > own.len() * percentage.min(100)
+            let preferred = self.partitions_where(|it| it.replicas[0] == *broker);
+            preferred.iter().filter(|tp| !self.partition(tp).has_preferred_leader()).count() * 100
+                > preferred.len() * percentage.min(100)
         };
         let imbalanced: Vec<i32> = self.live_brokers().into_iter().filter(is_imbalanced).collect();
-        let mut changes = self.changes_of(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);
+        let mut changes = self.changes_from_records(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);
         changes.retain(|Change { to, .. }| {
             to.has_preferred_leader() && imbalanced.contains(&to.leader) && !to.is_reassigning()
         });
-        self.next_balance = Some(io.ctx.after(self.layers().seconds("leader.imbalance.check.interval.seconds")));
+        self.next_rebalance_at = Some(io.ctx.after(self.config_layers().seconds("leader.imbalance.check.interval.seconds")));
         self.write_changes(changes, io);
     }
 
     pub(super) fn resume_reassignments(&mut self, io: &mut Io<'_, '_>) {
-        self.next([Task::MoveReassignedLeaders]);
+        self.run_next([Task::MoveReassignedLeaders]);
         self.write_changes(self.changes_where(|_, from| from.is_reassigning().then(|| from.clone())), io);
     }
 
     /// Moves leadership to a replica that is staying. This is the first of two steps that complete a reassignment.
     pub(super) fn move_reassigned_leaders(&mut self, io: &mut Io<'_, '_>) {
-        self.next([Task::CompleteReassignments]);
+        self.run_next([Task::CompleteReassignments]);
         let changes = self.changes_where(|topic, from| {
             Some(PartitionRegistration { leader: self.image.after_reassignment(topic, from)?.leader, ..from.clone() })
         });
@@ -276,19 +275,19 @@ impl KafkaController {
     /// Removes the old replicas. This is the second step.
     pub(super) fn complete_reassignments(&mut self, io: &mut Io<'_, '_>) {
         let changes = self.changes_where(|topic, from| self.image.after_reassignment(topic, from));
-        let mut going_on = self.partitions_where(PartitionRegistration::is_reassigning);
-        going_on.retain(|tp| changes.iter().all(|change| change.tp != *tp));
-        if self.reassigned_by_znode.take_if(|named| !named.iter().any(|tp| going_on.contains(tp))).is_some() {
-            self.next([Task::Delete(vec![znodes::REASSIGNMENTS.into()])]);
+        let mut in_progress = self.partitions_where(PartitionRegistration::is_reassigning);
+        in_progress.retain(|tp| changes.iter().all(|change| change.tp != *tp));
+        if self.reassigned_by_znode.take_if(|listed| !listed.iter().any(|tp| in_progress.contains(tp))).is_some() {
+            self.run_next([Task::DeleteZnodes(vec![znodes::REASSIGNMENTS.into()])]);
         }
         self.write_changes(changes, io);
     }
 
     /// Handles the znode written by the legacy `kafka-reassign-partitions.sh --zookeeper`. The znode is deleted when
     /// the reassignment completes.
-    pub(super) fn reassign_as_znode_says(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
+    pub(super) fn process_reassignment_znode(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
         let Some((data, _)) = znode.znode() else { return self.reassigned_by_znode = None };
-        let named = znodes::read_partitions(data);
+        let listed = znodes::decode_partitions(data);
         let topic = |(tp, replicas): &(TopicPartition, Option<Vec<i32>>)| {
             let replicas = replicas.as_ref()?.iter().copied().map(BrokerId).collect();
             let partition =
@@ -296,24 +295,24 @@ impl KafkaController {
             Some(ReassignableTopic::default().with_name(topic_name(&tp.topic)).with_partitions(vec![partition]))
         };
         let request =
-            AlterPartitionReassignmentsRequest::default().with_topics(named.iter().filter_map(topic).collect());
+            AlterPartitionReassignmentsRequest::default().with_topics(listed.iter().filter_map(topic).collect());
         let records = self.image.alter_partition_reassignments(&request).records;
-        self.reassigned_by_znode = Some(named.into_iter().map(|(tp, _)| tp).collect());
-        self.next([Task::MoveReassignedLeaders]);
-        self.write_changes(self.changes_of(&records, Change::by_controller), io);
+        self.reassigned_by_znode = Some(listed.into_iter().map(|(tp, _)| tp).collect());
+        self.run_next([Task::MoveReassignedLeaders]);
+        self.write_changes(self.changes_from_records(&records, Change::by_controller), io);
     }
 
     /// Handles the znode written by the legacy `kafka-preferred-replica-election.sh --zookeeper`.
-    pub(super) fn elect_as_znode_says(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
+    pub(super) fn process_preferred_election_znode(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
         let Some((data, _)) = znode.znode() else { return };
         let topic = |(tp, _): (TopicPartition, _)| {
             TopicPartitions::default().with_topic(topic_name(&tp.topic)).with_partitions(vec![tp.partition])
         };
-        let topics = znodes::read_partitions(data).into_iter().map(topic).collect();
+        let topics = znodes::decode_partitions(data).into_iter().map(topic).collect();
         let outcome = self.image.elect_leaders(&ElectLeadersRequest::default().with_topic_partitions(Some(topics)));
         let records = outcome.map(|outcome| outcome.records).unwrap_or_default();
-        self.next([Task::Delete(vec![znodes::PREFERRED_ELECTION.into()])]);
-        self.write_changes(self.changes_of(&records, Change::by_controller), io);
+        self.run_next([Task::DeleteZnodes(vec![znodes::PREFERRED_ELECTION.into()])]);
+        self.write_changes(self.changes_from_records(&records, Change::by_controller), io);
     }
 }
 

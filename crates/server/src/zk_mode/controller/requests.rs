@@ -1,8 +1,8 @@
 //! Handles the requests that only the controller can serve. They arrive on its broker's normal listener.
 
-use super::super::calls::{Call, get_data, set_data};
+use super::super::zk_client::{Call, get_data, set_data};
 use super::super::znodes;
-use super::sending::text;
+use super::broker_requests::to_str_bytes;
 use super::{Change, Io, KafkaController, PendingZkCall, Task};
 use crate::base::{ConnId, TopicPartition};
 use crate::broker::Delegated;
@@ -17,32 +17,32 @@ use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, error_
 use std::sync::Arc;
 
 /// Builds an error response for a whole request.
-pub(in super::super) fn refusal(request: &Request, why: &ApiError) -> ResponseKind {
-    let mut answer = error_response(&request.body, request.version, why.error, why.message.as_deref());
+pub(in super::super) fn rejection_response(request: &Request, api_error: &ApiError) -> ResponseKind {
+    let mut response = error_response(&request.body, request.version, api_error.error, api_error.message.as_deref());
     // Kafka's error response for this API only has the error code's default message.
-    if let (ResponseKind::AlterClientQuotas(body), Some(message)) = (&mut answer, &why.message) {
-        body.entries.iter_mut().for_each(|entry| entry.error_message = Some(text(message)));
+    if let (ResponseKind::AlterClientQuotas(body), Some(message)) = (&mut response, &api_error.message) {
+        body.entries.iter_mut().for_each(|entry| entry.error_message = Some(to_str_bytes(message)));
     }
-    answer
+    response
 }
 
 /// Rejects ControlledShutdown on a broker that isn't the controller.
-pub(in super::super) fn refuse_shutdown(conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
-    answer_shutdown(conn, request, ErrorCode::NOT_CONTROLLER, &[], ctx);
+pub(in super::super) fn reject_shutdown(conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
+    send_shutdown_response(conn, request, ErrorCode::NOT_CONTROLLER, &[], ctx);
 }
 
-fn answer_shutdown(
+fn send_shutdown_response(
     conn: ConnId,
     request: &ControlMessage,
     error: ErrorCode,
-    led: &[TopicPartition],
+    still_led: &[TopicPartition],
     ctx: &mut Ctx<'_>,
 ) {
     let remaining =
-        |tp: &TopicPartition| RemainingPartition { topic_name: text(&tp.topic), partition_index: tp.partition };
-    let answer =
-        ControlledShutdownResponse { error_code: error.0, remaining_partitions: led.iter().map(remaining).collect() };
-    ctx.send(conn, Message::Control(Arc::new(request.answer(ControlBody::ControlledShutdownResponse(answer)))));
+        |tp: &TopicPartition| RemainingPartition { topic_name: to_str_bytes(&tp.topic), partition_index: tp.partition };
+    let response =
+        ControlledShutdownResponse { error_code: error.0, remaining_partitions: still_led.iter().map(remaining).collect() };
+    ctx.send(conn, Message::Control(Arc::new(request.answer(ControlBody::ControlledShutdownResponse(response)))));
 }
 
 /// A partition with a single replica can't move, so it doesn't block a shutdown.
@@ -51,27 +51,27 @@ fn can_move_from(broker: i32, partition: &PartitionRegistration) -> bool {
 }
 
 impl KafkaController {
-    pub(in super::super) fn request(&mut self, delegated: Delegated) {
+    pub(in super::super) fn enqueue_request(&mut self, delegated: Delegated) {
         self.tasks.push_back(Task::Request(Box::new(delegated)));
     }
 
-    pub(in super::super) fn shut_down_broker(&mut self, conn: ConnId, request: Arc<ControlMessage>) {
-        self.tasks.push_back(Task::ShutDown(conn, request));
+    pub(in super::super) fn enqueue_controlled_shutdown(&mut self, conn: ConnId, request: Arc<ControlMessage>) {
+        self.tasks.push_back(Task::ControlledShutdown(conn, request));
     }
 
-    pub(super) fn serve(&mut self, delegated: Delegated, io: &mut Io<'_, '_>) {
+    pub(super) fn handle_request(&mut self, delegated: Delegated, io: &mut Io<'_, '_>) {
         let (request, image) = (delegated.request.clone(), &self.image);
         // Where KRaft sends a null error message, ZooKeeper mode sends an empty one.
-        let no_error = Some(text(""));
-        let done = match &request.body {
+        let no_error = Some(to_str_bytes(""));
+        let result = match &request.body {
             RequestKind::AllocateProducerIds(body) => {
                 match image.brokers().check_epoch(body.broker_id.0, body.broker_epoch) {
                     Ok(_) => {
                         // The request stays at the front of the queue until it gets its block.
-                        self.next([Task::Request(Box::new(delegated))]);
-                        return self.ask(PendingZkCall::ProducerIds, vec![get_data(znodes::PRODUCER_IDS)], io);
+                        self.run_next([Task::Request(Box::new(delegated))]);
+                        return self.send_zk_batch(PendingZkCall::ReadProducerIdBlock, vec![get_data(znodes::PRODUCER_IDS)], io);
                     }
-                    Err(stale) => Err(stale),
+                    Err(error) => Err(error),
                 }
             }
             RequestKind::AlterPartition(body) => alter_partition(image, body),
@@ -85,64 +85,64 @@ impl KafkaController {
             }
             _ => Err(ErrorCode::UNSUPPORTED_VERSION.into()),
         };
-        let outcome = done.unwrap_or_else(|why| Outcome::unchanged(refusal(&request, &why)));
-        let by = if matches!(request.body, RequestKind::AlterPartition(_)) {
+        let outcome = result.unwrap_or_else(|error| Outcome::unchanged(rejection_response(&request, &error)));
+        let make_change = if matches!(request.body, RequestKind::AlterPartition(_)) {
             Change::by_leader
         } else {
             Change::by_controller
         };
-        let changes = self.changes_of(&outcome.records, by);
+        let changes = self.changes_from_records(&outcome.records, make_change);
         if changes.iter().any(|change| change.to.is_reassigning()) || self.reassigned_by_znode.is_some() {
-            self.next([Task::MoveReassignedLeaders]);
+            self.run_next([Task::MoveReassignedLeaders]);
         }
-        self.next([Task::Answer(Box::new((delegated, outcome.response)))]);
+        self.run_next([Task::Respond(Box::new((delegated, outcome.response)))]);
         self.write_changes(changes, io);
     }
 
-    pub(super) fn take_producer_ids(&mut self, block: &Call, io: &mut Io<'_, '_>) {
+    pub(super) fn allocate_producer_ids(&mut self, block: &Call, io: &mut Io<'_, '_>) {
         let Some(Task::Request(delegated)) = self.tasks.front() else {
             unreachable!("the request should still be the first task")
         };
-        let RequestKind::AllocateProducerIds(asked) = &delegated.request.body else {
+        let RequestKind::AllocateProducerIds(request) = &delegated.request.body else {
             unreachable!("only AllocateProducerIds requests a block")
         };
-        match block.znode().and_then(|(data, stat)| Some((znodes::read_next_producer_id(data)?, stat.version))) {
+        match block.znode().and_then(|(data, stat)| Some((znodes::decode_next_producer_id(data)?, stat.version))) {
             Some((first, version)) => {
-                let taken = set_data(znodes::PRODUCER_IDS, znodes::producer_ids(asked.broker_id.0, first), version);
-                self.ask(PendingZkCall::ProducerIdsFrom(first), vec![taken], io);
+                let write = set_data(znodes::PRODUCER_IDS, znodes::encode_producer_id_block(request.broker_id.0, first), version);
+                self.send_zk_batch(PendingZkCall::WriteProducerIdBlock(first), vec![write], io);
             }
-            None => self.answer_first(
+            None => self.respond_to_first_request(
                 AllocateProducerIdsResponse::default().with_error_code(ErrorCode::UNKNOWN_SERVER_ERROR.0),
             ),
         }
     }
 
     /// Responds with the allocated block. If the write failed, the request runs again with the next block.
-    pub(super) fn give_producer_ids(&mut self, first: i64, write: &Call) {
+    pub(super) fn respond_with_producer_ids(&mut self, first: i64, write: &Call) {
         if write.error().is_none() {
-            let answer = AllocateProducerIdsResponse::default().with_producer_id_start(first.into());
-            self.answer_first(answer.with_producer_id_len(PRODUCER_ID_BLOCK_SIZE));
+            let response = AllocateProducerIdsResponse::default().with_producer_id_start(first.into());
+            self.respond_to_first_request(response.with_producer_id_len(PRODUCER_ID_BLOCK_SIZE));
         }
     }
 
-    fn answer_first(&mut self, answer: AllocateProducerIdsResponse) {
+    fn respond_to_first_request(&mut self, response: AllocateProducerIdsResponse) {
         let Some(Task::Request(delegated)) = self.tasks.pop_front() else {
             unreachable!("the request should still be the first task")
         };
-        self.answers.push_back((*delegated, answer.into()));
+        self.responses.push_back((*delegated, response.into()));
     }
 
     /// Moves a broker's leaderships to other in-sync replicas, and removes it from the ISRs where it's a follower.
-    pub(super) fn shut_down(&mut self, conn: ConnId, request: Arc<ControlMessage>, io: &mut Io<'_, '_>) {
-        let ControlBody::ControlledShutdown(asked) = &request.body else { return };
-        let (broker_id, broker_epoch) = (asked.broker_id, asked.broker_epoch);
+    pub(super) fn handle_controlled_shutdown(&mut self, conn: ConnId, request: Arc<ControlMessage>, io: &mut Io<'_, '_>) {
+        let ControlBody::ControlledShutdown(body) = &request.body else { return };
+        let (broker_id, broker_epoch) = (body.broker_id, body.broker_epoch);
         let error = match self.image.brokers().registration(broker_id) {
             None => ErrorCode::BROKER_NOT_AVAILABLE,
-            Some(known) if known.epoch != broker_epoch => ErrorCode::STALE_BROKER_EPOCH,
+            Some(registration) if registration.epoch != broker_epoch => ErrorCode::STALE_BROKER_EPOCH,
             Some(_) => ErrorCode::NONE,
         };
         if error != ErrorCode::NONE {
-            return answer_shutdown(conn, &request, error, &[], io.ctx);
+            return send_shutdown_response(conn, &request, error, &[], io.ctx);
         }
         if self.image.brokers().is_active(broker_id) {
             let record = BrokerRegistrationChangeRecord {
@@ -164,13 +164,13 @@ impl KafkaController {
             // Don't hold an unclean election while the leader is still running.
             from.isr.contains(&to.leader).then_some(to)
         });
-        self.next([Task::AnswerShutdown(conn, request)]);
+        self.run_next([Task::RespondToShutdown(conn, request)]);
         self.write_changes(changes, io);
     }
 
-    pub(super) fn answer_shutdown(&self, conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
-        let led = self.partitions_where(|it| can_move_from(request.asker, it) && it.leader == request.asker);
-        answer_shutdown(conn, request, ErrorCode::NONE, &led, ctx);
+    pub(super) fn respond_to_shutdown(&self, conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
+        let still_led = self.partitions_where(|it| can_move_from(request.asker, it) && it.leader == request.asker);
+        send_shutdown_response(conn, request, ErrorCode::NONE, &still_led, ctx);
     }
 }
 
@@ -178,21 +178,21 @@ impl KafkaController {
 fn alter_partition(image: &Controller, request: &AlterPartitionRequest) -> Result<Outcome<ResponseKind>, ApiError> {
     let (mut image, mut request) = (image.clone(), request.clone());
     for topic in &mut request.topics {
-        for asked in &mut topic.partitions {
-            let known = image.topics().by_id(topic.topic_id).and_then(|it| it.partitions.get(&asked.partition_index));
-            let Some(known) = known.cloned() else { continue };
+        for requested in &mut topic.partitions {
+            let current = image.topics().by_id(topic.topic_id).and_then(|it| it.partitions.get(&requested.partition_index));
+            let Some(current) = current.cloned() else { continue };
             // Accept a retry from a leader that lost the response. No LeaderAndIsr would ever tell it that its change
             // succeeded.
-            let isr = asked.new_isr.iter().chain(asked.new_isr_with_epochs.iter().map(|it| &it.broker_id));
-            if asked.partition_epoch < known.partition_epoch && isr.map(|id| id.0).eq(known.isr.iter().copied()) {
-                asked.partition_epoch = known.partition_epoch;
+            let isr = requested.new_isr.iter().chain(requested.new_isr_with_epochs.iter().map(|it| &it.broker_id));
+            if requested.partition_epoch < current.partition_epoch && isr.map(|id| id.0).eq(current.isr.iter().copied()) {
+                requested.partition_epoch = current.partition_epoch;
             }
             // The controller completes reassignments in separate steps.
-            if known.is_reassigning() {
-                let offline = image.brokers().offline_replicas(&known);
-                let settled = known.without_reassignment();
+            if current.is_reassigning() {
+                let offline = image.brokers().offline_replicas(&current);
+                let without_reassignment = current.without_reassignment();
                 image.replay(
-                    &settled.replacing_record(topic.topic_id, asked.partition_index, |id| offline.contains(&id)),
+                    &without_reassignment.replacing_record(topic.topic_id, requested.partition_index, |id| offline.contains(&id)),
                     0,
                 );
             }

@@ -36,9 +36,9 @@ struct Node {
     disk: DurableRaftState,
     rng: Rng,
     /// Incremented on each start, so that messages for an earlier process don't reach this one.
-    life: u32,
+    incarnation: u32,
     /// The senders of the requests that have no response yet.
-    asked: BTreeMap<u64, (i32, i32, ApiKey, i16)>,
+    pending_requests: BTreeMap<u64, (i32, i32, ApiKey, i16)>,
     next_token: u64,
 }
 
@@ -49,9 +49,9 @@ pub(crate) struct Lab {
     /// Whether the voter set comes from the log.
     is_dynamic: bool,
     queue: BTreeMap<(SimTime, u64), (i32, u32, InFlightMessage)>,
-    sent: u64,
+    sent_count: u64,
     pub(crate) rng: Rng,
-    cut: BTreeSet<(i32, i32)>,
+    cut_links: BTreeSet<(i32, i32)>,
     /// Each epoch's leader.
     pub(crate) leaders: BTreeMap<i32, i32>,
     /// Each committed batch's epoch, checksum, and end offset, by base offset.
@@ -59,7 +59,7 @@ pub(crate) struct Lab {
     /// How many times a log was truncated.
     pub(crate) truncations: u32,
     /// Every request sent, as (time, from, to, request).
-    pub(crate) wire: Vec<(SimTime, i32, i32, RequestKind)>,
+    pub(crate) sent_requests: Vec<(SimTime, i32, i32, RequestKind)>,
 }
 
 impl Lab {
@@ -68,8 +68,8 @@ impl Lab {
         let endpoint = |id: i32| (id, Endpoint { host: "node".into(), port: 9_000 + id as u16 });
         let node = |id: i32| {
             let rng = Rng::stream(seed, &format!("node {id}"));
-            let (disk, asked) = (DurableRaftState::default(), BTreeMap::new());
-            (id, Node { replica: None, disk, rng, life: 0, asked, next_token: 0 })
+            let (disk, pending_requests) = (DurableRaftState::default(), BTreeMap::new());
+            (id, Node { replica: None, disk, rng, incarnation: 0, pending_requests, next_token: 0 })
         };
         Self {
             now: SimTime::ZERO,
@@ -77,13 +77,13 @@ impl Lab {
             voters: (1..=voters).map(endpoint).collect(),
             is_dynamic: false,
             queue: BTreeMap::new(),
-            sent: 0,
+            sent_count: 0,
             rng: Rng::stream(seed, "lab"),
-            cut: BTreeSet::new(),
+            cut_links: BTreeSet::new(),
             leaders: BTreeMap::new(),
             committed: BTreeMap::new(),
             truncations: 0,
-            wire: Vec::new(),
+            sent_requests: Vec::new(),
         }
     }
 
@@ -99,11 +99,11 @@ impl Lab {
         let mut lab = Self::idle(seed, voters, observers);
         lab.is_dynamic = true;
         let voter = |(id, endpoint): &(i32, Endpoint)| {
-            (*id, Voter { key: ReplicaKey::new(*id, directory(*id)), endpoint: endpoint.clone() })
+            (*id, Voter { key: ReplicaKey::new(*id, directory_id(*id)), endpoint: endpoint.clone() })
         };
-        let first: Voters = lab.voters.iter().map(voter).collect();
+        let initial_voters: Voters = lab.voters.iter().map(voter).collect();
         for id in 1..=voters {
-            let log = MetadataLog::formatted(first.clone());
+            let log = MetadataLog::formatted(initial_voters.clone());
             lab.nodes.get_mut(&id).expect("the node should exist").disk =
                 DurableRaftState { log, ..DurableRaftState::default() };
         }
@@ -120,9 +120,9 @@ impl Lab {
         let request = AddRaftVoterRequest::default()
             .with_cluster_id(None)
             .with_voter_id(id)
-            .with_voter_directory_id(directory(id))
+            .with_voter_directory_id(directory_id(id))
             .with_listeners(vec![listener]);
-        self.ask_leader(ApiKey::AddRaftVoter, request.into());
+        self.send_to_leader(ApiKey::AddRaftVoter, request.into());
     }
 
     /// Asks the current leader to remove a voter.
@@ -130,16 +130,16 @@ impl Lab {
         let request = RemoveRaftVoterRequest::default()
             .with_cluster_id(None)
             .with_voter_id(id)
-            .with_voter_directory_id(directory(id));
-        self.ask_leader(ApiKey::RemoveRaftVoter, request.into());
+            .with_voter_directory_id(directory_id(id));
+        self.send_to_leader(ApiKey::RemoveRaftVoter, request.into());
     }
 
     /// The response goes back to the leader itself, which isn't expecting it and ignores it.
-    fn ask_leader(&mut self, api: ApiKey, body: RequestKind) {
+    fn send_to_leader(&mut self, api: ApiKey, body: RequestKind) {
         let Some(leader) = self.leader() else { return };
         let (version, correlation_id, client_id) = (0, -1, StrBytes::from_static_str("admin"));
         let frame = Request { api, version, correlation_id, client_id, body }.frame().slice(4..);
-        self.post(leader, leader, InFlightMessage::Request { from: leader, correlation_id, api, version, frame });
+        self.enqueue(leader, leader, InFlightMessage::Request { from: leader, correlation_id, api, version, frame });
     }
 
     pub(crate) fn ids(&self) -> Vec<i32> {
@@ -155,7 +155,7 @@ impl Lab {
     }
 
     pub(crate) fn config(&self, id: i32) -> Arc<QuorumConfig> {
-        let config = QuorumConfig::new(id, directory(id), "lab", &self.voters);
+        let config = QuorumConfig::new(id, directory_id(id), "lab", &self.voters);
         let voters = if self.is_dynamic { Voters::new() } else { config.voters.clone() };
         let listener = Some(Endpoint { host: "node".into(), port: 9_000 + id as u16 });
         Arc::new(QuorumConfig { voters, listener, ..config })
@@ -169,31 +169,31 @@ impl Lab {
         let mut effects = Vec::new();
         let turn = &mut Turn::new(now, 0, &mut node.rng, &mut effects);
         node.replica = Some(Replica::start(config, node.disk.clone(), turn));
-        node.life += 1;
-        self.carry_out(id, effects);
+        node.incarnation += 1;
+        self.apply_effects(id, effects);
         self.input(id, |replica, turn| replica.poll(turn));
     }
 
     /// Kills a node's process, sometimes with a power loss. Its connections break, which fails the requests waiting on
     /// them.
     pub(crate) fn crash(&mut self, id: i32) {
-        let power_lost = self.rng.below(2) == 0;
+        let is_power_loss = self.rng.below(2) == 0;
         let node = self.nodes.get_mut(&id).expect("the node should exist");
         let replica = node.replica.take().expect("the node should be running");
-        node.disk = if power_lost { replica.durable_after_power_loss() } else { replica.durable() };
-        for (to, correlation_id, ..) in std::mem::take(&mut node.asked).into_values() {
-            self.post(id, to, InFlightMessage::Failure { from: id, correlation_id });
+        node.disk = if is_power_loss { replica.durable_after_power_loss() } else { replica.durable() };
+        for (to, correlation_id, ..) in std::mem::take(&mut node.pending_requests).into_values() {
+            self.enqueue(id, to, InFlightMessage::Failure { from: id, correlation_id });
         }
     }
 
     /// Drops messages between two nodes in both directions.
     pub(crate) fn cut(&mut self, a: i32, b: i32) {
-        self.cut.extend([(a, b), (b, a)]);
+        self.cut_links.extend([(a, b), (b, a)]);
     }
 
     /// Drops messages in one direction.
     pub(crate) fn cut_one_way(&mut self, from: i32, to: i32) {
-        self.cut.insert((from, to));
+        self.cut_links.insert((from, to));
     }
 
     pub(crate) fn isolate(&mut self, id: i32) {
@@ -201,7 +201,7 @@ impl Lab {
     }
 
     pub(crate) fn heal(&mut self) {
-        self.cut.clear();
+        self.cut_links.clear();
     }
 
     /// Passes an input to a running replica, polls it, and runs its effects.
@@ -213,20 +213,20 @@ impl Lab {
         let mut turn = Turn::new(now, 0, &mut node.rng, &mut effects);
         let result = f(replica, &mut turn);
         replica.poll(&mut turn);
-        self.carry_out(id, effects);
+        self.apply_effects(id, effects);
         result
     }
 
-    fn carry_out(&mut self, id: i32, effects: Vec<Effect>) {
+    fn apply_effects(&mut self, id: i32, effects: Vec<Effect>) {
         for effect in effects {
             match effect {
                 Effect::Send { to, correlation_id, version, body } => {
                     self.send_request(id, to, correlation_id, version, body);
                 }
                 Effect::Respond { request, body } => self.send_response(id, request, body),
-                Effect::Changed { role: Role::Leader, epoch, .. } => self.elected(id, epoch),
-                Effect::HighWatermark(offset) => self.committed(id, offset),
-                Effect::Failed(why) => panic!("{}: node {id} failed: {why}", self.now),
+                Effect::Changed { role: Role::Leader, epoch, .. } => self.check_election(id, epoch),
+                Effect::HighWatermark(offset) => self.check_commit(id, offset),
+                Effect::Failed(reason) => panic!("{}: node {id} failed: {reason}", self.now),
                 Effect::Persist(election) => {
                     let replica = self.nodes[&id].replica.as_ref();
                     assert!(replica.is_none_or(|r| r.epoch() >= election.epoch), "the epoch must never decrease");
@@ -239,32 +239,32 @@ impl Lab {
 
     fn send_request(&mut self, from: i32, to: i32, correlation_id: i32, version: i16, body: RequestKind) {
         let api = api_of(&body);
-        self.wire.push((self.now, from, to, body.clone()));
+        self.sent_requests.push((self.now, from, to, body.clone()));
         let client_id = StrBytes::from_static_str("raft");
         let frame = Request { api, version, correlation_id, client_id, body }.frame().slice(4..);
         if self.is_up(to) {
-            self.post(from, to, InFlightMessage::Request { from, correlation_id, api, version, frame });
+            self.enqueue(from, to, InFlightMessage::Request { from, correlation_id, api, version, frame });
         } else {
-            self.post(to, from, InFlightMessage::Failure { from: to, correlation_id });
+            self.enqueue(to, from, InFlightMessage::Failure { from: to, correlation_id });
         }
     }
 
     fn send_response(&mut self, from: i32, token: RequestToken, body: ResponseKind) {
-        let asked = self.nodes.get_mut(&from).expect("the node should exist").asked.remove(&token.0);
-        let (to, correlation_id, api, version) = asked.expect("a request should get only one response");
+        let pending = self.nodes.get_mut(&from).expect("the node should exist").pending_requests.remove(&token.0);
+        let (to, correlation_id, api, version) = pending.expect("a request should get only one response");
         let frame = Response { api, version, correlation_id, body }.frame().slice(4..);
-        self.post(from, to, InFlightMessage::Response { from, correlation_id, api, version, frame });
+        self.enqueue(from, to, InFlightMessage::Response { from, correlation_id, api, version, frame });
     }
 
-    fn post(&mut self, from: i32, to: i32, parcel: InFlightMessage) {
-        if !self.cut.contains(&(from, to)) {
+    fn enqueue(&mut self, from: i32, to: i32, message: InFlightMessage) {
+        if !self.cut_links.contains(&(from, to)) {
             let arrival = self.now + SimDuration(500 + self.rng.below(2_000));
-            self.queue.insert((arrival, self.sent), (to, self.nodes[&to].life, parcel));
-            self.sent += 1;
+            self.queue.insert((arrival, self.sent_count), (to, self.nodes[&to].incarnation, message));
+            self.sent_count += 1;
         }
     }
 
-    fn elected(&mut self, id: i32, epoch: i32) {
+    fn check_election(&mut self, id: i32, epoch: i32) {
         let other = self.leaders.insert(epoch, id);
         assert!(other.is_none_or(|other| other == id), "epoch {epoch} has two leaders: {other:?} and {id}");
         // A starting replica isn't stored in its node yet. It can only be elected then as the sole voter, with just its
@@ -272,24 +272,24 @@ impl Lab {
         let Some(replica) = self.nodes[&id].replica.as_ref() else { return };
         for (base, (epoch, crc, _)) in &self.committed {
             let batch = replica.log().batches_from(*base).next();
-            let same = batch.is_some_and(|b| b.header.crc == *crc && b.header.leader_epoch == *epoch);
-            assert!(same, "{}: leader {id} is missing the committed batch at {base}", self.now);
+            let is_same = batch.is_some_and(|b| b.header.crc == *crc && b.header.leader_epoch == *epoch);
+            assert!(is_same, "{}: leader {id} is missing the committed batch at {base}", self.now);
         }
     }
 
-    fn committed(&mut self, id: i32, upto: i64) {
+    fn check_commit(&mut self, id: i32, high_watermark: i64) {
         let Some(replica) = self.nodes[&id].replica.as_ref() else { return };
-        assert!(upto <= replica.log().end_offset(), "node {id} has a high watermark past its log end offset");
-        for batch in replica.log().batches_from(0).take_while(|b| b.header.last_offset() < upto) {
-            let h = &batch.header;
-            let ours = (h.leader_epoch, h.crc, h.next_offset());
-            let known = *self.committed.entry(h.base_offset).or_insert(ours);
-            assert_eq!(known, ours, "{}: node {id} committed a different batch at {}", self.now, h.base_offset);
+        assert!(high_watermark <= replica.log().end_offset(), "node {id} has a high watermark past its log end offset");
+        for batch in replica.log().batches_from(0).take_while(|b| b.header.last_offset() < high_watermark) {
+            let header = &batch.header;
+            let ours = (header.leader_epoch, header.crc, header.next_offset());
+            let known = *self.committed.entry(header.base_offset).or_insert(ours);
+            assert_eq!(known, ours, "{}: node {id} committed a different batch at {}", self.now, header.base_offset);
         }
     }
 
     /// Returns the highest offset that any node knows to be committed.
-    pub(crate) fn committed_upto(&self) -> i64 {
+    pub(crate) fn committed_end_offset(&self) -> i64 {
         self.committed.last_key_value().map_or(0, |(_, (_, _, next))| *next)
     }
 
@@ -303,10 +303,10 @@ impl Lab {
         self.now = end;
     }
 
-    /// Runs until `holds` is true, for at most `limit`.
-    pub(crate) fn run_until(&mut self, limit: SimDuration, holds: impl Fn(&Self) -> bool) -> SimDuration {
+    /// Runs until `condition` is true, for at most `limit`.
+    pub(crate) fn run_until(&mut self, limit: SimDuration, condition: impl Fn(&Self) -> bool) -> SimDuration {
         let start = self.now;
-        while !holds(self) {
+        while !condition(self) {
             assert!(self.now.since(start) < limit, "the condition was not met within {limit}");
             self.run(ms(1));
         }
@@ -320,22 +320,22 @@ impl Lab {
 
     fn step(&mut self) {
         if self.queue.first_key_value().is_some_and(|((at, _), _)| *at <= self.now) {
-            let (_, (to, life, parcel)) = self.queue.pop_first().expect("the queue was checked above");
-            return self.deliver(to, life, parcel);
+            let (_, (to, incarnation, message)) = self.queue.pop_first().expect("the queue was checked above");
+            return self.deliver(to, incarnation, message);
         }
-        let due = |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline).is_some_and(|at| at <= self.now);
-        let id = *self.nodes.iter().find(|(_, node)| due(node)).expect("a node should be due").0;
+        let is_due = |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline).is_some_and(|at| at <= self.now);
+        let id = *self.nodes.iter().find(|(_, node)| is_due(node)).expect("a node should be due").0;
         self.input(id, |_, _| ());
     }
 
-    fn deliver(&mut self, to: i32, life: u32, parcel: InFlightMessage) {
-        let arrived = self.is_up(to) && self.nodes[&to].life == life;
-        match parcel {
+    fn deliver(&mut self, to: i32, incarnation: u32, message: InFlightMessage) {
+        let is_deliverable = self.is_up(to) && self.nodes[&to].incarnation == incarnation;
+        match message {
             // The connection broke when the process exited.
-            InFlightMessage::Request { from, correlation_id, .. } if !arrived => {
-                self.post(to, from, InFlightMessage::Failure { from: to, correlation_id });
+            InFlightMessage::Request { from, correlation_id, .. } if !is_deliverable => {
+                self.enqueue(to, from, InFlightMessage::Failure { from: to, correlation_id });
             }
-            _ if !arrived => {}
+            _ if !is_deliverable => {}
             InFlightMessage::Request { from, correlation_id, api, version, frame } => {
                 let request = Request::decode_for(&frame, CONTROLLER_APIS).expect("the request should decode");
                 if api == ApiKey::ApiVersions {
@@ -344,7 +344,7 @@ impl Lab {
                         .with_max_version(1);
                     let body = ApiVersionsResponse::default().with_supported_features(vec![range]).into();
                     let frame = Response { api, version, correlation_id, body }.frame().slice(4..);
-                    return self.post(
+                    return self.enqueue(
                         to,
                         from,
                         InFlightMessage::Response { from: to, correlation_id, api, version, frame },
@@ -353,31 +353,31 @@ impl Lab {
                 let node = self.nodes.get_mut(&to).expect("the node should exist");
                 let token = RequestToken(node.next_token);
                 node.next_token += 1;
-                node.asked.insert(token.0, (from, correlation_id, api, version));
-                let known = self.input(to, |replica, turn| replica.handle_request(token, version, &request.body, turn));
-                assert!(known, "{api:?} is not a Raft request");
+                node.pending_requests.insert(token.0, (from, correlation_id, api, version));
+                let is_handled = self.input(to, |replica, turn| replica.handle_request(token, version, &request.body, turn));
+                assert!(is_handled, "{api:?} is not a Raft request");
             }
             InFlightMessage::Response { from, correlation_id, api, version, frame } => {
                 let response = Response::decode(&frame, api, version).expect("the response should decode");
                 self.input(to, |replica, turn| replica.handle_response(from, correlation_id, &response.body, turn));
             }
             InFlightMessage::Failure { from, correlation_id } => {
-                let broken = ErrorCode::BROKER_NOT_AVAILABLE;
-                self.input(to, |replica, turn| replica.handle_failure(from, correlation_id, broken, turn));
+                let error = ErrorCode::BROKER_NOT_AVAILABLE;
+                self.input(to, |replica, turn| replica.handle_failure(from, correlation_id, error, turn));
             }
         }
     }
 
     /// Returns the running leader with the highest epoch.
     pub(crate) fn leader(&self) -> Option<i32> {
-        let leads = |id: &i32| self.is_up(*id) && self.replica(*id).role() == Role::Leader;
-        self.ids().into_iter().filter(leads).max_by_key(|id| self.replica(*id).epoch())
+        let is_leader = |id: &i32| self.is_up(*id) && self.replica(*id).role() == Role::Leader;
+        self.ids().into_iter().filter(is_leader).max_by_key(|id| self.replica(*id).epoch())
     }
 
     /// Runs until there's a leader that has committed the first record of its epoch.
     pub(crate) fn elect(&mut self) -> i32 {
-        let settled = |lab: &Self| lab.leader().is_some_and(|id| lab.replica(id).high_watermark().is_some());
-        self.run_until(ms(60_000), settled);
+        let has_stable_leader = |lab: &Self| lab.leader().is_some_and(|id| lab.replica(id).high_watermark().is_some());
+        self.run_until(ms(60_000), has_stable_leader);
         self.leader().expect("a leader was just elected")
     }
 
@@ -396,17 +396,16 @@ impl Lab {
     pub(crate) fn converge(&mut self) {
         // Lingering records aren't in any log yet.
         self.run(ms(30));
-        let done = |lab: &Self| {
+        let has_converged = |lab: &Self| {
             let end = lab.leader().map(|id| lab.replica(id).log().end_offset());
             let reached = |id: &i32| end.is_some() && lab.replica(*id).high_watermark() == end;
             lab.ids().iter().filter(|id| lab.is_up(**id)).all(reached)
         };
-        self.run_until(ms(60_000), done);
+        self.run_until(ms(60_000), has_converged);
     }
 }
 
-/// Returns a node's directory ID.
-fn directory(id: i32) -> Uuid {
+fn directory_id(id: i32) -> Uuid {
     Uuid::from_u128(0xd000 + id as u128)
 }
 

@@ -1,8 +1,8 @@
 //! Tests Raft across replicas: elections, faults, and invariants.
 
-mod answers;
+mod responses;
 mod lab;
-mod story;
+mod failover;
 mod voters;
 
 use lab::{Lab, ms};
@@ -32,10 +32,10 @@ fn a_leader_starts_its_epoch_with_a_control_batch() {
     let mut lab = Lab::new(1, 3, 0);
     let leader = lab.elect();
     let replica = lab.replica(leader);
-    let opening = replica.log().batches_from(0).next().unwrap();
-    assert!(opening.header.is_control());
-    assert_eq!(opening.header.leader_epoch, replica.epoch());
-    let change = terrarium_protocol::wire::control::read_leader_change(&opening.bytes).unwrap().unwrap();
+    let first_batch = replica.log().batches_from(0).next().unwrap();
+    assert!(first_batch.header.is_control());
+    assert_eq!(first_batch.header.leader_epoch, replica.epoch());
+    let change = terrarium_protocol::wire::control::read_leader_change(&first_batch.bytes).unwrap().unwrap();
     assert_eq!(change.leader_id.0, leader);
     assert_eq!(change.voters.len(), 3);
     assert!(change.granting_voters.len() >= 2);
@@ -63,7 +63,7 @@ fn appended_records_are_batched_and_committed() {
     lab.run(ms(2));
     assert_eq!(lab.replica(leader).log().batches_from(1).count(), 1, "the records share one batch");
     lab.converge();
-    assert_eq!(lab.committed_upto(), 3);
+    assert_eq!(lab.committed_end_offset(), 3);
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn committed_records_survive_any_single_crash() {
                 lab.append(leader, &n.to_string());
                 lab.run(ms(40));
             }
-            let committed = lab.committed_upto();
+            let committed = lab.committed_end_offset();
             assert!(committed > 5);
             lab.crash(crashed);
             // The lab asserts that every new leader has all committed records.
@@ -84,7 +84,7 @@ fn committed_records_survive_any_single_crash() {
             assert_ne!(leader, crashed);
             let offset = lab.append(leader, "after").unwrap();
             lab.run(ms(2_000));
-            assert!(lab.committed_upto() > offset);
+            assert!(lab.committed_end_offset() > offset);
             lab.start(crashed);
             lab.converge();
         }
@@ -154,16 +154,16 @@ fn a_rejoining_voter_does_not_disturb_the_leader() {
     let mut lab = Lab::new(8, 3, 0);
     let leader = lab.elect();
     let epoch = lab.replica(leader).epoch();
-    let away = lab.ids().into_iter().find(|id| *id != leader).unwrap();
-    lab.isolate(away);
+    let isolated = lab.ids().into_iter().find(|id| *id != leader).unwrap();
+    lab.isolate(isolated);
     lab.run(ms(30_000));
-    assert_eq!(lab.replica(away).epoch(), epoch, "a new epoch needs a majority of pre-votes");
+    assert_eq!(lab.replica(isolated).epoch(), epoch, "a new epoch needs a majority of pre-votes");
     lab.heal();
     lab.run(ms(5_000));
-    assert_eq!(lab.replica(away).role(), Role::Follower);
+    assert_eq!(lab.replica(isolated).role(), Role::Follower);
     assert_eq!((lab.leader(), lab.replica(leader).epoch()), (Some(leader), epoch));
-    let asks_first = |r: &RequestKind| matches!(r, RequestKind::Vote(v) if v.topics[0].partitions[0].pre_vote);
-    assert!(lab.wire.iter().any(|(_, from, _, request)| *from == away && asks_first(request)));
+    let is_pre_vote = |r: &RequestKind| matches!(r, RequestKind::Vote(v) if v.topics[0].partitions[0].pre_vote);
+    assert!(lab.sent_requests.iter().any(|(_, from, _, request)| *from == isolated && is_pre_vote(request)));
 }
 
 #[test]
@@ -172,9 +172,9 @@ fn a_voter_that_cannot_receive_does_not_unseat_the_leader() {
     let mut lab = Lab::new(9, 3, 0);
     let leader = lab.elect();
     let epoch = lab.replica(leader).epoch();
-    let deaf = lab.ids().into_iter().find(|id| *id != leader).unwrap();
-    for other in lab.ids().into_iter().filter(|id| *id != deaf) {
-        lab.cut_one_way(other, deaf);
+    let unreachable_voter = lab.ids().into_iter().find(|id| *id != leader).unwrap();
+    for other in lab.ids().into_iter().filter(|id| *id != unreachable_voter) {
+        lab.cut_one_way(other, unreachable_voter);
     }
     lab.run(ms(30_000));
     assert_eq!((lab.leader(), lab.replica(leader).epoch()), (Some(leader), epoch));
@@ -190,11 +190,11 @@ fn observers_replicate_but_do_not_count_toward_a_majority() {
         assert_eq!(lab.replica(observer).role(), Role::Follower);
         assert_eq!(lab.replica(observer).high_watermark(), lab.replica(leader).high_watermark());
     }
-    let before = lab.committed_upto();
+    let before = lab.committed_end_offset();
     lab.ids().into_iter().filter(|id| *id != leader && *id < 100).for_each(|voter| lab.crash(voter));
     lab.append(leader, "b");
     lab.run(ms(2_000));
-    assert_eq!(lab.committed_upto(), before, "observers don't count toward a majority");
+    assert_eq!(lab.committed_end_offset(), before, "observers don't count toward a majority");
     assert!(lab.replica(101).log().end_offset() > before, "the observers still replicate the record");
 }
 
@@ -307,7 +307,7 @@ fn the_same_seed_gives_the_same_run() {
         lab.crash(leader);
         lab.elect();
         lab.run(ms(2_000));
-        format!("{:?} {:?}", lab.leaders, lab.wire)
+        format!("{:?} {:?}", lab.leaders, lab.sent_requests)
     };
     assert_eq!(history(1), history(1));
     assert_ne!(history(1), history(2));

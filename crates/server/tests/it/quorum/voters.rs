@@ -24,10 +24,10 @@ fn an_observer_becomes_a_voter() {
     let leader = lab.leader().unwrap();
     let others: Vec<i32> = [1, 2, 3].into_iter().filter(|id| *id != leader).collect();
     others.iter().for_each(|id| lab.crash(*id));
-    let committed = lab.committed_upto();
+    let committed = lab.committed_end_offset();
     lab.append(leader, "lonely");
     lab.run(ms(1_000));
-    assert_eq!(lab.committed_upto(), committed);
+    assert_eq!(lab.committed_end_offset(), committed);
     lab.start(others[0]);
     lab.elect();
 }

@@ -1,6 +1,6 @@
 //! Compacts a log repeatedly and compares it with a plain map of each key's latest value.
 
-use crate::storage::{Batch, disk, facts, log, log_mut};
+use crate::storage::{Batch, disk, describe_state, log, log_mut};
 use terrarium_base::{Rng, SimTime, SortedMap};
 use terrarium_protocol::wire::control;
 use terrarium_protocol::wire::records::{self, ProducerStamp, Record};
@@ -25,70 +25,69 @@ fn append(log: &mut Log, batch: &bytes::Bytes) {
     log.set_high_watermark(log.log_end_offset());
 }
 
-fn clean(log: &mut Log, now_ms: i64, room: usize) {
-    let found = log.cleanable(&log.config().compaction.expect("the log should be compacted"), now_ms);
-    log.clean(&CleanerParams { first_dirty: found.first_dirty, end: found.end, room, now_ms })
+fn clean(log: &mut Log, now_ms: i64, max_keys: usize) {
+    let cleanable = log.cleanable(&log.config().compaction.expect("the log should be compacted"), now_ms);
+    log.clean(&CleanerParams { first_dirty: cleanable.first_dirty, end: cleanable.end, room: max_keys, now_ms })
         .expect("the log should be readable");
 }
 
 /// Returns all the records that a `read_committed` consumer would get, one fetch at a time.
 fn read_all(log: &Log) -> Vec<(i64, Record)> {
     let limit = ReadLimit { upto_offset: log.last_stable_offset(), max_bytes: 300, at_least_one: true };
-    let (mut all, mut offset) = (Vec::new(), log.log_start_offset());
+    let (mut consumed, mut offset) = (Vec::new(), log.log_start_offset());
     while offset < limit.upto_offset {
         let bytes = log.read(offset, limit).expect("the offset should be in range");
         let aborted = log.aborted_transactions(offset, bytes.len());
         let batches = records::split(bytes).expect("the batches should be valid");
         assert!(!batches.is_empty(), "a read at {offset} should make progress");
         for (header, batch) in batches {
-            let is_aborted = aborted.iter().any(|it| {
-                it.producer_id == header.producer_id && (it.first_offset..=it.last_offset).contains(&header.base_offset)
+            let is_aborted = aborted.iter().any(|transaction| {
+                transaction.producer_id == header.producer_id && (transaction.first_offset..=transaction.last_offset).contains(&header.base_offset)
             });
             if !(header.is_control() || header.is_transactional() && is_aborted) {
-                all.extend(
+                consumed.extend(
                     records::decode(&batch)
                         .expect("the records should be valid")
                         .into_iter()
-                        .filter(|(at, _)| *at >= offset),
+                        .filter(|(record_offset, _)| *record_offset >= offset),
                 );
             }
             offset = header.next_offset();
         }
     }
-    all
+    consumed
 }
 
-/// Returns each key's latest value.
-fn newest(all: &[(i64, Record)]) -> SortedMap<String, String> {
+fn latest_values(records: &[(i64, Record)]) -> SortedMap<String, String> {
     let text = |part: &bytes::Bytes| String::from_utf8_lossy(part).into_owned();
-    let mut newest = SortedMap::new();
-    for (_, record) in all {
+    let mut latest = SortedMap::new();
+    for (_, record) in records {
         let key = text(record.key.as_ref().expect("every record has a key"));
         match &record.value {
-            Some(value) => drop(newest.insert(key, text(value))),
-            None => drop(newest.remove(&key)),
+            Some(value) => drop(latest.insert(key, text(value))),
+            None => drop(latest.remove(&key)),
         }
     }
-    newest
+    latest
 }
 
 /// Runs one random sequence of plain records, transactions, tombstones, cleaner runs with a small offset map, and
 /// crashes.
-fn live(seed: u64) {
+fn run_random_sequence(seed: u64) {
     let mut rng = Rng::stream(seed, "compacted");
     let mut disk = disk(config(400 + rng.below(1_500) as usize));
     // A committed transaction becomes visible at its marker, but the record with the highest offset wins for each key.
     let mut sequence = 0;
     for step in 0..400i64 {
         let now_ms = 1_000_000 + step * 20;
-        let before = newest(&read_all(log(&disk)));
+        let before = latest_values(&read_all(log(&disk)));
         match rng.below(12) {
             0..=6 => {
                 let value = |rng: &mut Rng| (rng.below(5) > 0).then(|| format!("{step}"));
                 let count = 1 + rng.below(4);
-                let all: Vec<Record> =
+                let new_records: Vec<Record> =
                     (0..count).map(|_| (rng.below(12), value(&mut rng))).map(|(k, v)| record(now_ms, k, v)).collect();
-                let batch = records::build(&all);
+                let batch = records::build(&new_records);
                 let in_transaction = rng.below(3) == 0;
                 if !in_transaction {
                     append(log_mut(&mut disk), &batch);
@@ -103,46 +102,46 @@ fn live(seed: u64) {
                 append(log_mut(&mut disk), &control::end_transaction(now_ms, (7, 0), rng.below(2) == 0, 0));
             }
             7..=9 => {
-                let room = if rng.below(4) == 0 { 1 + rng.below(5) as usize } else { usize::MAX };
-                clean(log_mut(&mut disk), now_ms, room);
-                assert_eq!(newest(&read_all(log(&disk))), before, "seed {seed}, step {step}");
+                let max_keys = if rng.below(4) == 0 { 1 + rng.below(5) as usize } else { usize::MAX };
+                clean(log_mut(&mut disk), now_ms, max_keys);
+                assert_eq!(latest_values(&read_all(log(&disk))), before, "seed {seed}, step {step}");
                 let (first_dirty, _) = log(&disk).first_dirty_offset(log(&disk).checkpointed().first_dirty);
-                if room == usize::MAX {
+                if max_keys == usize::MAX {
                     let clean = read_all(log(&disk)).into_iter().filter(|(offset, _)| *offset < first_dirty);
                     let keys: Vec<_> = clean.map(|(_, record)| record.key).collect();
-                    let different: std::collections::BTreeSet<_> = keys.iter().collect();
-                    assert_eq!(keys.len(), different.len(), "seed {seed}, step {step}: each key appears once");
+                    let distinct: std::collections::BTreeSet<_> = keys.iter().collect();
+                    assert_eq!(keys.len(), distinct.len(), "seed {seed}, step {step}: each key appears once");
                 }
             }
             10 => drop(log_mut(&mut disk).roll(0)),
             _ => {
-                let known = |log: &Log| {
+                let state_of = |log: &Log| {
                     let batches = log.batches_from(0).map(|batch| (batch.base_offset, batch.crc)).collect::<Vec<_>>();
-                    let last = |(id, known): (i64, &ProducerEntry)| (id, known.epoch, known.batches.last().copied());
+                    let last = |(id, entry): (i64, &ProducerEntry)| (id, entry.epoch, entry.batches.last().copied());
                     (batches, log.producers().iter().map(last).collect::<Vec<_>>(), read_all(log))
                 };
-                let before = known(log(&disk));
+                let before = state_of(log(&disk));
                 disk.crash();
                 disk.recover();
                 let end = log(&disk).log_end_offset();
                 log_mut(&mut disk).set_high_watermark(end);
-                assert_eq!(known(log(&disk)), before, "seed {seed}, step {step}: a crash loses nothing");
+                assert_eq!(state_of(log(&disk)), before, "seed {seed}, step {step}: a crash loses nothing");
             }
         }
     }
-    let (whole, copy) = (log(&disk), &mut Log::new(1 << 20));
-    let limit = ReadLimit { upto_offset: whole.log_end_offset(), max_bytes: 500, at_least_one: true };
-    while copy.log_end_offset() < whole.log_end_offset() {
-        let bytes = whole.read(copy.log_end_offset(), limit).expect("the offset should be in range");
-        copy.append_as_follower(&bytes, 0).expect("the batches should be valid").expect("there should be a batch");
+    let (leader, follower) = (log(&disk), &mut Log::new(1 << 20));
+    let limit = ReadLimit { upto_offset: leader.log_end_offset(), max_bytes: 500, at_least_one: true };
+    while follower.log_end_offset() < leader.log_end_offset() {
+        let bytes = leader.read(follower.log_end_offset(), limit).expect("the offset should be in range");
+        follower.append_as_follower(&bytes, 0).expect("the batches should be valid").expect("there should be a batch");
     }
-    copy.set_high_watermark(copy.log_end_offset());
-    assert_eq!(read_all(copy), read_all(whole), "seed {seed}: a follower gets every record");
+    follower.set_high_watermark(follower.log_end_offset());
+    assert_eq!(read_all(follower), read_all(leader), "seed {seed}: a follower gets every record");
 }
 
 #[test]
 fn a_compacted_log_keeps_the_latest_record_for_each_key() {
-    (0..15).for_each(live);
+    (0..15).for_each(run_random_sequence);
 }
 
 #[test]
@@ -178,10 +177,10 @@ fn cleaning_leaves_an_unreadable_log_unchanged() {
     damaged[17..21].copy_from_slice(&crc.to_be_bytes());
     append(log, &damaged.into());
     log.roll(0);
-    let before = facts(log);
-    let cleaning = CleanerParams { first_dirty: 0, end: 1, room: 9, now_ms: 0 };
-    assert!(log.clean(&cleaning).is_err());
-    assert_eq!((facts(log), log.checkpointed().first_dirty), (before, None));
+    let before = describe_state(log);
+    let params = CleanerParams { first_dirty: 0, end: 1, room: 9, now_ms: 0 };
+    assert!(log.clean(&params).is_err());
+    assert_eq!((describe_state(log), log.checkpointed().first_dirty), (before, None));
 }
 
 #[test]
@@ -193,22 +192,22 @@ fn the_cleanable_range_excludes_recent_records_and_open_transactions() {
         append(log, &records::build(&[record(1_000 + second * 1_000, second as u64, Some("v".into()))]));
         log.roll(0);
     }
-    let found = |log: &Log, config: CompactionConfig, now_ms| {
-        let found = log.cleanable(&config, now_ms);
-        (found.first_dirty, found.end, found.is_due(&config))
+    let cleanable_range = |log: &Log, config: CompactionConfig, now_ms| {
+        let cleanable = log.cleanable(&config, now_ms);
+        (cleanable.first_dirty, cleanable.end, cleanable.is_due(&config))
     };
-    let plain = CompactionConfig::default();
-    assert_eq!(found(log, plain, 6_000), (0, 5, true));
+    let defaults = CompactionConfig::default();
+    assert_eq!(cleanable_range(log, defaults, 6_000), (0, 5, true));
     // Nothing newer than 2.5 seconds is cleanable.
-    assert_eq!(found(log, CompactionConfig { min_lag_ms: 2_500, ..plain }, 6_000), (0, 3, true));
-    assert_eq!(found(log, CompactionConfig { min_lag_ms: 9_000, ..plain }, 6_000), (0, 0, false));
+    assert_eq!(cleanable_range(log, CompactionConfig { min_lag_ms: 2_500, ..defaults }, 6_000), (0, 3, true));
+    assert_eq!(cleanable_range(log, CompactionConfig { min_lag_ms: 9_000, ..defaults }, 6_000), (0, 0, false));
     // One dirty segment out of five isn't enough, unless it's overdue.
     log.clean(&CleanerParams { first_dirty: 0, end: 4, room: usize::MAX, now_ms: 6_000 })
         .expect("the log should be readable");
-    assert_eq!(found(log, plain, 6_000), (4, 5, false));
-    assert_eq!(found(log, CompactionConfig { min_dirty_ratio: 0.1, ..plain }, 6_000), (4, 5, true));
-    assert_eq!(found(log, CompactionConfig { max_lag_ms: 1_000, ..plain }, 6_000), (4, 5, false));
-    assert_eq!(found(log, CompactionConfig { max_lag_ms: 999, ..plain }, 6_000), (4, 5, true));
+    assert_eq!(cleanable_range(log, defaults, 6_000), (4, 5, false));
+    assert_eq!(cleanable_range(log, CompactionConfig { min_dirty_ratio: 0.1, ..defaults }, 6_000), (4, 5, true));
+    assert_eq!(cleanable_range(log, CompactionConfig { max_lag_ms: 1_000, ..defaults }, 6_000), (4, 5, false));
+    assert_eq!(cleanable_range(log, CompactionConfig { max_lag_ms: 999, ..defaults }, 6_000), (4, 5, true));
     // An open transaction blocks its segment and all later ones.
     let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence: 0 };
     let open = records::restamp(&records::build(&[record(7_000, 1, None)]), stamp);
@@ -216,9 +215,9 @@ fn the_cleanable_range_excludes_recent_records_and_open_transactions() {
     log.roll(0);
     append(log, &records::build(&[record(8_000, 1, None)]));
     log.roll(0);
-    assert_eq!((log.log_end_offset(), found(log, plain, 9_000).1), (7, 5));
+    assert_eq!((log.log_end_offset(), cleanable_range(log, defaults, 9_000).1), (7, 5));
     append(log, &control::end_transaction(9_000, (7, 0), true, 0));
-    assert_eq!(found(log, plain, 9_000).1, 7);
+    assert_eq!(cleanable_range(log, defaults, 9_000).1, 7);
 }
 
 /// A real Kafka 4.1.1 broker compacted the same records (the `compaction` scenario), and our log must match it byte for
@@ -229,7 +228,7 @@ fn compaction_matches_a_real_log_byte_for_byte() {
     let compaction = Some(CompactionConfig { delete_retention_ms: 8_000, ..CompactionConfig::default() });
     let mut disk = disk(LogConfig { compaction, ..LogConfig::default() });
     let log = log_mut(&mut disk);
-    let write = |log: &mut Log, producer_id: i64, all: &[(i64, &str, Option<&str>)]| {
+    let write = |log: &mut Log, producer_id: i64, entries: &[(i64, &str, Option<&str>)]| {
         log.roll(0);
         let record = |(at, key, value): &(i64, &str, Option<&str>)| Record {
             timestamp_ms: START + at,
@@ -238,12 +237,12 @@ fn compaction_matches_a_real_log_byte_for_byte() {
             headers: Vec::new(),
         };
         let stamp = ProducerStamp { producer_id, epoch: 0, base_sequence: 0 };
-        append(log, &records::restamp(&records::build(&all.iter().map(record).collect::<Vec<_>>()), stamp));
+        append(log, &records::restamp(&records::build(&entries.iter().map(record).collect::<Vec<_>>()), stamp));
     };
     let crcs = |log: &Log| log.batches_from(0).map(|batch| batch.crc).collect::<Vec<_>>();
     let files = |log: &Log| {
-        let all = log.files(SimTime::ZERO).into_iter().filter(|file| !file.name.contains("index"));
-        let shown = all.map(|file| format!("{} {}", file.name.trim_start_matches('0'), file.len));
+        let listed = log.files(SimTime::ZERO).into_iter().filter(|file| !file.name.contains("index"));
+        let shown = listed.map(|file| format!("{} {}", file.name.trim_start_matches('0'), file.len));
         shown.filter(|file| !file.starts_with("leader")).collect::<Vec<_>>()
     };
     let (one, two, three) = (Some("1"), Some("2"), Some("3"));

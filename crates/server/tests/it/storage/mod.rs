@@ -3,9 +3,9 @@
 
 mod basics;
 mod compaction;
-mod life;
-mod power;
-mod real;
+mod random_operations;
+mod power_loss;
+mod real_broker;
 mod retention;
 mod transactions;
 
@@ -35,7 +35,7 @@ fn log_mut(disk: &mut Disk) -> &mut Log {
 }
 
 /// Returns the virtual time at `n` seconds.
-fn second(n: u64) -> SimTime {
+fn at_second(n: u64) -> SimTime {
     SimTime(n * 1_000_000)
 }
 
@@ -72,14 +72,14 @@ impl Batch {
 
 /// Formats a log's on-disk and in-memory state as one line for comparison. It only includes each producer's last batch,
 /// because that's all a snapshot has.
-fn facts(log: &Log) -> String {
+fn describe_state(log: &Log) -> String {
     let segments = log.segments().map(|segment| {
         let batches: Vec<_> = segment.batches().iter().map(|b| (b.base_offset, b.position, b.crc)).collect();
         let (offsets, times) = (segment.offset_index().bytes(), segment.time_index().bytes());
         let aborted = segment.transaction_index().map(|index| index.bytes()).unwrap_or_default();
         format!("{} {} {batches:?} {offsets:?} {times:?} {aborted:?}", segment.base_offset(), segment.size())
     });
-    let last_batch = |(id, known): (i64, &ProducerEntry)| (id, known.epoch, known.batches.last().copied());
+    let last_batch = |(id, entry): (i64, &ProducerEntry)| (id, entry.epoch, entry.batches.last().copied());
     let producers: Vec<_> = log.producers().iter().map(last_batch).collect();
     format!(
         "{:?} {}..{} hw {} lso {} {:?} {producers:?}",

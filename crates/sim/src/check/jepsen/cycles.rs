@@ -3,7 +3,7 @@
 //! One operation precedes another by write order (ww), because the second read what the first wrote (wr), by process
 //! order, or by real time.
 
-use super::order::Order;
+use super::version_order::VersionOrder;
 use super::{Op, Outcome, is_committed, read_by_ok};
 use crate::base::{SortedMap, SortedSet};
 use std::collections::VecDeque;
@@ -31,69 +31,69 @@ impl Cycle {
 type Edges = SortedMap<usize, SortedMap<usize, String>>;
 
 /// The names of write-only cycles and of cycles with reads: plain, with process order, and with real time.
-const WRITES: [&str; 3] = ["G0", "G0-process", "G0-realtime"];
-const READS: [&str; 3] = ["G1c", "G1c-process", "G1c-realtime"];
+const WRITE_CYCLE_NAMES: [&str; 3] = ["G0", "G0-process", "G0-realtime"];
+const READ_CYCLE_NAMES: [&str; 3] = ["G1c", "G1c-process", "G1c-realtime"];
 
 /// Returns the shortest cycle of each kind through each operation, without duplicates. Operations that already form a
 /// stricter kind of cycle aren't searched for weaker kinds.
-pub(super) fn cycles(history: &[&Op], order: &Order) -> Vec<Cycle> {
-    let (writes, reads) = data(history, order);
-    let by = [Edges::new(), by_process(history), by_realtime(history)];
-    let mut found = of_kind(WRITES, &[&writes], &by, &[]);
-    found.extend(of_kind(READS, &[&reads], &by, &[]));
-    let both = of_kind(READS, &[&reads, &writes], &by, &found);
+pub(super) fn find_cycles(history: &[&Op], order: &VersionOrder) -> Vec<Cycle> {
+    let (writes, reads) = data_edges(history, order);
+    let orderings = [Edges::new(), process_edges(history), realtime_edges(history)];
+    let mut found = find_cycles_of_kind(WRITE_CYCLE_NAMES, &[&writes], &orderings, &[]);
+    found.extend(find_cycles_of_kind(READ_CYCLE_NAMES, &[&reads], &orderings, &[]));
+    let both = find_cycles_of_kind(READ_CYCLE_NAMES, &[&reads, &writes], &orderings, &found);
     found.extend(both);
     found
 }
 
 /// Finds the cycles in `edges` alone, then with process order added, then with real time.
-fn of_kind(names: [&'static str; 3], edges: &[&Edges], by: &[Edges; 3], before: &[Cycle]) -> Vec<Cycle> {
-    let mut known: SortedSet<usize> = before.iter().flat_map(|cycle| cycle.ops.iter().copied()).collect();
+fn find_cycles_of_kind(names: [&'static str; 3], edges: &[&Edges], orderings: &[Edges; 3], stricter: &[Cycle]) -> Vec<Cycle> {
+    let mut in_cycles: SortedSet<usize> = stricter.iter().flat_map(|cycle| cycle.ops.iter().copied()).collect();
     let mut found = Vec::new();
-    for (name, by) in names.into_iter().zip(by) {
-        let all = union(edges.iter().copied().chain([by]));
-        for component in components(&all).iter().filter(|component| component.is_disjoint(&known)) {
-            found.extend(shortest(name, component, &all));
+    for (name, ordering) in names.into_iter().zip(orderings) {
+        let graph = union(edges.iter().copied().chain([ordering]));
+        for component in strongly_connected_components(&graph).iter().filter(|component| component.is_disjoint(&in_cycles)) {
+            found.extend(shortest_cycles(name, component, &graph));
         }
-        known.extend(found.iter().flat_map(|cycle: &Cycle| cycle.ops.iter().copied()));
+        in_cycles.extend(found.iter().flat_map(|cycle: &Cycle| cycle.ops.iter().copied()));
     }
     found
 }
 
 /// Merges edge sets. The first edge between two operations wins.
-fn union<'a>(all: impl Iterator<Item = &'a Edges>) -> Edges {
+fn union<'a>(edge_sets: impl Iterator<Item = &'a Edges>) -> Edges {
     let mut union = Edges::new();
-    for (from, to) in all.flatten() {
-        let known = union.entry(*from).or_default();
+    for (from, to) in edge_sets.flatten() {
+        let targets = union.entry(*from).or_default();
         for (to, edge) in to {
-            known.entry(*to).or_insert_with(|| edge.clone());
+            targets.entry(*to).or_insert_with(|| edge.clone());
         }
     }
     union
 }
 
-fn add(edges: &mut Edges, from: usize, to: usize, edge: String) {
+fn add_edge(edges: &mut Edges, from: usize, to: usize, edge: String) {
     if from != to {
         edges.entry(from).or_default().entry(to).or_insert(edge);
     }
 }
 
 /// Returns the ww edges and the wr edges.
-fn data(history: &[&Op], order: &Order) -> (Edges, Edges) {
+fn data_edges(history: &[&Op], order: &VersionOrder) -> (Edges, Edges) {
     let read = read_by_ok(history);
     let committed: Vec<&&Op> = history.iter().filter(|op| is_committed(op, &read)).collect();
     let writer: SortedMap<(&str, &str), usize> =
         committed.iter().flat_map(|op| op.sends().map(|sent| (sent, op.index))).collect();
     let (mut writes, mut reads) = (Edges::new(), Edges::new());
-    for (key, before, after) in order.successions() {
+    for (key, before, after) in order.consecutive_pairs() {
         if let (Some(from), Some(to)) = (writer.get(&(key, before)), writer.get(&(key, after))) {
-            add(&mut writes, *from, *to, format!("ww {key} {before}->{after}"));
+            add_edge(&mut writes, *from, *to, format!("ww {key} {before}->{after}"));
         }
     }
     for op in history.iter().filter(|op| op.outcome == Outcome::Ok) {
         for (key, _, value) in op.reads() {
             if let Some(from) = writer.get(&(key, value)) {
-                add(&mut reads, *from, op.index, format!("wr {key} {value}"));
+                add_edge(&mut reads, *from, op.index, format!("wr {key} {value}"));
             }
         }
     }
@@ -101,12 +101,12 @@ fn data(history: &[&Op], order: &Order) -> (Edges, Edges) {
 }
 
 /// Links each ok operation to the next one in the same process.
-fn by_process(history: &[&Op]) -> Edges {
+fn process_edges(history: &[&Op]) -> Edges {
     let mut edges = Edges::new();
     let mut last: SortedMap<i64, usize> = SortedMap::new();
-    for op in history.iter().filter(|op| op.outcome == Outcome::Ok && op.limits().is_none()) {
-        if let Some(before) = last.insert(op.process, op.index) {
-            add(&mut edges, before, op.index, format!("process {}", op.process));
+    for op in history.iter().filter(|op| op.outcome == Outcome::Ok && op.assigned_keys().is_none()) {
+        if let Some(previous) = last.insert(op.process, op.index) {
+            add_edge(&mut edges, previous, op.index, format!("process {}", op.process));
         }
     }
     edges
@@ -114,71 +114,70 @@ fn by_process(history: &[&Op]) -> Edges {
 
 /// Links each ok operation to those that started after it ended, omitting transitive edges. An indeterminate operation
 /// can take effect at any later time, so nothing is known to follow it.
-fn by_realtime(history: &[&Op]) -> Edges {
-    let work = history.iter().filter(|op| op.outcome != Outcome::Fail && op.limits().is_none());
+fn realtime_edges(history: &[&Op]) -> Edges {
+    let work = history.iter().filter(|op| op.outcome != Outcome::Fail && op.assigned_keys().is_none());
     let mut moments: SortedMap<(usize, bool), &Op> = SortedMap::new();
     for op in work {
         moments.insert((op.index, true), op);
-        if let Some(began) = op.began {
-            moments.insert((began.index, false), op);
+        if let Some(start) = op.began {
+            moments.insert((start.index, false), op);
         }
     }
     let mut edges = Edges::new();
-    let mut over: SortedSet<usize> = SortedSet::new();
-    let mut before: SortedMap<usize, Vec<usize>> = SortedMap::new();
+    let mut frontier: SortedSet<usize> = SortedSet::new();
+    let mut predecessors: SortedMap<usize, Vec<usize>> = SortedMap::new();
     for ((_, is_end), op) in moments {
         if !is_end {
-            over.iter().for_each(|done| add(&mut edges, *done, op.index, "realtime".into()));
-            before.insert(op.index, over.iter().copied().collect());
+            frontier.iter().for_each(|done| add_edge(&mut edges, *done, op.index, "realtime".into()));
+            predecessors.insert(op.index, frontier.iter().copied().collect());
         } else if op.outcome == Outcome::Ok {
-            let implied: SortedSet<usize> = before.remove(&op.index).into_iter().flatten().collect();
-            over.retain(|done| !implied.contains(done));
-            over.insert(op.index);
+            let implied: SortedSet<usize> = predecessors.remove(&op.index).into_iter().flatten().collect();
+            frontier.retain(|done| !implied.contains(done));
+            frontier.insert(op.index);
         }
     }
     edges
 }
 
 /// Returns the strongly connected components that have at least two operations (Tarjan's algorithm).
-fn components(edges: &Edges) -> Vec<SortedSet<usize>> {
-    let mut search = Search::default();
+fn strongly_connected_components(edges: &Edges) -> Vec<SortedSet<usize>> {
+    let mut search = TarjanSearch::default();
     for start in edges.keys().rev() {
         search.visit(*start, edges);
     }
-    search.found
+    search.components
 }
 
 #[derive(Default)]
-struct Search {
-    /// Each operation's discovery index and low-link.
-    numbers: SortedMap<usize, (usize, usize)>,
+struct TarjanSearch {
+    index_and_low_link: SortedMap<usize, (usize, usize)>,
     stack: Vec<usize>,
     on_stack: SortedSet<usize>,
-    found: Vec<SortedSet<usize>>,
+    components: Vec<SortedSet<usize>>,
 }
 
-impl Search {
+impl TarjanSearch {
     fn visit(&mut self, start: usize, edges: &Edges) {
-        let nexts = |of: usize| edges.get(&of).into_iter().flat_map(SortedMap::keys).copied();
-        if self.numbers.contains_key(&start) {
+        let successors = |op: usize| edges.get(&op).into_iter().flat_map(SortedMap::keys).copied();
+        if self.index_and_low_link.contains_key(&start) {
             return;
         }
         self.enter(start);
-        let mut way = vec![(start, nexts(start))];
-        while let Some((at, rest)) = way.last_mut() {
-            let at = *at;
+        let mut path = vec![(start, successors(start))];
+        while let Some((current, rest)) = path.last_mut() {
+            let current = *current;
             match rest.next() {
-                Some(next) if !self.numbers.contains_key(&next) => {
+                Some(next) if !self.index_and_low_link.contains_key(&next) => {
                     self.enter(next);
-                    way.push((next, nexts(next)));
+                    path.push((next, successors(next)));
                 }
-                Some(next) if self.on_stack.contains(&next) => self.lead_back(at, self.numbers[&next].0),
+                Some(next) if self.on_stack.contains(&next) => self.update_low_link(current, self.index_and_low_link[&next].0),
                 Some(_) => {}
                 None => {
-                    way.pop();
-                    self.leave(at);
-                    if let Some((before, _)) = way.last() {
-                        self.lead_back(*before, self.numbers[&at].1);
+                    path.pop();
+                    self.leave(current);
+                    if let Some((parent, _)) = path.last() {
+                        self.update_low_link(*parent, self.index_and_low_link[&current].1);
                     }
                 }
             }
@@ -186,36 +185,36 @@ impl Search {
     }
 
     fn enter(&mut self, op: usize) {
-        self.numbers.insert(op, (self.numbers.len(), self.numbers.len()));
+        self.index_and_low_link.insert(op, (self.index_and_low_link.len(), self.index_and_low_link.len()));
         self.stack.push(op);
         self.on_stack.insert(op);
     }
 
-    fn lead_back(&mut self, op: usize, to: usize) {
-        let (_, earliest) = self.numbers.get_mut(&op).expect("the operation was visited");
-        *earliest = (*earliest).min(to);
+    fn update_low_link(&mut self, op: usize, to: usize) {
+        let (_, low_link) = self.index_and_low_link.get_mut(&op).expect("the operation was visited");
+        *low_link = (*low_link).min(to);
     }
 
     /// Finishes visiting an operation. If it can't reach any earlier operation, it's the root of a component.
     fn leave(&mut self, op: usize) {
-        let (number, earliest) = self.numbers[&op];
-        if number != earliest {
+        let (index, low_link) = self.index_and_low_link[&op];
+        if index != low_link {
             return;
         }
         let from = self.stack.iter().rposition(|other| *other == op).expect("the operation was visited");
         let component: SortedSet<usize> = self.stack.drain(from..).collect();
         self.on_stack.retain(|op| !component.contains(op));
         if component.len() > 1 {
-            self.found.push(component);
+            self.components.push(component);
         }
     }
 }
 
-fn shortest(name: &'static str, component: &SortedSet<usize>, edges: &Edges) -> Vec<Cycle> {
+fn shortest_cycles(name: &'static str, component: &SortedSet<usize>, edges: &Edges) -> Vec<Cycle> {
     let mut seen: SortedSet<SortedSet<usize>> = SortedSet::new();
     let mut found = Vec::new();
     for start in component.iter().rev() {
-        let ops = circle(*start, component, edges);
+        let ops = shortest_cycle_through(*start, component, edges);
         if seen.insert(ops.iter().copied().collect()) {
             let edges = ops.windows(2).map(|pair| edges[&pair[0]][&pair[1]].clone()).collect();
             found.push(Cycle { name, ops, edges });
@@ -225,23 +224,23 @@ fn shortest(name: &'static str, component: &SortedSet<usize>, edges: &Edges) -> 
 }
 
 /// Returns the shortest path from `start` back to itself within a component.
-fn circle(start: usize, component: &SortedSet<usize>, edges: &Edges) -> Vec<usize> {
-    let mut came: SortedMap<usize, usize> = SortedMap::new();
+fn shortest_cycle_through(start: usize, component: &SortedSet<usize>, edges: &Edges) -> Vec<usize> {
+    let mut parents: SortedMap<usize, usize> = SortedMap::new();
     let mut queue = VecDeque::from([start]);
-    while let Some(at) = queue.pop_front() {
-        for next in edges[&at].keys().filter(|next| component.contains(next)) {
+    while let Some(current) = queue.pop_front() {
+        for next in edges[&current].keys().filter(|next| component.contains(next)) {
             if *next == start {
-                let mut way = vec![start, at];
-                let mut back = at;
-                while back != start {
-                    back = came[&back];
-                    way.push(back);
+                let mut path = vec![start, current];
+                let mut op = current;
+                while op != start {
+                    op = parents[&op];
+                    path.push(op);
                 }
-                way.reverse();
-                return way;
+                path.reverse();
+                return path;
             }
-            if !came.contains_key(next) {
-                came.insert(*next, at);
+            if !parents.contains_key(next) {
+                parents.insert(*next, current);
                 queue.push_back(*next);
             }
         }

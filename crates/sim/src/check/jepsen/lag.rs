@@ -21,7 +21,7 @@ pub struct Lag {
 /// Returns the lag of each poll, for each key that its process reads. Polls with no start time are skipped. A process
 /// reads all its assigned keys, but a subscribed key only counts once the process has read from it.
 pub fn realtime_lags(history: &[Op]) -> Vec<Lag> {
-    let known = KnownOffsets::of(history);
+    let known = KnownOffsets::from_history(history);
     let mut read: SortedMap<i64, SortedMap<&str, i64>> = SortedMap::new();
     let mut lags = Vec::new();
     for op in history.iter().filter(|op| op.outcome == Outcome::Ok) {
@@ -33,17 +33,17 @@ pub fn realtime_lags(history: &[Op]) -> Vec<Lag> {
             }
             Kind::Subscribe(_) => offsets.clear(),
             Kind::Work(actions) if op.is_txn || actions.iter().any(|action| matches!(action, Action::Poll(_))) => {
-                for (key, offset) in furthest(op) {
-                    let known = offsets.entry(key).or_insert(offset);
-                    *known = offset.max(*known);
+                for (key, offset) in highest_offsets(op) {
+                    let highest = offsets.entry(key).or_insert(offset);
+                    *highest = offset.max(*highest);
                 }
-                let Some(began) = op.began else { continue };
-                let of = |(key, offset): (&&str, &i64)| {
-                    let since = known.since(key, offset + 1).unwrap_or(u64::MAX);
-                    let (process, key, time_us) = (op.process, (*key).to_owned(), began.time_us);
+                let Some(start) = op.began else { continue };
+                let lag_of = |(key, offset): (&&str, &i64)| {
+                    let since = known.known_since(key, offset + 1).unwrap_or(u64::MAX);
+                    let (process, key, time_us) = (op.process, (*key).to_owned(), start.time_us);
                     Lag { process, key, time_us, lag_us: time_us.saturating_sub(since) }
                 };
-                lags.extend(offsets.iter().map(of));
+                lags.extend(offsets.iter().map(lag_of));
             }
             Kind::Work(_) => {}
         }
@@ -57,21 +57,21 @@ pub fn worst_realtime_lag(history: &[Op]) -> Option<Lag> {
 }
 
 /// Returns the highest offset of each key in an operation, or -1 if a poll returned nothing for the key.
-fn furthest(op: &Op) -> SortedMap<&str, i64> {
-    let mut furthest = SortedMap::new();
-    let mut see = |key, offset: i64| {
-        let known = furthest.entry(key).or_insert(-1);
+fn highest_offsets(op: &Op) -> SortedMap<&str, i64> {
+    let mut highest = SortedMap::new();
+    let mut observe = |key, offset: i64| {
+        let known = highest.entry(key).or_insert(-1);
         *known = offset.max(*known);
     };
     for action in op.actions() {
         match action {
-            Action::Send { key, offset, .. } => offset.iter().for_each(|offset| see(key.as_str(), *offset)),
+            Action::Send { key, offset, .. } => offset.iter().for_each(|offset| observe(key.as_str(), *offset)),
             Action::Poll(keys) => keys.iter().for_each(|(key, values)| {
-                see(key.as_str(), values.iter().map(|(offset, _)| *offset).max().unwrap_or(-1));
+                observe(key.as_str(), values.iter().map(|(offset, _)| *offset).max().unwrap_or(-1));
             }),
         }
     }
-    furthest
+    highest
 }
 
 /// For each key, when each new highest offset became known. Offsets and times are both ascending.
@@ -80,10 +80,10 @@ struct KnownOffsets<'a> {
 }
 
 impl<'a> KnownOffsets<'a> {
-    fn of(history: &'a [Op]) -> Self {
+    fn from_history(history: &'a [Op]) -> Self {
         let mut keys: SortedMap<&str, Vec<(i64, u64)>> = SortedMap::new();
         for op in history.iter().filter(|op| matches!(op.outcome, Outcome::Ok | Outcome::Info)) {
-            for (key, offset) in furthest(op) {
+            for (key, offset) in highest_offsets(op) {
                 let known = keys.entry(key).or_default();
                 if known.last().map_or(-1, |(highest, _)| *highest) < offset {
                     known.push((offset, op.time_us));
@@ -94,7 +94,7 @@ impl<'a> KnownOffsets<'a> {
     }
 
     /// Returns when `offset` or a higher one was first known to exist.
-    fn since(&self, key: &str, offset: i64) -> Option<u64> {
+    fn known_since(&self, key: &str, offset: i64) -> Option<u64> {
         let known = self.keys.get(key)?;
         known.get(known.partition_point(|(highest, _)| *highest < offset)).map(|(_, time_us)| *time_us)
     }

@@ -13,22 +13,20 @@
 
 mod cycles;
 mod lag;
-mod order;
-mod telling;
+mod version_order;
+mod analysis;
 #[cfg(test)]
 mod tests;
 mod unseen;
 
-pub use crate::base::reports::{AnomalyExample, AnomalyGroup, Judgement};
-#[deprecated(note = "renamed to `AnomalyExample`")]
-pub type Told = AnomalyExample;
+pub use crate::base::reports::{AnomalyExample, AnomalyGroup, HistoryAnalysis};
 pub use cycles::Cycle;
 pub use lag::{Lag, realtime_lags, worst_realtime_lag};
-pub use telling::judge;
+pub use analysis::analyze_history;
 pub use unseen::{Unseen, unseen_series};
 
 use crate::base::{SortedMap, SortedSet};
-use order::Order;
+use version_order::VersionOrder;
 
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -177,15 +175,15 @@ pub enum Step {
 /// Returns every anomaly in a history.
 pub fn anomalies(history: &[Op]) -> Vec<Anomaly> {
     let history: Vec<&Op> = history.iter().filter(|op| op.outcome != Outcome::Invoke).collect();
-    let order = Order::of(&history);
+    let order = VersionOrder::from_history(&history);
     let mut found = order.inconsistent_offsets();
     found.extend(order.duplicates());
     found.extend(lost_writes(&history, &order));
-    found.extend(bad_reads(&history));
-    found.extend(history.iter().flat_map(|op| within(op, &order)));
-    found.extend(across(&history, &order));
-    found.extend(cycles::cycles(&history, &order).into_iter().map(Anomaly::Cycle));
-    found.extend(unseen(&history));
+    found.extend(aborted_and_precommitted_reads(&history));
+    found.extend(history.iter().flat_map(|op| anomalies_within_op(op, &order)));
+    found.extend(anomalies_across_ops(&history, &order));
+    found.extend(cycles::find_cycles(&history, &order).into_iter().map(Anomaly::Cycle));
+    found.extend(unseen_values(&history));
     found
 }
 
@@ -198,7 +196,7 @@ impl Op {
     }
 
     /// Returns the keys that this operation assigns or subscribes to.
-    fn limits(&self) -> Option<&SortedSet<String>> {
+    fn assigned_keys(&self) -> Option<&SortedSet<String>> {
         match &self.kind {
             Kind::Work(_) => None,
             Kind::Assign(keys) | Kind::Subscribe(keys) => Some(keys),
@@ -226,11 +224,11 @@ impl Op {
     /// Returns the key, offset, and value of each read.
     fn reads(&self) -> impl Iterator<Item = (&str, i64, &str)> {
         let polls = self.actions().iter().filter_map(|action| match action {
-            Action::Poll(all) => Some(all),
+            Action::Poll(by_key) => Some(by_key),
             Action::Send { .. } => None,
         });
-        polls.flat_map(|all| {
-            all.iter().flat_map(|(key, values)| {
+        polls.flat_map(|by_key| {
+            by_key.iter().flat_map(|(key, values)| {
                 values.iter().map(move |(offset, value)| (key.as_str(), *offset, value.as_str()))
             })
         })
@@ -255,15 +253,15 @@ fn is_committed(op: &Op, read: &SortedSet<(&str, &str)>) -> bool {
     op.outcome == Outcome::Ok || op.outcome == Outcome::Info && op.sends().any(|sent| read.contains(&sent))
 }
 
-fn lost_writes(history: &[&Op], order: &Order) -> Vec<Anomaly> {
+fn lost_writes(history: &[&Op], order: &VersionOrder) -> Vec<Anomaly> {
     let read = read_by_ok(history);
     let mut furthest: SortedMap<&str, (usize, usize)> = SortedMap::new();
     for op in history.iter().filter(|op| op.outcome == Outcome::Ok) {
         for (key, _, value) in op.reads() {
-            let Some(index) = order.first(key, value) else { continue };
-            let known = furthest.entry(key).or_insert((index, op.index));
-            if index > known.0 {
-                *known = (index, op.index);
+            let Some(index) = order.first_index(key, value) else { continue };
+            let highest = furthest.entry(key).or_insert((index, op.index));
+            if index > highest.0 {
+                *highest = (index, op.index);
             }
         }
     }
@@ -271,7 +269,7 @@ fn lost_writes(history: &[&Op], order: &Order) -> Vec<Anomaly> {
     for op in history.iter().filter(|op| is_committed(op, &read)) {
         for (key, value) in op.sends().filter(|sent| !read.contains(sent)) {
             let Some(&(max_read_index, max_read)) = furthest.get(key) else { continue };
-            let Some(index) = order.last(key, value).filter(|last| *last <= max_read_index) else { continue };
+            let Some(index) = order.last_index(key, value).filter(|last| *last <= max_read_index) else { continue };
             let (key, value, writer) = (key.into(), value.into(), op.index);
             lost.push(Anomaly::LostWrite { key, value, index, max_read_index, writer, max_read });
         }
@@ -280,18 +278,18 @@ fn lost_writes(history: &[&Op], order: &Order) -> Vec<Anomaly> {
 }
 
 /// Finds G1a, and transactions that read their own writes.
-fn bad_reads(history: &[&Op]) -> Vec<Anomaly> {
+fn aborted_and_precommitted_reads(history: &[&Op]) -> Vec<Anomaly> {
     let failed = history.iter().filter(|op| op.outcome == Outcome::Fail);
     let aborted: SortedMap<(&str, &str), usize> =
         failed.flat_map(|op| op.sends().map(|sent| (sent, op.index))).collect();
     let mut found = Vec::new();
     for op in history.iter().filter(|op| op.outcome == Outcome::Ok) {
-        let own: SortedSet<(&str, &str)> = op.sends().collect();
+        let own_writes: SortedSet<(&str, &str)> = op.sends().collect();
         for (key, _, value) in op.reads() {
             if let Some(&writer) = aborted.get(&(key, value)) {
                 found.push(Anomaly::AbortedRead { key: key.into(), value: value.into(), writer, reader: op.index });
             }
-            if op.is_txn && own.contains(&(key, value)) {
+            if op.is_txn && own_writes.contains(&(key, value)) {
                 found.push(Anomaly::PrecommittedRead { key: key.into(), value: value.into(), op: op.index });
             }
         }
@@ -299,36 +297,35 @@ fn bad_reads(history: &[&Op]) -> Vec<Anomaly> {
     found
 }
 
-fn step(what: Step, key: &str, values: [&str; 2], ops: &[usize], order: &Order) -> Option<Anomaly> {
-    let places = (order.first(key, values[0])?, order.first(key, values[1])?);
-    let delta = places.1 as i64 - places.0 as i64;
-    let is_skip = matches!(what, Step::IntPollSkip | Step::IntSendSkip | Step::PollSkip);
+fn check_step(kind: Step, key: &str, values: [&str; 2], ops: &[usize], order: &VersionOrder) -> Option<Anomaly> {
+    let indexes = (order.first_index(key, values[0])?, order.first_index(key, values[1])?);
+    let delta = indexes.1 as i64 - indexes.0 as i64;
+    let is_skip = matches!(kind, Step::IntPollSkip | Step::IntSendSkip | Step::PollSkip);
     if is_skip && delta <= 1 || !is_skip && delta >= 1 {
         return None;
     }
-    let skipped = if is_skip { order.between(key, places.0, places.1) } else { Vec::new() };
+    let skipped = if is_skip { order.values_between(key, indexes.0, indexes.1) } else { Vec::new() };
     let values = values.map(str::to_owned);
-    Some(Anomaly::Step { what, key: key.into(), values, delta, skipped, ops: ops.to_vec() })
+    Some(Anomaly::Step { what: kind, key: key.into(), values, delta, skipped, ops: ops.to_vec() })
 }
 
-/// Finds anomalies within one operation.
-fn within(op: &Op, order: &Order) -> Vec<Anomaly> {
+fn anomalies_within_op(op: &Op, order: &VersionOrder) -> Vec<Anomaly> {
     let mut found = Vec::new();
     for (key, values) in by_key(op.reads().map(|(key, _, value)| (key, value))) {
         if op.rebalanced.contains(key) {
             continue;
         }
         for pair in values.windows(2) {
-            for what in [Step::IntPollSkip, Step::IntNonmonotonicPoll] {
-                found.extend(step(what, key, [pair[0], pair[1]], &[op.index], order));
+            for kind in [Step::IntPollSkip, Step::IntNonmonotonicPoll] {
+                found.extend(check_step(kind, key, [pair[0], pair[1]], &[op.index], order));
             }
         }
     }
     for (key, values) in by_key(op.sends()) {
-        let known: Vec<&str> = values.into_iter().filter(|value| order.first(key, value).is_some()).collect();
+        let known: Vec<&str> = values.into_iter().filter(|value| order.first_index(key, value).is_some()).collect();
         for pair in known.windows(2) {
-            for what in [Step::IntSendSkip, Step::IntNonmonotonicSend] {
-                found.extend(step(what, key, [pair[0], pair[1]], &[op.index], order));
+            for kind in [Step::IntSendSkip, Step::IntNonmonotonicSend] {
+                found.extend(check_step(kind, key, [pair[0], pair[1]], &[op.index], order));
             }
         }
     }
@@ -336,12 +333,12 @@ fn within(op: &Op, order: &Order) -> Vec<Anomaly> {
 }
 
 /// Finds anomalies between a process's consecutive operations.
-fn across(history: &[&Op], order: &Order) -> Vec<Anomaly> {
+fn anomalies_across_ops(history: &[&Op], order: &VersionOrder) -> Vec<Anomaly> {
     type Last<'a> = SortedMap<(i64, &'a str), (usize, &'a str)>;
     let (mut polls, mut sends) = (Last::new(), Last::new());
     let mut found = Vec::new();
     for op in history {
-        if let Some(keys) = op.limits() {
+        if let Some(keys) = op.assigned_keys() {
             if op.outcome != Outcome::Fail {
                 polls.retain(|(process, key), _| *process != op.process || keys.contains(*key));
                 sends.retain(|(process, key), _| *process != op.process || keys.contains(*key));
@@ -350,9 +347,9 @@ fn across(history: &[&Op], order: &Order) -> Vec<Anomaly> {
         }
         for (key, values) in by_key(op.reads().map(|(key, _, value)| (key, value))) {
             let (first, last) = (values[0], values[values.len() - 1]);
-            if let Some(&(before, value)) = polls.get(&(op.process, key)) {
-                for what in [Step::PollSkip, Step::NonmonotonicPoll] {
-                    found.extend(step(what, key, [value, first], &[before, op.index], order));
+            if let Some(&(previous_op, value)) = polls.get(&(op.process, key)) {
+                for kind in [Step::PollSkip, Step::NonmonotonicPoll] {
+                    found.extend(check_step(kind, key, [value, first], &[previous_op, op.index], order));
                 }
             }
             if op.outcome == Outcome::Ok {
@@ -361,8 +358,8 @@ fn across(history: &[&Op], order: &Order) -> Vec<Anomaly> {
         }
         for (key, values) in by_key(op.sends()) {
             let (first, last) = (values[0], values[values.len() - 1]);
-            if let Some(&(before, value)) = sends.get(&(op.process, key)) {
-                found.extend(step(Step::NonmonotonicSend, key, [value, first], &[before, op.index], order));
+            if let Some(&(previous_op, value)) = sends.get(&(op.process, key)) {
+                found.extend(check_step(Step::NonmonotonicSend, key, [value, first], &[previous_op, op.index], order));
             }
             if matches!(op.outcome, Outcome::Ok | Outcome::Info) {
                 sends.insert((op.process, key), (op.index, last));
@@ -372,7 +369,7 @@ fn across(history: &[&Op], order: &Order) -> Vec<Anomaly> {
     found
 }
 
-fn unseen(history: &[&Op]) -> Vec<Anomaly> {
+fn unseen_values(history: &[&Op]) -> Vec<Anomaly> {
     let read = read_by_ok(history);
     let ok = history.iter().filter(|op| op.outcome == Outcome::Ok).flat_map(|op| op.sends());
     let unseen = ok.filter(|sent| !read.contains(sent));

@@ -12,22 +12,22 @@ use crate::base::{SortedMap, SortedSet};
 /// - `txn` makes the operation a transaction, and `moved x` means that `x` was rebalanced.
 /// - `begin 0` marks the start of process 0's next operation.
 fn history(text: &str) -> Vec<Op> {
-    let mut begun: SortedMap<i64, Moment> = SortedMap::new();
+    let mut started: SortedMap<i64, Moment> = SortedMap::new();
     let mut ops = Vec::new();
     for (index, line) in text.trim().lines().map(str::trim).enumerate() {
         if let Some(process) = line.strip_prefix("begin ") {
             let moment = Moment { index, time_us: index as u64 };
-            begun.insert(process.parse().expect("a number"), moment);
+            started.insert(process.parse().expect("a number"), moment);
         } else {
-            let mut op = op(index, line);
-            op.began = begun.remove(&op.process);
+            let mut op = parse_op(index, line);
+            op.began = started.remove(&op.process);
             ops.push(op);
         }
     }
     ops
 }
 
-fn op(index: usize, line: &str) -> Op {
+fn parse_op(index: usize, line: &str) -> Op {
     let mut words = line.split_whitespace();
     let outcome = match words.next() {
         Some("ok") => Outcome::Ok,
@@ -46,7 +46,7 @@ fn op(index: usize, line: &str) -> Op {
         "subscribe" => op.kind = Kind::Subscribe(keys()),
         _ => {}
     }
-    if op.limits().is_some() {
+    if op.assigned_keys().is_some() {
         return op;
     }
     let Kind::Work(actions) = &mut op.kind else { unreachable!("it was set") };
@@ -57,26 +57,26 @@ fn op(index: usize, line: &str) -> Op {
             "moved" => {
                 op.rebalanced.insert(words.next().expect("a key").to_owned());
             }
-            _ => actions.push(action(word)),
+            _ => actions.push(parse_action(word)),
         }
     }
     op
 }
 
-fn action(word: &str) -> Action {
-    let at = |word: &str| -> (String, Option<i64>) {
+fn parse_action(word: &str) -> Action {
+    let split_offset = |word: &str| -> (String, Option<i64>) {
         match word.split_once('@') {
             Some((value, offset)) => (value.to_owned(), Some(offset.parse().expect("an offset"))),
             None => (word.to_owned(), None),
         }
     };
     if let Some((key, value)) = word.split_once(':') {
-        let (value, offset) = at(value);
+        let (value, offset) = split_offset(value);
         return Action::Send { key: key.into(), value, offset };
     }
     let (key, values) = word.split_once('=').expect("a send or a read");
     let read = |word: &str| {
-        let (value, offset) = at(word);
+        let (value, offset) = split_offset(word);
         (offset.expect("a read has an offset"), value)
     };
     let values = values.split(',').filter(|word| !word.is_empty()).map(read).collect();
@@ -84,42 +84,42 @@ fn action(word: &str) -> Action {
 }
 
 /// Returns the anomalies in a history.
-fn found(text: &str) -> Vec<Anomaly> {
+fn anomalies_in(text: &str) -> Vec<Anomaly> {
     anomalies(&history(text))
 }
 
 fn steps(text: &str) -> Vec<(Step, String, i64)> {
-    let of = |anomaly: Anomaly| match anomaly {
-        Anomaly::Step { what, values, delta, .. } => Some((what, values.join(" "), delta)),
+    let as_step = |anomaly: Anomaly| match anomaly {
+        Anomaly::Step { what: step, values, delta, .. } => Some((step, values.join(" "), delta)),
         _ => None,
     };
-    found(text).into_iter().filter_map(of).collect()
+    anomalies_in(text).into_iter().filter_map(as_step).collect()
 }
 
 #[test]
 fn only_reading_a_definitely_failed_write_is_an_aborted_read() {
     let read = "ok 1 x=a@0,b@1";
     let aborted = Anomaly::AbortedRead { key: "x".into(), value: "b".into(), writer: 1, reader: 2 };
-    assert_eq!(found(&format!("ok 0 x:a@0\nfail 0 x:b\n{read}")), [aborted]);
+    assert_eq!(anomalies_in(&format!("ok 0 x:a@0\nfail 0 x:b\n{read}")), [aborted]);
     // An indeterminate write may have succeeded.
-    assert_eq!(found(&format!("ok 0 x:a@0\ninfo 0 x:b\n{read}")), []);
+    assert_eq!(anomalies_in(&format!("ok 0 x:a@0\ninfo 0 x:b\n{read}")), []);
     // An indeterminate poll didn't show anything to its client.
-    assert_eq!(found("fail 0 x:b\ninfo 1 x=b@1"), []);
+    assert_eq!(anomalies_in("fail 0 x:b\ninfo 1 x=b@1"), []);
 }
 
 #[test]
 fn a_transaction_must_not_read_its_own_writes() {
-    let own = Anomaly::PrecommittedRead { key: "x".into(), value: "a".into(), op: 0 };
-    assert_eq!(found("ok 0 txn x:a@0 x=a@0"), [own]);
-    assert_eq!(found("ok 0 x:a@0 x=a@0"), [], "this is allowed outside a transaction");
+    let anomaly = Anomaly::PrecommittedRead { key: "x".into(), value: "a".into(), op: 0 };
+    assert_eq!(anomalies_in("ok 0 txn x:a@0 x=a@0"), [anomaly]);
+    assert_eq!(anomalies_in("ok 0 x:a@0 x=a@0"), [], "this is allowed outside a transaction");
 }
 
 #[test]
 fn an_acknowledged_value_that_is_never_read_is_unseen() {
     let unseen = Anomaly::Unseen { key: "x".into(), value: "b".into() };
-    assert_eq!(found("ok 0 x:a@0\nok 0 x:b@1\ninfo 0 x:c\nfail 0 x:d\nok 1 x=a@0"), [unseen]);
+    assert_eq!(anomalies_in("ok 0 x:a@0\nok 0 x:b@1\ninfo 0 x:c\nfail 0 x:d\nok 1 x=a@0"), [unseen]);
     // It isn't lost, because no consumer has read past it.
-    let lost = |text: &str| found(text).iter().any(|anomaly| matches!(anomaly, Anomaly::LostWrite { .. }));
+    let lost = |text: &str| anomalies_in(text).iter().any(|anomaly| matches!(anomaly, Anomaly::LostWrite { .. }));
     assert!(!lost("ok 0 x:a@0\nok 0 x:b@1\nok 1 x=a@0"));
     assert!(lost("ok 0 x:a@0\nok 0 x:b@1\nok 1 x=a@0,c@2"));
 }
@@ -131,7 +131,7 @@ fn an_indeterminate_write_is_lost_if_another_write_of_its_operation_was_read() {
             Anomaly::LostWrite { value, .. } => Some(value),
             _ => None,
         };
-        found(text).into_iter().filter_map(value).collect()
+        anomalies_in(text).into_iter().filter_map(value).collect()
     };
     let after = "ok 1 x=c@2\nok 1 y=b@0";
     assert_eq!(lost(&format!("info 0 x:a@0 y:b@0\n{after}")), ["a"], "b is there, so a must be");
@@ -143,7 +143,7 @@ fn an_indeterminate_write_is_lost_if_another_write_of_its_operation_was_read() {
 #[test]
 fn polls_establish_offsets_regardless_of_their_outcome() {
     let conflict =
-        |text: &str| found(text).iter().any(|anomaly| matches!(anomaly, Anomaly::InconsistentOffsets { .. }));
+        |text: &str| anomalies_in(text).iter().any(|anomaly| matches!(anomaly, Anomaly::InconsistentOffsets { .. }));
     for outcome in ["ok", "info", "fail"] {
         assert!(conflict(&format!("ok 0 x:a@0\n{outcome} 1 x=b@0")), "{outcome}");
     }
@@ -153,8 +153,8 @@ fn polls_establish_offsets_regardless_of_their_outcome() {
 #[test]
 fn offset_gaps_are_not_skips() {
     // Transactions and compaction both leave gaps.
-    assert_eq!(found("ok 0 x:a@0 x:b@7\nok 1 x=a@0,b@7"), []);
-    assert_eq!(found("ok 0 x:a@0 x:b@7\nok 1 x=a@0\nok 1 x=b@7"), []);
+    assert_eq!(anomalies_in("ok 0 x:a@0 x:b@7\nok 1 x=a@0,b@7"), []);
+    assert_eq!(anomalies_in("ok 0 x:a@0 x:b@7\nok 1 x=a@0\nok 1 x=b@7"), []);
 }
 
 #[test]
@@ -184,11 +184,11 @@ fn a_poll_must_continue_where_the_previous_one_ended() {
 
 /// Returns each cycle's name and edges, and whether Kafka allows it.
 fn cycles(text: &str) -> Vec<(&'static str, String, bool)> {
-    let of = |anomaly: Anomaly| match anomaly {
+    let as_cycle = |anomaly: Anomaly| match anomaly {
         Anomaly::Cycle(cycle) => Some((cycle.name, cycle.edges.join(", "), cycle.is_allowed())),
         _ => None,
     };
-    found(text).into_iter().filter_map(of).collect()
+    anomalies_in(text).into_iter().filter_map(as_cycle).collect()
 }
 
 #[test]
@@ -255,8 +255,8 @@ fn a_stricter_cycle_only_hides_weaker_ones_among_the_same_operations() {
     let text = "ok 0 txn x:a@0 y:b@1\nok 1 txn x:c@1 y:d@0\nok 2 z:e@1\nok 2 z:f@0";
     let names: Vec<&str> = cycles(text).into_iter().map(|(name, ..)| name).collect();
     assert_eq!(names, ["G0", "G0-process"]);
-    let own = "ok 0 txn x:a@0 y:b@1\nok 0 txn x:c@1 y:d@0";
-    assert_eq!(cycles(own), [("G0", "ww y d->b, ww x a->c".into(), true)]);
+    let same_process = "ok 0 txn x:a@0 y:b@1\nok 0 txn x:c@1 y:d@0";
+    assert_eq!(cycles(same_process), [("G0", "ww y d->b, ww x a->c".into(), true)]);
 }
 
 #[test]
@@ -264,23 +264,23 @@ fn a_polls_lag_is_based_on_what_was_known_when_it_started() {
     let lags = |text: &str| -> Vec<(String, u64)> {
         realtime_lags(&history(text)).into_iter().map(|lag| (lag.key, lag.lag_us)).collect()
     };
-    let at = |key: &str, lag_us: u64| (key.to_owned(), lag_us);
+    let lag = |key: &str, lag_us: u64| (key.to_owned(), lag_us);
     // Counting lines from 0: `b` existed at 1, and a poll that started at 4 didn't return it.
     let log = "ok 0 x:a@0\nok 0 x:b@1\nbegin 1\nok 1 x=a@0\nbegin 1\nok 1 x=";
-    assert_eq!(lags(log), [at("x", 1), at("x", 3)]);
+    assert_eq!(lags(log), [lag("x", 1), lag("x", 3)]);
     // Values that the poll returns count as read, and values written after it started are ignored.
-    assert_eq!(lags("ok 0 x:a@0\nbegin 1\nok 1 x=a@0"), [at("x", 0)]);
-    assert_eq!(lags("begin 1\nok 0 x:a@0\nok 1 x="), [at("x", 0)]);
+    assert_eq!(lags("ok 0 x:a@0\nbegin 1\nok 1 x=a@0"), [lag("x", 0)]);
+    assert_eq!(lags("begin 1\nok 0 x:a@0\nok 1 x="), [lag("x", 0)]);
     // A higher offset proves that the lower ones exist, and so does another process's read. A failed send proves
     // nothing.
-    assert_eq!(lags("ok 0 x:d@3\nbegin 1\nok 1 x=a@0"), [at("x", 1)]);
-    assert_eq!(lags("info 2 x=a@0\nbegin 1\nok 1 x="), [at("x", 1)]);
-    assert_eq!(lags("fail 0 x:a@0\nbegin 1\nok 1 x="), [at("x", 0)]);
+    assert_eq!(lags("ok 0 x:d@3\nbegin 1\nok 1 x=a@0"), [lag("x", 1)]);
+    assert_eq!(lags("info 2 x=a@0\nbegin 1\nok 1 x="), [lag("x", 1)]);
+    assert_eq!(lags("fail 0 x:a@0\nbegin 1\nok 1 x="), [lag("x", 0)]);
     // A newly assigned key is read from the start. A subscribed key may belong to another member.
-    assert_eq!(lags("ok 0 x:a@0\nok 1 assign x y\nbegin 1\nok 1 y="), [at("x", 2), at("y", 0)]);
-    assert_eq!(lags("ok 0 x:a@0\nok 1 subscribe x y\nbegin 1\nok 1 y="), [at("y", 0)]);
+    assert_eq!(lags("ok 0 x:a@0\nok 1 assign x y\nbegin 1\nok 1 y="), [lag("x", 2), lag("y", 0)]);
+    assert_eq!(lags("ok 0 x:a@0\nok 1 subscribe x y\nbegin 1\nok 1 y="), [lag("y", 0)]);
     let kept = "ok 0 x:a@0\nok 1 x=a@0\nok 1 assign x\nbegin 1\nok 1 x=";
-    assert_eq!(lags(kept), [at("x", 0)], "the first poll has no start time, so it has no lag");
+    assert_eq!(lags(kept), [lag("x", 0)], "the first poll has no start time, so it has no lag");
     let worst = worst_realtime_lag(&history(log)).expect("there are polls");
     assert_eq!(worst, Lag { process: 1, key: "x".into(), time_us: 4, lag_us: 3 });
     assert_eq!(worst_realtime_lag(&history("ok 0 x:a@0")), None);

@@ -8,10 +8,10 @@ use crate::sim::World;
 const INTERVAL: SimDuration = SimDuration::from_secs(1);
 
 /// A shorter interruption isn't worth explaining.
-const NOTABLE: SimDuration = SimDuration::from_secs(2);
+const MIN_NOTABLE_INTERRUPTION: SimDuration = SimDuration::from_secs(2);
 
 /// At the end, a group is behind if it has this many times its normal lag, or if it never got down to normal.
-const BEHIND: u64 = 3;
+const BEHIND_LAG_FACTOR: u64 = 3;
 
 #[derive(Default)]
 pub(super) struct Observer {
@@ -63,14 +63,14 @@ impl Interruptions {
 
     /// Returns the main blocker, and the total time. Waiting for a failover ends on its own, so a blocker that doesn't
     /// comes first.
-    fn main(&self) -> Option<(Blocker, SimDuration)> {
-        let notable = self.totals.iter().filter(|(_, span)| **span >= NOTABLE);
+    fn main_blocker(&self) -> Option<(Blocker, SimDuration)> {
+        let notable = self.totals.iter().filter(|(_, span)| **span >= MIN_NOTABLE_INTERRUPTION);
         let (blocker, _) = notable.max_by_key(|(blocker, span)| (blocker.is_lasting(), **span))?;
         Some((*blocker, SimDuration(self.totals.values().map(|span| span.0).sum())))
     }
 
     fn ongoing(&self) -> Option<Blocker> {
-        self.current.filter(|(_, span)| *span >= NOTABLE).map(|(blocker, _)| blocker)
+        self.current.filter(|(_, span)| *span >= MIN_NOTABLE_INTERRUPTION).map(|(blocker, _)| blocker)
     }
 }
 
@@ -114,7 +114,7 @@ impl Observer {
     pub(super) fn finish(self, world: &World) -> Diagnosis {
         let groups: SortedSet<&str> = world.consumers().filter_map(|(_, consumer)| consumer.group()).collect();
         let overload = groups.iter().find_map(|group| self.overload(world, group));
-        let tolerance = if world.measure(Measure::CatchUp) == NEVER { 1 } else { BEHIND };
+        let tolerance = if world.measure(Measure::CatchUp) == NEVER { 1 } else { BEHIND_LAG_FACTOR };
         let scale = world.traffic_scale();
         let problem = overload
             .map(|load| Overload {
@@ -128,8 +128,8 @@ impl Observer {
             .or_else(|| world.is_behind(tolerance).then_some(Problem::Behind));
         Diagnosis {
             problem,
-            writes: self.writes.main(),
-            reads: self.reads.main(),
+            writes: self.writes.main_blocker(),
+            reads: self.reads.main_blocker(),
             has_acks_zero: self.has_acks_zero,
             is_scaled: scale > 1,
         }
@@ -148,29 +148,29 @@ impl Observer {
         let mut subscribed = world.all_partitions();
         subscribed.retain(|tp| consumers.iter().any(|consumer| consumer.topics().any(|topic| *topic == tp.topic)));
         let active = if is_share { consumers.len() } else { consumers.len().min(subscribed.len()) };
-        let first: Vec<&Member> = self.first_members.iter().filter(|member| member.group == group).collect();
+        let first_members: Vec<&Member> = self.first_members.iter().filter(|member| member.group == group).collect();
         let had_capacity = !is_saturated(
             traffic(&subscribed),
-            first.iter().map(|member| member.capacity).fold(0, u64::saturating_add),
-        ) && (is_share || first.iter().all(|member| traffic(&member.assigned) <= member.capacity));
-        let has_lost_consumer = had_capacity && consumers.len() < first.len();
-        let whole = Overload {
+            first_members.iter().map(|member| member.capacity).fold(0, u64::saturating_add),
+        ) && (is_share || first_members.iter().all(|member| traffic(&member.assigned) <= member.capacity));
+        let has_lost_consumer = had_capacity && consumers.len() < first_members.len();
+        let group_load = Overload {
             limit: if active < consumers.len() { Bottleneck::Partitions } else { Bottleneck::Consumers },
             capacity: consumers[..active].iter().map(|consumer| capacity(consumer)).fold(0, u64::saturating_add),
             traffic: traffic(&subscribed),
             has_lost_consumer,
         };
-        if active > 0 && is_saturated(whole.traffic, whole.capacity) {
-            return Some(whole);
+        if active > 0 && is_saturated(group_load.traffic, group_load.capacity) {
+            return Some(group_load);
         }
         let has_owners = !is_share && consumers.iter().all(|consumer| consumer.is_settled(world.now()));
-        let each = consumers.iter().filter(|_| has_owners).map(|consumer| Overload {
+        let consumer_loads = consumers.iter().filter(|_| has_owners).map(|consumer| Overload {
             limit: Bottleneck::BusiestConsumer,
             capacity: capacity(consumer),
             traffic: traffic(&consumer.assigned()),
             has_lost_consumer,
         });
-        each.filter(|load| load.traffic > load.capacity && world.is_behind(1)).max_by_key(|load| load.traffic)
+        consumer_loads.filter(|load| load.traffic > load.capacity && world.is_behind(1)).max_by_key(|load| load.traffic)
     }
 }
 
@@ -186,5 +186,5 @@ fn capacity(consumer: &Consumer) -> u64 {
 }
 
 fn committed_end(world: &World, tp: &TopicPartition) -> i64 {
-    world.law_state().committed_end(tp).unwrap_or(0)
+    world.guarantee_state().committed_end(tp).unwrap_or(0)
 }

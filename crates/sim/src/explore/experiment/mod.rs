@@ -5,8 +5,8 @@ mod diagnosis;
 
 use crate::base::SimTime;
 use crate::base::reports::{Diagnosis, Experiment, Measure, QUESTIONS, RunResult, Series, Unit};
-use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, Size};
-use crate::script::{ACCURATE_WORK, CommandResult, Error, Position, Runner, Script, Statement};
+use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, SizeEstimate};
+use crate::script::{MAX_ACCURATE_WORK, CommandResult, Error, Position, Runner, Script, Statement};
 use crate::sim::usage::MEGABYTE;
 
 /// The scripts of the built-in questions, in the order of [`QUESTIONS`].
@@ -26,11 +26,11 @@ const MAX_RUNS: usize = 1_000;
 const MAX_SECONDS: u64 = 2 * 86_400;
 
 /// Roughly how much CPU time the engine needs, in microseconds, for one record and for each host's simulated second.
-const COST: (u64, u64) = (60, 150);
+const CPU_COST_MICROS: (u64, u64) = (60, 150);
 
 /// Returns the script of a built-in question.
 pub fn question(name: &str) -> Option<&'static str> {
-    QUESTIONS.iter().position(|(known, _)| *known == name).map(|nth| SCRIPTS[nth])
+    QUESTIONS.iter().position(|(known, _)| *known == name).map(|index| SCRIPTS[index])
 }
 
 /// Parses an experiment, checks that all of its variants are valid, and estimates its cost.
@@ -39,22 +39,22 @@ pub fn question(name: &str) -> Option<&'static str> {
 /// Returns the first problem.
 pub fn plan(text: &str) -> Result<Experiment, Error> {
     let mut experiment = read(text)?;
-    let at = Position { line: experiment.lines.map_or(1, |(first, _)| first + 1), column: 1 };
+    let position = Position { line: experiment.lines.map_or(1, |(first, _)| first + 1), column: 1 };
     if experiment.runs() > MAX_RUNS {
-        let (runs, most) = (Unit::Count.format(experiment.runs() as u64), Unit::Count.format(MAX_RUNS as u64));
+        let (runs, max_runs) = (Unit::Count.format(experiment.runs() as u64), Unit::Count.format(MAX_RUNS as u64));
         return Err(Error::new(
-            at,
-            format!("cannot run {runs} simulations: the limit is {most}, so use fewer seeds or values"),
+            position,
+            format!("cannot run {runs} simulations: the limit is {max_runs}, so use fewer seeds or values"),
         ));
     }
     let mut sizes = Vec::new();
     for variant in 0..experiment.variants() {
-        let size = Size::of(&Script::parse(&experiment.variant_script(variant))?);
-        if size.least_seconds > MAX_SECONDS {
-            return Err(over_limit(at, "seconds", MAX_SECONDS));
+        let size = SizeEstimate::of(&Script::parse(&experiment.variant_script(variant))?);
+        if size.min_seconds > MAX_SECONDS {
+            return Err(limit_error(position, "seconds", MAX_SECONDS));
         }
-        let micros = size.records.saturating_add(size.backlog / size.scale).min(MAX_RECORDS) * COST.0
-            + size.seconds.min(MAX_SECONDS) * size.hosts * COST.1
+        let micros = size.records.saturating_add(size.backlog / size.scale).min(MAX_RECORDS) * CPU_COST_MICROS.0
+            + size.seconds.min(MAX_SECONDS) * size.hosts * CPU_COST_MICROS.1
             + size.bytes.min(MAX_MEGABYTES * MEGABYTE) / 200;
         experiment.cost_ms += micros * u64::from(experiment.seeds) / 1_000;
         sizes.push(size);
@@ -64,7 +64,7 @@ pub fn plan(text: &str) -> Result<Experiment, Error> {
 }
 
 /// Explains `scale traffic`, if any variant uses it.
-fn scaling_assumption(sizes: &[Size]) -> Option<String> {
+fn scaling_assumption(sizes: &[SizeEstimate]) -> Option<String> {
     let factor = sizes.iter().map(|size| size.scale).max().filter(|factor| *factor > 1)?;
     let up_to = if sizes.iter().all(|size| size.scale == factor) { "" } else { "up to " };
     let mut text = format!(
@@ -73,7 +73,7 @@ fn scaling_assumption(sizes: &[Size]) -> Option<String> {
          scaled back up, so counts are approximate, and a count below {factor} can show as 0. Latency percentiles, median lag, \
          and retries are distorted by scaling. Catch-up time agrees with an unscaled run only on average."
     );
-    if let Some(work) = sizes.iter().filter(|it| it.scale > 1).map(|it| it.work).max().filter(|it| *it > ACCURATE_WORK)
+    if let Some(work) = sizes.iter().filter(|it| it.scale > 1).map(|it| it.max_work).max().filter(|it| *it > MAX_ACCURATE_WORK)
     {
         text +=
             &format!(" A scaled record takes {}, which can make rebalances look slower.", Unit::Time.format(work.0));
@@ -173,15 +173,15 @@ fn check_limits(runner: &Runner) -> Result<(), Error> {
         (produced.bytes / MEGABYTE, "MB of records", MAX_MEGABYTES),
     ];
     match limits.into_iter().find(|(used, _, limit)| used > limit) {
-        Some((_, unit, limit)) => Err(over_limit(runner.position(), unit, limit)),
+        Some((_, unit, limit)) => Err(limit_error(runner.position(), unit, limit)),
         None => Ok(()),
     }
 }
 
-fn over_limit(at: Position, unit: &str, limit: u64) -> Error {
+fn limit_error(position: Position, unit: &str, limit: u64) -> Error {
     let limit = Unit::Count.format(limit);
     Error::new(
-        at,
+        position,
         format!(
             "cannot simulate this many {unit} in one run: the limit is {limit}, so use a shorter run or less traffic, or raise the scale factor"
         ),

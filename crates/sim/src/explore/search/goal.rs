@@ -1,23 +1,23 @@
 //! Handles the search's goal, the condition that must never be true: parses it, checks that the setup can exercise it,
 //! and explains why it became true.
 
-use super::plan::breaks;
+use super::plan::run_until_failure;
 pub use crate::base::reports::SearchGoal;
 use crate::base::{SimDuration, SimTime, SortedSet};
-use crate::check::LAWS;
+use crate::check::GUARANTEES;
 use crate::script::{Expression, ExpressionKind, Query, Runner, Value};
 use crate::sim::World;
 
 /// How many seconds a run continues after its last command. A group takes 45 seconds to notice a dead member.
-const PATIENCE: u64 = 60;
+const FOLLOW_UP_SECS: u64 = 60;
 
 /// Returns suggested goals for this cluster's topics, groups, and producers.
-pub fn promises(world: &World) -> Vec<SearchGoal> {
-    let mut all = Vec::new();
-    let mut add = |title: String, never: String| all.push(SearchGoal { title, never });
+pub fn suggested_goals(world: &World) -> Vec<SearchGoal> {
+    let mut goals = Vec::new();
+    let mut add = |title: String, never: String| goals.push(SearchGoal { title, never });
     for topic in world.topics().iter().map(|topic| &topic.name).filter(|name| !name.starts_with("__")) {
-        let word = if world.producer(topic).is_some() { "topic " } else { "" };
-        add(format!("{topic} loses no records"), format!("lost({word}{topic}) > 0"));
+        let prefix = if world.producer(topic).is_some() { "topic " } else { "" };
+        add(format!("{topic} loses no records"), format!("lost({prefix}{topic}) > 0"));
     }
     let groups: SortedSet<&str> = world.consumers().filter_map(|(_, consumer)| consumer.group()).collect();
     for group in groups {
@@ -31,14 +31,14 @@ pub fn promises(world: &World) -> Vec<SearchGoal> {
         add(format!("{name} never waits more than 5 s"), format!("slowest-ack({name}) > 5s"));
     }
     add("All guarantees hold".into(), "not laws hold".into());
-    all
+    goals
 }
 
 /// Parses a predicate or the ID of a guarantee.
-pub(super) fn read(text: &str) -> Result<Expression, String> {
+pub(super) fn parse(text: &str) -> Result<Expression, String> {
     let text = text.trim();
-    let is_law = LAWS.iter().any(|(law, _)| *law == text);
-    let never = Expression::predicate(&if is_law { format!("not law({text}) holds") } else { text.to_owned() });
+    let is_guarantee = GUARANTEES.iter().any(|(id, _)| *id == text);
+    let never = Expression::predicate(&if is_guarantee { format!("not law({text}) holds") } else { text.to_owned() });
     match never.map_err(|error| format!("invalid condition `{text}`: {}", error.message))? {
         Expression { kind: ExpressionKind::LawsHold | ExpressionKind::LawHolds(_), .. } => Err(format!(
             "expected a condition that must never be true, but `{text}` should always be true: use `not {text}`"
@@ -48,14 +48,14 @@ pub(super) fn read(text: &str) -> Result<Expression, String> {
 }
 
 /// Keeps running after the last command, which ran at `last`. Returns whether `never` becomes true.
-pub(super) fn breaks_after(runner: &mut Runner, never: &Expression, last: SimTime) -> bool {
+pub(super) fn fails_after(runner: &mut Runner, never: &Expression, last: SimTime) -> bool {
     // Once all replicas are back in sync, every loss has been counted.
-    let may_end = !never.asks_laws() && never.queries().into_iter().all(is_loss);
-    for seconds in (3..=PATIENCE).step_by(3) {
-        if breaks(runner, never, last + SimDuration::from_secs(seconds)) {
+    let can_stop_early = !never.refers_to_guarantees() && never.queries().into_iter().all(is_loss_query);
+    for seconds in (3..=FOLLOW_UP_SECS).step_by(3) {
+        if run_until_failure(runner, never, last + SimDuration::from_secs(seconds)) {
             return true;
         }
-        if may_end && is_whole(runner.world()) {
+        if can_stop_early && is_healthy(runner.world()) {
             break;
         }
     }
@@ -63,7 +63,7 @@ pub(super) fn breaks_after(runner: &mut Runner, never: &Expression, last: SimTim
 }
 
 /// Returns whether all faults have ended and every replica is in sync.
-fn is_whole(world: &World) -> bool {
+fn is_healthy(world: &World) -> bool {
     let is_in_sync = |tp: &_| world.partition(tp).is_some_and(|it| it.isr.len() == it.replicas.len());
     world.is_up()
         && world.unusual_links().next().is_none()
@@ -71,11 +71,11 @@ fn is_whole(world: &World) -> bool {
         && world.all_partitions().iter().all(is_in_sync)
 }
 
-pub(super) fn is_loss(query: &Query) -> bool {
+pub(super) fn is_loss_query(query: &Query) -> bool {
     matches!(query, Query::Lost(_) | Query::LostIn(_))
 }
 
-fn groups(never: &Expression) -> impl Iterator<Item = &String> {
+fn referenced_groups(never: &Expression) -> impl Iterator<Item = &String> {
     never.queries().into_iter().filter_map(|query| match query {
         Query::Duplicates(group) | Query::Unprocessed(group) | Query::Skipped(group) => Some(group),
         _ => None,
@@ -84,10 +84,10 @@ fn groups(never: &Expression) -> impl Iterator<Item = &String> {
 
 /// Rejects unknown names, so that a typo doesn't make the cluster look unbreakable.
 pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), String> {
-    let is_there =
+    let group_exists =
         |group: &str| world.group(group).is_some() || world.consumers().any(|(_, c)| c.group() == Some(group));
     let missing = never.evaluate(world).missing.into_iter().map(|(_, message)| message).next();
-    match missing.or_else(|| groups(never).find(|group| !is_there(group)).map(|group| format!("no group {group}"))) {
+    match missing.or_else(|| referenced_groups(never).find(|group| !group_exists(group)).map(|group| format!("no group {group}"))) {
         Some(missing) => Err(format!("{} refers to something that isn't in this setup ({missing}).", never.text)),
         None => Ok(()),
     }
@@ -96,26 +96,26 @@ pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), Strin
 /// Rejects a setup with no writes, which would also look unbreakable.
 pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String> {
     use Query::{Duplicates, Failed, Lag, Lost, LostIn, Skipped, SlowestAck, Unprocessed};
-    let mut own = world.all_partitions();
-    own.retain(|tp| !tp.topic.starts_with("__"));
+    let mut user_partitions = world.all_partitions();
+    user_partitions.retain(|tp| !tp.topic.starts_with("__"));
     let queries = never.queries();
     match queries[..] {
         [Lost(Some(name))] if world.producer(name).is_some() => {}
-        [Lost(Some(topic)) | LostIn(topic)] => own.retain(|tp| *tp.topic == **topic),
+        [Lost(Some(topic)) | LostIn(topic)] => user_partitions.retain(|tp| *tp.topic == **topic),
         _ => {}
     }
-    let is_written =
-        |tp| world.brokers().any(|(_, it)| world.replica(it.id(), tp).is_some_and(|log| log.log_end_offset() > 0));
+    let has_records =
+        |tp| world.brokers().any(|(_, broker)| world.replica(broker.id(), tp).is_some_and(|log| log.log_end_offset() > 0));
     let needs_records = |query: &&Query| {
         matches!(
             query,
             Lost(_) | LostIn(_) | Duplicates(_) | Unprocessed(_) | Skipped(_) | Lag(..) | Failed(_) | SlowestAck(_)
         )
     };
-    if own.iter().any(is_written) || !queries.iter().all(needs_records) {
+    if user_partitions.iter().any(has_records) || !queries.iter().all(needs_records) {
         return Ok(());
     }
-    let topic = own.first().map_or("orders", |tp| &tp.topic);
+    let topic = user_partitions.first().map_or("orders", |tp| &tp.topic);
     Err(
         match world
             .producers()
@@ -132,10 +132,10 @@ pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String
 
 /// Returns the reasons to distrust a search that finds nothing.
 pub(super) fn caveats(never: &Expression, world: &World) -> Vec<String> {
-    let mut all = Vec::new();
-    if asks_losses(never) {
-        let blind = world.producers().filter(|(_, producer)| producer.config().acks == 0);
-        all.extend(blind.map(|(_, producer)| {
+    let mut caveats = Vec::new();
+    if has_loss_query(never) {
+        let without_acks = world.producers().filter(|(_, producer)| producer.config().acks == 0);
+        caveats.extend(without_acks.map(|(_, producer)| {
             format!(
                 "{} has acks=0, so it can lose records, but only acknowledged records count as lost.",
                 producer.name()
@@ -143,29 +143,29 @@ pub(super) fn caveats(never: &Expression, world: &World) -> Vec<String> {
         }));
     }
     if world.producers().all(|(_, producer)| producer.workload().is_none()) {
-        all.push("No producer has a `--rate`, so most faults hit while no records were in flight.".into());
+        caveats.push("No producer has a `--rate`, so most faults hit while no records were in flight.".into());
     }
-    all
+    caveats
 }
 
-fn asks_losses(never: &Expression) -> bool {
-    never.queries().into_iter().any(is_loss)
+fn has_loss_query(never: &Expression) -> bool {
+    never.queries().into_iter().any(is_loss_query)
 }
 
 /// Describes the state at the moment `never` became true, and what the guarantee checks know about the cause.
-pub(super) fn explained(never: &Expression, world: &World) -> String {
-    let mut said = vec![never.findings(world)];
+pub(super) fn explain(never: &Expression, world: &World) -> String {
+    let mut parts = vec![never.findings(world)];
     // The summary covers all losses, so skip it if the expression counts only some of them.
     let lost = |query: &Query| Expression { kind: ExpressionKind::Query(query.clone()), ..never.clone() };
     let counts_all = |query: &&Query| lost(query).evaluate(world).value == Value::Number(world.lost() as i64);
-    if asks_losses(never) && never.queries().iter().any(counts_all) {
-        said.extend(world.first_loss().map(|loss| loss.what.clone()));
+    if has_loss_query(never) && never.queries().iter().any(counts_all) {
+        parts.extend(world.first_loss().map(|loss| loss.what.clone()));
     }
-    said.extend(groups(never).filter_map(|group| world.duplicate_causes(group).into_iter().next()));
+    parts.extend(referenced_groups(never).filter_map(|group| world.duplicate_causes(group).into_iter().next()));
     for query in never.queries() {
         if let Query::Failed(producer) = query {
-            said.extend(world.last_error(producer).flatten().map(str::to_owned));
+            parts.extend(world.last_error(producer).flatten().map(str::to_owned));
         }
     }
-    said.join("; ").trim_end_matches('.').to_owned()
+    parts.join("; ").trim_end_matches('.').to_owned()
 }

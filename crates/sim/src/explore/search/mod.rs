@@ -1,27 +1,27 @@
 //! The fault search: finds the fewest and mildest faults that make an expression true, and returns the shortest script
 //! that reproduces it.
 //!
-//! The user's input becomes a plan (`given`, `plan`). Fault schedules (`faults`) run against snapshots of the plan's
-//! run (`tries`) until the expression (`goal`) is true, and then the run is minimized (`shrink`). A search is
+//! The user's input becomes a plan (`first_run`, `plan`). Fault schedules (`faults`) run against snapshots of the plan's
+//! run (`attempts`) until the expression (`goal`) is true, and then the run is minimized (`shrink`). A search is
 //! deterministic. It advances one attempt at a time, so the caller can show progress and cancel.
 
 mod faults;
-mod given;
+mod first_run;
 mod goal;
 mod plan;
 mod shrink;
-mod tries;
+mod attempts;
 
 pub use crate::base::reports::{Counterexample, Options, Outcome, Progress};
 pub use faults::FaultKind;
-pub use goal::{SearchGoal, promises};
+pub use goal::{SearchGoal, suggested_goals};
 
-use super::counted;
+use super::format_count;
 use crate::base::SimTime;
 use crate::script::Expression;
-use given::FirstRun;
+use first_run::FirstRun;
 use shrink::Shrinker;
-use tries::Tries;
+use attempts::Attempts;
 
 /// A search for the faults that make an expression true.
 #[derive(Clone, Debug)]
@@ -34,10 +34,10 @@ pub struct Search {
 
 #[derive(Clone, Debug)]
 enum Phase {
-    Reading(Box<FirstRun>),
-    Trying(Box<Tries>),
+    FirstRun(Box<FirstRun>),
+    Trying(Box<Attempts>),
     Shrinking(Box<Shrinker>),
-    Over(Outcome),
+    Done(Outcome),
 }
 
 impl Search {
@@ -58,53 +58,53 @@ impl Search {
         if !(1..=8).contains(&options.max_faults) {
             return Err("expected 1 to 8 faults per try".into());
         }
-        let never = goal::read(never)?;
-        Ok(Self { never, options, tries: 0, phase: Phase::Reading(Box::new(FirstRun::new(script, seed, typed)?)) })
+        let never = goal::parse(never)?;
+        Ok(Self { never, options, tries: 0, phase: Phase::FirstRun(Box::new(FirstRun::new(script, seed, typed)?)) })
     }
 
     /// Runs one attempt.
     pub fn step(&mut self) -> Progress {
-        if let Some(next) = self.next_phase().unwrap_or_else(|why| Some(Phase::Over(Outcome::Unfit(why)))) {
+        if let Some(next) = self.next_phase().unwrap_or_else(|reason| Some(Phase::Done(Outcome::Unfit(reason)))) {
             self.phase = next;
         }
         let (sentence, outcome) = match &self.phase {
-            Phase::Trying(tries) if tries.level() > 0 => {
-                (format!("Trying {} at a time.", counted(tries.level(), "fault", "faults")), None)
+            Phase::Trying(tries) if tries.current_fault_count() > 0 => {
+                (format!("Trying {} at a time.", format_count(tries.current_fault_count(), "fault", "faults")), None)
             }
-            Phase::Reading(_) | Phase::Trying(_) => ("Running without added faults.".into(), None),
-            Phase::Shrinking(it) => (format!("Found a failure. Shortening the script: {} lines.", it.lines()), None),
-            Phase::Over(outcome) => ("Done.".into(), Some(outcome.clone())),
+            Phase::FirstRun(_) | Phase::Trying(_) => ("Running without added faults.".into(), None),
+            Phase::Shrinking(shrinker) => (format!("Found a failure. Shortening the script: {} lines.", shrinker.line_count()), None),
+            Phase::Done(outcome) => ("Done.".into(), Some(outcome.clone())),
         };
         Progress { tries: self.tries, of: self.options.tries, sentence, outcome }
     }
 
     fn next_phase(&mut self) -> Result<Option<Phase>, String> {
         let (never, options) = (&self.never, &self.options);
-        let is_over = match &mut self.phase {
-            Phase::Reading(given) => {
-                let tries = given.step()?.map(|(plan, end)| Tries::new(plan, end, options.clone()));
+        let is_done = match &mut self.phase {
+            Phase::FirstRun(first_run) => {
+                let tries = first_run.step()?.map(|(plan, end)| Attempts::new(plan, end, options.clone()));
                 return Ok(tries.map(|tries| Phase::Trying(Box::new(tries))));
             }
             Phase::Trying(tries) => {
                 self.tries += 1;
-                if let Some(broken) = tries.step(never)? {
-                    return Ok(Some(Phase::Shrinking(Box::new(Shrinker::new(broken, options.faults.clone(), never)))));
+                if let Some(failing_run) = tries.step(never)? {
+                    return Ok(Some(Phase::Shrinking(Box::new(Shrinker::new(failing_run, options.faults.clone(), never)))));
                 }
                 self.tries == options.tries
             }
             Phase::Shrinking(shrinker) => !shrinker.step(never),
-            Phase::Over(_) => false,
+            Phase::Done(_) => false,
         };
-        Ok(is_over.then(|| Phase::Over(self.stop())))
+        Ok(is_done.then(|| Phase::Done(self.stop())))
     }
 
     /// Returns the result so far: the shortest script found, or a summary of the attempts.
     pub fn stop(&self) -> Outcome {
         match &self.phase {
             Phase::Trying(tries) if self.tries > 0 => Outcome::Nothing(tries.report(&self.never)),
-            Phase::Reading(_) | Phase::Trying(_) => Outcome::Nothing("Stopped before the first try.".into()),
-            Phase::Shrinking(shrinker) => Outcome::Found(shrinker.found(&self.never)),
-            Phase::Over(outcome) => outcome.clone(),
+            Phase::FirstRun(_) | Phase::Trying(_) => Outcome::Nothing("Stopped before the first try.".into()),
+            Phase::Shrinking(shrinker) => Outcome::Found(shrinker.counterexample(&self.never)),
+            Phase::Done(outcome) => outcome.clone(),
         }
     }
 }

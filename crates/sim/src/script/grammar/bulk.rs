@@ -14,10 +14,10 @@ use crate::sim::{Command, RackFault};
 const MAX_CONSUMERS: i64 = 1_000;
 
 /// The most bytes for all the lines that `--count` generates in one script.
-const MAX_EXPANSION: usize = 64 << 20;
+const MAX_EXPANSION_BYTES: usize = 64 << 20;
 
 /// The approximate bytes for a parsed `consumer` line, on top of its text.
-const PARSED_LINE: usize = 1_000;
+const PARSED_LINE_BYTES: usize = 1_000;
 
 /// The size of the lines that `--count` has generated so far.
 #[derive(Default)]
@@ -34,11 +34,11 @@ impl Expansion {
     }
 
     fn add_generated(&mut self, line: &Line) -> Result<(), Error> {
-        self.0 += PARSED_LINE + line.text.len();
-        if self.0 > MAX_EXPANSION {
+        self.0 += PARSED_LINE_BYTES + line.text.len();
+        if self.0 > MAX_EXPANSION_BYTES {
             return Err(Error::new(
                 line.at,
-                format!("cannot expand `--count` past {} MiB: use fewer consumers", MAX_EXPANSION >> 20),
+                format!("cannot expand `--count` past {} MiB: use fewer consumers", MAX_EXPANSION_BYTES >> 20),
             ));
         }
         Ok(())
@@ -51,18 +51,18 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
     let statement = match verb.text.as_str() {
         "roll" => Some(super::roll::command(&mut ahead)?),
         "settle" => Some(settle(&mut ahead)?),
-        "override" => Some(overriding(verb, &mut ahead)?),
-        "clone" => Some(cloning(&mut ahead)?),
+        "override" => Some(override_client(verb, &mut ahead)?),
+        "clone" => Some(clone_consumer(&mut ahead)?),
         "restart" if ahead.take_word("--force").is_some() => {
             let name = ahead.expect_word("a client name")?.text;
-            ahead.end("the `restart` command")?;
+            ahead.expect_end("the `restart` command")?;
             Some(ScriptCommand::ForceRestart(name).into_statement())
         }
         "rollback" => Some(rollback(&mut ahead)?),
         "scale" if ahead.take_word("group").is_some() => {
             let group = ahead.expect_word("a group name")?.text;
             let size = flags::number(&ahead.expect_word("a number of consumers")?, 0, MAX_CONSUMERS)?;
-            ahead.end("the `scale` command")?;
+            ahead.expect_end("the `scale` command")?;
             Some(ScriptCommand::ScaleGroup(group, size as usize).into_statement())
         }
         "consumer" => consumers(verb, &mut ahead)?,
@@ -87,24 +87,24 @@ fn rollback(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{}`", kind.text)));
     }
     let name = cursor.expect_word("a name")?.text;
-    cursor.end("the `rollback` command")?;
+    cursor.expect_end("the `rollback` command")?;
     Ok(ScriptCommand::RollBack(kind.text, name).into_statement())
 }
 
 /// `clone consumer NAME NEW`.
-fn cloning(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+fn clone_consumer(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let kind = cursor.expect_word("`consumer` and two names, such as `clone consumer c1 c2`")?;
     if kind.text != "consumer" {
         return Err(kind.error(format!("expected `consumer`, found `{}`", kind.text)));
     }
     let original = cursor.expect_word("a consumer name")?.text;
     let name = flags::name(cursor.expect_word("a name for the new consumer")?, "consumer name")?;
-    cursor.end("the `clone` command")?;
+    cursor.expect_end("the `clone` command")?;
     Ok(ScriptCommand::CloneConsumer { original, name }.into_statement())
 }
 
 /// `override producer|consumer|group NAME …`, with the flags of `restart`.
-fn overriding(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+fn override_client(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let kind = cursor.expect_word("`producer`, `consumer`, or `group`")?;
     let name = cursor.expect_word("a name")?.text;
     let change = match kind.text.as_str() {
@@ -121,14 +121,14 @@ fn consumers(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, 
     let (mut count, mut words) = (None, Vec::new());
     while let Some(word) = cursor.word() {
         let number = match word.text.split_once('=') {
-            Some(("--count", _)) => flags::pair(&word)?.1,
+            Some(("--count", _)) => flags::key_value(&word)?.1,
             None if word.text == "--count" => cursor.expect_word("a number of consumers after `--count`")?,
             _ => {
                 words.push(word.text);
                 continue;
             }
         };
-        flags::once(&mut count, flags::number(&number, 0, MAX_CONSUMERS)?, &word)?;
+        flags::set_once(&mut count, flags::number(&number, 0, MAX_CONSUMERS)?, &word)?;
     }
     let (Some(count), Some((name, rest))) = (count, words.split_first()) else { return Ok(None) };
     let mut lines = Vec::new();
@@ -166,9 +166,9 @@ fn rack(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, Error
     let name = cursor.expect_word("a rack name")?.text;
     let fault = match fault {
         Some(fault) => fault,
-        None => RackFault::LimitLink(faults::limits(cursor)?),
+        None => RackFault::LimitLink(faults::link_limits(cursor)?),
     };
-    cursor.end(&format!("the `{}` command", verb.text))?;
+    cursor.expect_end(&format!("the `{}` command", verb.text))?;
     Ok(Some(Statement::Change(Command::Rack(name, fault))))
 }
 
@@ -177,10 +177,10 @@ fn settle(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let (mut within, mut jitter) = (None, SimDuration::ZERO);
     while let Some(flag) = flags::next(cursor, "settle", &["--within", "--jitter"])? {
         let name = flag.name.clone();
-        let span = parse_duration(&flag.value(cursor, "a duration")?)?;
+        let duration = parse_duration(&flag.value(cursor, "a duration")?)?;
         match name.text.as_str() {
-            "--within" => flags::once(&mut within, span, &name)?,
-            _ => jitter = jitter.max(span),
+            "--within" => flags::set_once(&mut within, duration, &name)?,
+            _ => jitter = jitter.max(duration),
         }
     }
     Ok(ScriptCommand::Settle { within: within.unwrap_or(SimDuration::from_secs(600)), jitter }.into_statement())

@@ -32,17 +32,17 @@ pub(super) struct ProducerFlags {
     /// The default config, with only this line's properties applied.
     config: ProducerConfig,
     /// The first flag that describes the records for `--rate` or `--burst` to send.
-    of_workload: Option<Word>,
+    workload_flag: Option<Word>,
 }
 
 /// `producer NAME --topic T [--rate 5/s] …`.
 pub(super) fn producer(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let name = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
-    let given = ProducerFlags::read("producer", cursor)?;
-    let mut changes = given.changes;
+    let parsed = ProducerFlags::parse("producer", cursor)?;
+    let mut changes = parsed.changes;
     let config = changes.config(&ProducerConfig::default()).map_err(|error| verb.error(error.to_string()))?;
     let topic = changes.topic.take().ok_or_else(|| missing_topic(cursor))?;
-    let flag = given.of_workload.as_ref().unwrap_or(verb);
+    let flag = parsed.workload_flag.as_ref().unwrap_or(verb);
     let workload = changes.workload(None).map_err(|error| flag.error(error.to_string()))?;
     Ok(Statement::Change(Command::Producer { name, topic, config, workload }))
 }
@@ -52,12 +52,12 @@ fn missing_topic(cursor: &mut Cursor<'_>) -> Error {
 }
 
 /// Returns `true` if the next word names a kind of client rather than a node.
-pub(super) fn is_next(mut cursor: Cursor<'_>) -> bool {
+pub(super) fn is_client_next(mut cursor: Cursor<'_>) -> bool {
     cursor.word().is_none_or(|word| matches!(word.text.as_str(), "producer" | "consumer" | "copier"))
 }
 
-pub(super) fn producer_changes(what: &str, cursor: &mut Cursor<'_>) -> Result<ProducerChanges, Error> {
-    Ok(ProducerFlags::read(what, cursor)?.changes)
+pub(super) fn producer_changes(command: &str, cursor: &mut Cursor<'_>) -> Result<ProducerChanges, Error> {
+    Ok(ProducerFlags::parse(command, cursor)?.changes)
 }
 
 /// Parses `restart producer NAME …`, or the same for a consumer or copier. The flags are changes to apply.
@@ -81,52 +81,52 @@ pub(super) fn restart(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 }
 
 impl ProducerFlags {
-    fn read(verb: &str, cursor: &mut Cursor<'_>) -> Result<Self, Error> {
-        let mut given = Self::default();
+    fn parse(verb: &str, cursor: &mut Cursor<'_>) -> Result<Self, Error> {
+        let mut parsed = Self::default();
         while let Some(flag) = flags::next(cursor, verb, &PRODUCER_FLAGS)? {
-            given.take(flag, cursor)?;
+            parsed.apply_flag(flag, cursor)?;
         }
-        Ok(given)
+        Ok(parsed)
     }
 
-    pub(super) fn take(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    pub(super) fn apply_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         let changes = &mut self.changes;
         match name.text.as_str() {
-            "--topic" => flags::once(&mut changes.topic, flag.value(cursor, "a topic name")?.text, &name),
-            "--cluster" => flags::once(&mut changes.cluster, flag.value(cursor, "a cluster name")?.text, &name),
-            "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
+            "--topic" => flags::set_once(&mut changes.topic, flag.value(cursor, "a topic name")?.text, &name),
+            "--cluster" => flags::set_once(&mut changes.cluster, flag.value(cursor, "a cluster name")?.text, &name),
+            "--in" => flags::set_once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
             "--rate" => {
                 let rate = workload::rate(&flag.value(cursor, "a rate such as `5/s`")?)?;
-                flags::once(&mut changes.interval, rate, &name)
+                flags::set_once(&mut changes.interval, rate, &name)
             }
             "--burst" => {
                 let burst = workload::burst(&flag.value(cursor, "a burst such as `100/5s`")?)?;
-                flags::once(&mut changes.burst, burst, &name)
+                flags::set_once(&mut changes.burst, burst, &name)
             }
             "--keys" => {
-                self.of_workload.get_or_insert(name.clone());
+                self.workload_flag.get_or_insert(name.clone());
                 let keys = workload::keys(&flag.value(cursor, "`none` or `uniform:10`")?)?;
-                flags::once(&mut changes.keys, keys, &name)
+                flags::set_once(&mut changes.keys, keys, &name)
             }
             "--value-size" => {
-                self.of_workload.get_or_insert(name.clone());
+                self.workload_flag.get_or_insert(name.clone());
                 let size = workload::value_size(&flag.value(cursor, "a number of bytes")?)?;
-                flags::once(&mut changes.value_size, size, &name)
+                flags::set_once(&mut changes.value_size, size, &name)
             }
             "--compression-type" => {
                 let value = flag.value(cursor, "a codec such as `lz4`")?;
-                flags::once(&mut self.compression, (), &name)?;
-                self.set("compression.type".to_owned(), &value)
+                flags::set_once(&mut self.compression, (), &name)?;
+                self.set_property("compression.type".to_owned(), &value)
             }
             _ => {
-                let (key, value) = flags::pair(&flag.value(cursor, "KEY=VALUE")?)?;
-                self.set(key, &value)
+                let (key, value) = flags::key_value(&flag.value(cursor, "KEY=VALUE")?)?;
+                self.set_property(key, &value)
             }
         }
     }
 
-    pub(super) fn set(&mut self, key: String, value: &Word) -> Result<(), Error> {
+    pub(super) fn set_property(&mut self, key: String, value: &Word) -> Result<(), Error> {
         self.config.set(&key, &value.text).map_err(|error| value.error(error.to_string()))?;
         self.changes.properties.push((key, value.text.clone()));
         Ok(())
@@ -134,7 +134,7 @@ impl ProducerFlags {
 }
 
 /// The arguments of `send`, for error messages.
-const SEND_WORDS: &str = "key=K, value=V, partition=N, topic=T, timestamp=T, or header NAME=VALUE";
+const SEND_ARGUMENTS: &str = "key=K, value=V, partition=N, topic=T, timestamp=T, or header NAME=VALUE";
 
 /// `send NAME [key=K] [value=V] [partition=N] [topic=T] [timestamp=T] [header NAME=VALUE]…`.
 pub(super) fn send(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
@@ -143,20 +143,20 @@ pub(super) fn send(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let mut headers = Vec::new();
     while let Some(word) = cursor.word() {
         if word.text == "header" {
-            let (name, value) = flags::pair(&cursor.expect_word("NAME=VALUE after `header`")?)?;
+            let (name, value) = flags::key_value(&cursor.expect_word("NAME=VALUE after `header`")?)?;
             headers.push((name, value.text));
             continue;
         }
-        let (name, given) = flags::pair(&word)
-            .map_err(|_| word.error(format!("invalid `send` argument `{}`: expected {SEND_WORDS}", word.text)))?;
+        let (name, argument) = flags::key_value(&word)
+            .map_err(|_| word.error(format!("invalid `send` argument `{}`: expected {SEND_ARGUMENTS}", word.text)))?;
         let name = Word { text: name, at: word.at };
         match name.text.as_str() {
-            "key" => flags::once(&mut key, given.text, &name)?,
-            "value" => flags::once(&mut value, given.text, &name)?,
-            "partition" => flags::once(&mut partition, flags::number(&given, 0, i64::from(i32::MAX))? as i32, &name)?,
-            "topic" => flags::once(&mut topic, given.text, &name)?,
-            "timestamp" => flags::once(&mut timestamp_ms, timestamp(&given)?, &name)?,
-            other => return Err(name.error(format!("unknown `send` argument `{other}=`: expected {SEND_WORDS}"))),
+            "key" => flags::set_once(&mut key, argument.text, &name)?,
+            "value" => flags::set_once(&mut value, argument.text, &name)?,
+            "partition" => flags::set_once(&mut partition, flags::number(&argument, 0, i64::from(i32::MAX))? as i32, &name)?,
+            "topic" => flags::set_once(&mut topic, argument.text, &name)?,
+            "timestamp" => flags::set_once(&mut timestamp_ms, timestamp(&argument)?, &name)?,
+            other => return Err(name.error(format!("unknown `send` argument `{other}=`: expected {SEND_ARGUMENTS}"))),
         }
     }
     Ok(Statement::Change(Command::Send { producer, key, value, partition, topic, timestamp_ms, headers }))
@@ -178,14 +178,14 @@ fn timestamp(word: &Word) -> Result<i64, Error> {
 /// `begin NAME`.
 pub(super) fn begin(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let producer = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
-    cursor.end("the `begin` command")?;
+    cursor.expect_end("the `begin` command")?;
     Ok(Statement::Change(Command::BeginTransaction { producer }))
 }
 
 /// `abort NAME`.
 pub(super) fn abort(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let producer = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
-    cursor.end("the `abort` command")?;
+    cursor.expect_end("the `abort` command")?;
     Ok(Statement::Change(Command::AbortTransaction { producer }))
 }
 
@@ -196,7 +196,7 @@ pub(super) fn send_offsets(cursor: &mut Cursor<'_>) -> Result<Statement, Error> 
     let mut offsets = Vec::new();
     let mut next = Some(cursor.expect_word("PARTITION=OFFSET, such as `orders-0=5`")?);
     while let Some(word) = next {
-        let (tp, offset) = flags::pair(&word)?;
+        let (tp, offset) = flags::key_value(&word)?;
         offsets.push((consumers::partition(&tp, &word)?, flags::number(&offset, 0, i64::MAX)?));
         next = cursor.word();
     }
@@ -206,7 +206,7 @@ pub(super) fn send_offsets(cursor: &mut Cursor<'_>) -> Result<Statement, Error> 
 /// `flush NAME`.
 pub(super) fn flush(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let producer = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
-    cursor.end("the `flush` command")?;
+    cursor.expect_end("the `flush` command")?;
     Ok(Statement::Change(Command::Flush { producer }))
 }
 
@@ -220,6 +220,6 @@ pub(super) fn input(cursor: &mut Cursor<'_>) -> Statement {
 /// `close NAME`.
 pub(super) fn close(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let client = flags::name(cursor.expect_word("a client name")?, "client name")?;
-    cursor.end("the `close` command")?;
+    cursor.expect_end("the `close` command")?;
     Ok(Statement::Change(Command::Close { client }))
 }

@@ -12,18 +12,18 @@ const MIRROR_FLAGS: [&str; 7] = ["--from", "--to", "--topics", "--groups", "--sy
 /// `mirror NAME --from A --to B [--topics PATTERNS] [--groups PATTERNS] [--sync-groups] [--both-ways] [--set KEY=VALUE]…`.
 pub(super) fn mirror(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let name = flags::name(cursor.expect_word("a mirror name")?, "mirror name")?;
-    let (mut from, mut to, mut back, mut set) = (None, None, None, Vec::new());
+    let (mut from, mut to, mut both_ways, mut overrides) = (None, None, None, Vec::new());
     while let Some(flag) = flags::next(cursor, "mirror", &MIRROR_FLAGS)? {
         let word = flag.name.clone();
         match word.text.as_str() {
-            "--from" => flags::once(&mut from, cluster_name(flag.value(cursor, "a cluster name")?)?, &word)?,
-            "--to" => flags::once(&mut to, cluster_name(flag.value(cursor, "a cluster name")?)?, &word)?,
-            "--both-ways" => flags::once(&mut back, flag.no_value()?, &word)?,
+            "--from" => flags::set_once(&mut from, cluster_name(flag.value(cursor, "a cluster name")?)?, &word)?,
+            "--to" => flags::set_once(&mut to, cluster_name(flag.value(cursor, "a cluster name")?)?, &word)?,
+            "--both-ways" => flags::set_once(&mut both_ways, flag.expect_no_value()?, &word)?,
             "--sync-groups" => {
-                set.push(flag.no_value().map(|()| ("sync.group.offsets.enabled".into(), "true".into()))?)
+                overrides.push(flag.expect_no_value().map(|()| ("sync.group.offsets.enabled".into(), "true".into()))?)
             }
-            "--set" => set.push(flags::pair(&flag.value(cursor, "KEY=VALUE")?).map(|(key, value)| (key, value.text))?),
-            filter => set.push((filter[2..].to_owned(), flag.value(cursor, "comma-separated names or patterns")?.text)),
+            "--set" => overrides.push(flags::key_value(&flag.value(cursor, "KEY=VALUE")?).map(|(key, value)| (key, value.text))?),
+            filter => overrides.push((filter[2..].to_owned(), flag.value(cursor, "comma-separated names or patterns")?.text)),
         }
     }
     let (Some(from), Some(to)) = (from, to) else {
@@ -34,9 +34,9 @@ pub(super) fn mirror(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, 
         (format!("{from}.bootstrap.servers"), format!("{from}:9092")),
         (format!("{to}.bootstrap.servers"), format!("{to}:9092")),
         (format!("{from}->{to}.enabled"), "true".to_owned()),
-        (format!("{to}->{from}.enabled"), back.is_some().to_string()),
+        (format!("{to}->{from}.enabled"), both_ways.is_some().to_string()),
     ];
-    properties.append(&mut set);
+    properties.append(&mut overrides);
     MirrorConfig::read(&properties).map_err(|error| verb.error(error.0))?;
     Ok(Statement::Change(Command::Clusters(ClusterCommand::Mirror(name, properties))))
 }
@@ -50,15 +50,15 @@ pub(super) fn mirror_maker(cursor: &mut Cursor<'_>) -> Result<Statement, Error> 
         return Err(option.error("options aren't simulated here: one process runs every flow that the file enables"));
     }
     cursor.take_word("&");
-    cursor.end("the `connect-mirror-maker.sh` command")?;
+    cursor.expect_end("the `connect-mirror-maker.sh` command")?;
     Ok(Statement::Change(Command::Clusters(ClusterCommand::MirrorFile(path))))
 }
 
 /// Validates a cluster name. Dots aren't allowed, because a dot separates the cluster prefix from a topic name.
 pub(super) fn cluster_name(word: Word) -> Result<String, Error> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-';
     match word.text.starts_with(|c: char| c.is_ascii_alphabetic())
-        && word.text.chars().all(fits)
+        && word.text.chars().all(is_allowed)
         && word.text.len() <= 32
     {
         true => Ok(word.text),
@@ -84,21 +84,21 @@ pub(super) fn fault(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<State
         "crash" => ClusterCommand::Nodes(name, NodesFault::Crash),
         "power-loss" => ClusterCommand::Nodes(name, NodesFault::PowerLoss),
         "start" => ClusterCommand::Nodes(name, NodesFault::Start),
-        "cut" => ClusterCommand::Link([name, other(cursor)?], LinkFault::Cut),
-        "heal" => ClusterCommand::Link([name, other(cursor)?], LinkFault::Heal),
-        "slow" => ClusterCommand::Link([name, other(cursor)?], latency(cursor)?),
-        one => {
+        "cut" => ClusterCommand::Link([name, other_cluster(cursor)?], LinkFault::Cut),
+        "heal" => ClusterCommand::Link([name, other_cluster(cursor)?], LinkFault::Heal),
+        "slow" => ClusterCommand::Link([name, other_cluster(cursor)?], latency(cursor)?),
+        unsupported => {
             return Err(verb.error(format!(
-                "cannot `{one}` a whole cluster: specify one node, or use `crash`, `power-loss`, or `start`"
+                "cannot `{unsupported}` a whole cluster: specify one node, or use `crash`, `power-loss`, or `start`"
             )));
         }
     };
-    cursor.end(&format!("the `{}` command", verb.text))?;
+    cursor.expect_end(&format!("the `{}` command", verb.text))?;
     Ok(Some(Statement::Change(Command::Clusters(command))))
 }
 
 /// Parses `cluster B`, the other end of the link.
-fn other(cursor: &mut Cursor<'_>) -> Result<String, Error> {
+fn other_cluster(cursor: &mut Cursor<'_>) -> Result<String, Error> {
     let at = cursor.position();
     cursor.take_word("cluster").ok_or_else(|| Error::new(at, "expected the other cluster, such as `cluster B`"))?;
     cluster_name(cursor.expect_word("a cluster name")?)

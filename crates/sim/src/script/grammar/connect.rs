@@ -9,7 +9,7 @@ use crate::script::error::Error;
 use crate::sim::{Command, ConnectCommand};
 
 /// The minimum interval between a feed's lines or rows.
-const FASTEST: SimDuration = SimDuration::from_millis(1);
+const MIN_FEED_INTERVAL: SimDuration = SimDuration::from_millis(1);
 
 fn change(command: ConnectCommand) -> Statement {
     Statement::Change(Command::Connect(command))
@@ -20,23 +20,23 @@ pub(super) fn worker(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, 
     let name = flags::name(cursor.expect_word("a worker name")?, "worker name")?;
     let (mut port, mut config) = (None, WorkerConfig::default());
     while let Some(flag) = flags::next(cursor, "worker", &["--port", "--set"])? {
-        let given = flag.name.clone();
-        if given.text == "--port" {
-            flags::once(&mut port, flags::number(&flag.value(cursor, "a port")?, 1, 65_535)? as u16, &given)?;
+        let flag_name = flag.name.clone();
+        if flag_name.text == "--port" {
+            flags::set_once(&mut port, flags::number(&flag.value(cursor, "a port")?, 1, 65_535)? as u16, &flag_name)?;
         } else {
-            let (key, value) = flags::pair(&flag.value(cursor, "KEY=VALUE")?)?;
-            config.set(&key, &value.text).map_err(|why| value.error(why))?;
+            let (key, value) = flags::key_value(&flag.value(cursor, "KEY=VALUE")?)?;
+            config.set(&key, &value.text).map_err(|reason| value.error(reason))?;
         }
     }
-    config.validate().map_err(|why| verb.error(why))?;
+    config.validate().map_err(|reason| verb.error(reason))?;
     Ok(change(ConnectCommand::Worker { name, port, config }))
 }
 
 /// `sql "STATEMENT"`.
 pub(super) fn sql(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let text = cursor.expect_word("a SQL statement in double quotes, such as \"SELECT * FROM orders\"")?;
-    cursor.end("the `sql` command (put the whole statement in double quotes)")?;
-    Ok(change(ConnectCommand::Sql(Sql::parse(&text.text).map_err(|why| text.error(why))?)))
+    cursor.expect_end("the `sql` command (put the whole statement in double quotes)")?;
+    Ok(change(ConnectCommand::Sql(Sql::parse(&text.text).map_err(|reason| text.error(reason))?)))
 }
 
 /// `feed file PATH --rate 5/s [--line TEXT]` or `feed table NAME --rate 5/s`. Either one also accepts `--stop`.
@@ -50,16 +50,16 @@ pub(super) fn feed(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let name = cursor.expect_word(&format!("a {} name", kind.text))?.text;
     let (mut interval, mut line) = (None, None);
     while let Some(flag) = flags::next(cursor, "feed", known)? {
-        let given = flag.name.clone();
-        match given.text.as_str() {
-            "--line" => flags::once(
+        let flag_name = flag.name.clone();
+        match flag_name.text.as_str() {
+            "--line" => flags::set_once(
                 &mut line,
                 flag.value(cursor, "a line of text (use {n} for the line number)")?.text,
-                &given,
+                &flag_name,
             )?,
-            "--stop" => interval = Some(flag.no_value().map(|()| None)?),
+            "--stop" => interval = Some(flag.expect_no_value().map(|()| None)?),
             _ => match workload::rate(&flag.value(cursor, "a rate such as `5/s`")?)? {
-                rate if rate < FASTEST => return Err(given.error("invalid rate: a feed can write at most 1000/s")),
+                rate if rate < MIN_FEED_INTERVAL => return Err(flag_name.error("invalid rate: a feed can write at most 1000/s")),
                 rate => interval = Some(Some(rate)),
             },
         }

@@ -40,8 +40,7 @@ const FLAGS: [&str; 24] = [
     "--renew",
 ];
 
-/// The default timeout for `poll`.
-const POLL: SimDuration = SimDuration::from_secs(1);
+const DEFAULT_POLL_TIMEOUT: SimDuration = SimDuration::from_secs(1);
 
 /// The parsed flags of a `consumer` command.
 #[derive(Default)]
@@ -63,83 +62,83 @@ pub(super) fn consumer(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement
         let message = "missing flag: expected `--topic NAME`";
         return Err(Error::new(cursor.position(), message));
     }
-    let in_words = |error: ConfigError| verb.error(error.to_string());
-    let config = changes.config(&ConsumerConfig::default()).map_err(in_words)?;
-    let reads = changes.reads(None, &config).map_err(in_words)?.expect("`changes.reads` was checked above");
+    let to_error = |error: ConfigError| verb.error(error.to_string());
+    let config = changes.config(&ConsumerConfig::default()).map_err(to_error)?;
+    let reads = changes.reads(None, &config).map_err(to_error)?.expect("`changes.reads` was checked above");
     Ok(Statement::Change(Command::Consumer { name, reads, config }))
 }
 
 /// Parses a consumer's flags.
-pub(super) fn changes(what: &str, verb: &Word, cursor: &mut Cursor<'_>) -> Result<ConsumerChanges, Error> {
-    let mut given = ConsumerFlags::default();
-    while let Some(flag) = flags::next(cursor, what, &FLAGS)? {
-        given.take(flag, cursor)?;
+pub(super) fn changes(command: &str, verb: &Word, cursor: &mut Cursor<'_>) -> Result<ConsumerChanges, Error> {
+    let mut parsed = ConsumerFlags::default();
+    while let Some(flag) = flags::next(cursor, command, &FLAGS)? {
+        parsed.apply_flag(flag, cursor)?;
     }
-    let reads = match (given.topics, given.pattern, given.partitions) {
+    let reads = match (parsed.topics, parsed.pattern, parsed.partitions) {
         (None, None, None) => None,
         (Some(topics), None, None) => Some(Reads::All(topics)),
         (None, Some(pattern), None) => Some(Reads::Pattern(pattern)),
         (None, None, Some(partitions)) => Some(Reads::Partitions(partitions)),
         _ => return Err(verb.error("cannot combine `--topic`, `--include`, and `--assign`: use only one of them")),
     };
-    Ok(ConsumerChanges { reads, by_hand: given.manual.is_some(), ..given.changes })
+    Ok(ConsumerChanges { reads, by_hand: parsed.manual.is_some(), ..parsed.changes })
 }
 
 impl ConsumerFlags {
-    pub(super) fn take(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    pub(super) fn apply_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         let changes = &mut self.changes;
         match name.text.as_str() {
             "--topic" => {
                 let names = flag.value(cursor, "a topic name")?.text;
                 let names = names.split(',').map(|name| name.trim().to_owned()).collect();
-                flags::once(&mut self.topics, names, &name)
+                flags::set_once(&mut self.topics, names, &name)
             }
             "--include" => {
                 let pattern = flag.value(cursor, "a topic name pattern")?;
                 compile_pattern(&pattern.text).map_err(|error| pattern.error(format!("invalid pattern: {error}")))?;
-                flags::once(&mut self.pattern, pattern.text, &name)
+                flags::set_once(&mut self.pattern, pattern.text, &name)
             }
             "--assign" => {
-                let all = flag.value(cursor, "partitions such as `orders-0,orders-1`")?;
-                let all = all.text.split(',').map(|text| partition(text, &all)).collect::<Result<_, _>>()?;
-                flags::once(&mut self.partitions, all, &name)
+                let list = flag.value(cursor, "partitions such as `orders-0,orders-1`")?;
+                let partitions = list.text.split(',').map(|text| partition(text, &list)).collect::<Result<_, _>>()?;
+                flags::set_once(&mut self.partitions, partitions, &name)
             }
-            "--cluster" => flags::once(&mut changes.cluster, flag.value(cursor, "a cluster name")?.text, &name),
-            "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
-            "--group" => flags::once(&mut changes.group, flag.value(cursor, "a group name")?.text, &name),
+            "--cluster" => flags::set_once(&mut changes.cluster, flag.value(cursor, "a cluster name")?.text, &name),
+            "--in" => flags::set_once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
+            "--group" => flags::set_once(&mut changes.group, flag.value(cursor, "a group name")?.text, &name),
             "--work" => {
-                let (least, most) = duration_range(&flag.value(cursor, "a duration")?)?;
-                changes.work_spread = most.saturating_sub(least);
-                flags::once(&mut changes.work, least, &name)
+                let (min, max) = duration_range(&flag.value(cursor, "a duration")?)?;
+                changes.work_spread = max.saturating_sub(min);
+                flags::set_once(&mut changes.work, min, &name)
             }
             "--assign-cost" | "--revoke-cost" => {
                 let cost =
                     if name.text == "--assign-cost" { &mut changes.assign_cost } else { &mut changes.revoke_cost };
-                flags::once(cost, parse_duration(&flag.value(cursor, "a duration")?)?, &name)
+                flags::set_once(cost, parse_duration(&flag.value(cursor, "a duration")?)?, &name)
             }
-            "--commit" => flags::once(&mut changes.commits, commits(&flag.value(cursor, COMMITS)?)?, &name),
-            "--manual" => flag.no_value().and_then(|()| flags::once(&mut self.manual, (), &name)),
-            "--poison" => flags::once(&mut changes.poison, flag.value(cursor, "a record value")?.text, &name),
-            "--dies" => flags::once(&mut changes.dies, death(&flag.value(cursor, DEATH)?)?, &name),
-            "--on-close" => flags::once(&mut changes.on_close, on_close(&flag.value(cursor, ON_CLOSE)?)?, &name),
+            "--commit" => flags::set_once(&mut changes.commits, commit_mode(&flag.value(cursor, COMMIT_MODES)?)?, &name),
+            "--manual" => flag.expect_no_value().and_then(|()| flags::set_once(&mut self.manual, (), &name)),
+            "--poison" => flags::set_once(&mut changes.poison, flag.value(cursor, "a record value")?.text, &name),
+            "--dies" => flags::set_once(&mut changes.dies, planned_crash(&flag.value(cursor, CRASH_POINTS)?)?, &name),
+            "--on-close" => flags::set_once(&mut changes.on_close, on_close(&flag.value(cursor, ON_CLOSE_MODES)?)?, &name),
             "--hand-off" | "--no-hand-off" => {
-                flag.no_value().and_then(|()| flags::once(&mut changes.hands_off, name.text == "--hand-off", &name))
+                flag.expect_no_value().and_then(|()| flags::set_once(&mut changes.hands_off, name.text == "--hand-off", &name))
             }
             "--share" | "--no-share" => {
-                flag.no_value().and_then(|()| flags::once(&mut changes.share, name.text == "--share", &name))
+                flag.expect_no_value().and_then(|()| flags::set_once(&mut changes.share, name.text == "--share", &name))
             }
-            "--renew" => flags::once(&mut changes.renew, parse_duration(&flag.value(cursor, "a duration")?)?, &name),
-            "--fail-on" => flags::once(&mut changes.fail_on, flag.value(cursor, "a record value")?.text, &name),
+            "--renew" => flags::set_once(&mut changes.renew, parse_duration(&flag.value(cursor, "a duration")?)?, &name),
+            "--fail-on" => flags::set_once(&mut changes.fail_on, flag.value(cursor, "a record value")?.text, &name),
             "--fail-times" => {
                 let times = flags::number(&flag.value(cursor, "a number of attempts")?, 0, i64::MAX)?;
-                flags::once(&mut changes.fail_times, times as u64, &name)
+                flags::set_once(&mut changes.fail_times, times as u64, &name)
             }
             "--on-failure" => {
-                flags::once(&mut changes.on_failure, on_failure(&flag.value(cursor, ON_FAILURE)?)?, &name)
+                flags::set_once(&mut changes.on_failure, on_failure(&flag.value(cursor, ON_FAILURE_MODES)?)?, &name)
             }
             _ => {
-                let (key, value) = flags::pair(&flag.value(cursor, "KEY=VALUE")?)?;
+                let (key, value) = flags::key_value(&flag.value(cursor, "KEY=VALUE")?)?;
                 self.config.set(&key, &value.text).map_err(|error| value.error(error.to_string()))?;
                 changes.properties.push((key, value.text));
                 Ok(())
@@ -148,17 +147,17 @@ impl ConsumerFlags {
     }
 }
 
-const COMMITS: &str = "`sync`, `async`, `each`, `first`, or `never`";
-const DEATH: &str = "`before-commit:N` or `after-commit:N`";
-const ON_CLOSE: &str = "`finish` or `drop`";
-const ON_FAILURE: &str = "`retry`, `skip`, `forward:TOPIC`, `divert:TOPIC`, `release`, or `reject`";
+const COMMIT_MODES: &str = "`sync`, `async`, `each`, `first`, or `never`";
+const CRASH_POINTS: &str = "`before-commit:N` or `after-commit:N`";
+const ON_CLOSE_MODES: &str = "`finish` or `drop`";
+const ON_FAILURE_MODES: &str = "`retry`, `skip`, `forward:TOPIC`, `divert:TOPIC`, `release`, or `reject`";
 
 /// Parses a duration such as `20ms`, or a range such as `5ms-50ms`.
 fn duration_range(word: &Word) -> Result<(SimDuration, SimDuration), Error> {
-    let Some((least, most)) = word.text.split_once('-').filter(|(least, _)| !least.is_empty()) else {
-        return parse_duration(word).map(|span| (span, span));
+    let Some((min, max)) = word.text.split_once('-').filter(|(min, _)| !min.is_empty()) else {
+        return parse_duration(word).map(|duration| (duration, duration));
     };
-    let range = least.parse().ok().zip(most.parse().ok()).filter(|(least, most)| least <= most);
+    let range = min.parse().ok().zip(max.parse().ok()).filter(|(min, max)| min <= max);
     range
         .ok_or_else(|| word.error(format!("invalid range `{}`: expected two durations, such as `5ms-50ms`", word.text)))
 }
@@ -171,7 +170,7 @@ fn on_failure(word: &Word) -> Result<OnFailure, Error> {
         ("reject", _) => Ok(OnFailure::Reject),
         (_, Some(("forward", topic))) => Ok(OnFailure::Forward(topic.into())),
         (_, Some(("divert", topic))) => Ok(OnFailure::Divert(topic.into())),
-        (other, _) => Err(word.error(format!("unknown `--on-failure` mode `{other}`: expected {ON_FAILURE}"))),
+        (other, _) => Err(word.error(format!("unknown `--on-failure` mode `{other}`: expected {ON_FAILURE_MODES}"))),
     }
 }
 
@@ -179,28 +178,28 @@ fn on_close(word: &Word) -> Result<OnClose, Error> {
     match word.text.as_str() {
         "finish" => Ok(OnClose::Finish),
         "drop" => Ok(OnClose::Drop),
-        other => Err(word.error(format!("unknown `--on-close` mode `{other}`: expected {ON_CLOSE}"))),
+        other => Err(word.error(format!("unknown `--on-close` mode `{other}`: expected {ON_CLOSE_MODES}"))),
     }
 }
 
-fn commits(word: &Word) -> Result<Commits, Error> {
+fn commit_mode(word: &Word) -> Result<Commits, Error> {
     Ok(match word.text.as_str() {
         "sync" => Commits::Sync,
         "async" => Commits::Async,
         "each" => Commits::Each,
         "first" => Commits::First,
         "never" => Commits::Never,
-        other => return Err(word.error(format!("unknown commit mode `{other}`: expected {COMMITS}"))),
+        other => return Err(word.error(format!("unknown commit mode `{other}`: expected {COMMIT_MODES}"))),
     })
 }
 
-fn death(word: &Word) -> Result<PlannedCrash, Error> {
+fn planned_crash(word: &Word) -> Result<PlannedCrash, Error> {
     let parts = word.text.split_once(':').and_then(|(when, record)| Some((when, record.parse::<u64>().ok()?)));
     match parts {
         Some(("before-commit", record)) if record > 0 => Ok(PlannedCrash { before: true, record }),
         Some(("after-commit", record)) if record > 0 => Ok(PlannedCrash { before: false, record }),
         _ => {
-            Err(word.error(format!("invalid `--dies` value `{}`: expected {DEATH}, where N is at least 1", word.text)))
+            Err(word.error(format!("invalid `--dies` value `{}`: expected {CRASH_POINTS}, where N is at least 1", word.text)))
         }
     }
 }
@@ -214,7 +213,7 @@ pub(super) fn partition(text: &str, word: &Word) -> Result<TopicPartition, Error
     }
 }
 
-fn named(cursor: &mut Cursor<'_>) -> Result<String, Error> {
+fn consumer_name(cursor: &mut Cursor<'_>) -> Result<String, Error> {
     flags::name(cursor.expect_word("a consumer name")?, "consumer name")
 }
 
@@ -224,15 +223,15 @@ fn call(consumer: String, call: Call) -> Statement {
 
 /// `poll NAME [5s]`: makes a manual consumer poll once.
 pub(super) fn poll(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let name = named(cursor)?;
-    let span = cursor.word().map_or(Ok(POLL), |word| parse_duration(&word))?;
-    cursor.end("the `poll` command")?;
-    Ok(call(name, Call::Poll(span)))
+    let name = consumer_name(cursor)?;
+    let timeout = cursor.word().map_or(Ok(DEFAULT_POLL_TIMEOUT), |word| parse_duration(&word))?;
+    cursor.expect_end("the `poll` command")?;
+    Ok(call(name, Call::Poll(timeout)))
 }
 
 /// `commit NAME [async]`: commits a consumer's offsets or a producer's transaction.
 pub(super) fn commit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let name = named(cursor)?;
+    let name = consumer_name(cursor)?;
     let is_async = match cursor.word() {
         None => false,
         Some(word) if word.text == "async" => true,
@@ -242,13 +241,13 @@ pub(super) fn commit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
             );
         }
     };
-    cursor.end("the `commit` command")?;
+    cursor.expect_end("the `commit` command")?;
     Ok(call(name, Call::Commit { is_async }))
 }
 
 /// `seek NAME PARTITION OFFSET|beginning|end`.
 pub(super) fn seek(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let name = named(cursor)?;
+    let name = consumer_name(cursor)?;
     let word = cursor.expect_word("a partition such as `orders-0`")?;
     let tp = partition(&word.text, &word)?;
     let to = cursor.expect_word("an offset, `beginning`, or `end`")?;
@@ -257,28 +256,28 @@ pub(super) fn seek(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "end" => SeekTo::End,
         _ => SeekTo::Offset(flags::number(&to, 0, i64::MAX)?),
     };
-    cursor.end("the `seek` command")?;
+    cursor.expect_end("the `seek` command")?;
     Ok(call(name, Call::Seek(tp, to)))
 }
 
 /// `busy NAME 16s`: keeps the consumer's application busy for that long.
 pub(super) fn busy(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let name = named(cursor)?;
-    let span = parse_duration(&cursor.expect_word("a duration")?)?;
-    cursor.end("the `busy` command")?;
-    Ok(call(name, Call::Busy(span)))
+    let name = consumer_name(cursor)?;
+    let duration = parse_duration(&cursor.expect_word("a duration")?)?;
+    cursor.expect_end("the `busy` command")?;
+    Ok(call(name, Call::Busy(duration)))
 }
 
 /// `unsubscribe NAME`.
 pub(super) fn unsubscribe(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let name = named(cursor)?;
-    cursor.end("the `unsubscribe` command")?;
+    let name = consumer_name(cursor)?;
+    cursor.expect_end("the `unsubscribe` command")?;
     Ok(call(name, Call::Unsubscribe))
 }
 
 /// Parses `pause consumer NAME PARTITION` or the matching `resume`. Returns `None` without a partition, because the
 /// command then applies to the whole process.
-pub(super) fn partition_flow(verb: &str, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, Error> {
+pub(super) fn pause_or_resume_partition(verb: &str, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, Error> {
     let mut ahead = *cursor;
     if ahead.word().is_none_or(|word| word.text != "consumer") {
         return Ok(None);
@@ -286,6 +285,6 @@ pub(super) fn partition_flow(verb: &str, cursor: &mut Cursor<'_>) -> Result<Opti
     let (Some(name), Some(word)) = (ahead.word(), ahead.word()) else { return Ok(None) };
     let tp = partition(&word.text, &word)?;
     *cursor = ahead;
-    cursor.end("the command")?;
+    cursor.expect_end("the command")?;
     Ok(Some(call(name.text, if verb == "pause" { Call::Pause(tp) } else { Call::Resume(tp) })))
 }

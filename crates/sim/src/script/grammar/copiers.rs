@@ -22,29 +22,29 @@ pub(super) fn copier(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, 
         (changes.consumer.group.is_none(), "`--group NAME`"),
         (!changes.is_transactional(), "`--transactional-id ID`"),
     ];
-    if let Some((_, what)) = missing.into_iter().find(|(is_missing, _)| *is_missing) {
-        return Err(Error::new(cursor.position(), format!("missing flag: expected {what}")));
+    if let Some((_, flag)) = missing.into_iter().find(|(is_missing, _)| *is_missing) {
+        return Err(Error::new(cursor.position(), format!("missing flag: expected {flag}")));
     }
     let config = changes.config(None).map_err(|error| verb.error(error.to_string()))?;
     Ok(Statement::Change(Command::Copier { name, config: Box::new(config) }))
 }
 
 /// Parses a copier's flags.
-pub(super) fn changes(what: &str, cursor: &mut Cursor<'_>) -> Result<CopierChanges, Error> {
+pub(super) fn changes(command: &str, cursor: &mut Cursor<'_>) -> Result<CopierChanges, Error> {
     let (mut consumer, mut producer) = (ConsumerFlags::default(), ProducerFlags::default());
     let (mut from, mut id) = (None, None);
-    while let Some(flag) = flags::next(cursor, what, &FLAGS)? {
+    while let Some(flag) = flags::next(cursor, command, &FLAGS)? {
         let name = flag.name.clone();
         match name.text.as_str() {
-            "--from" => flags::once(&mut from, flag.value(cursor, "a topic name")?.text, &name)?,
-            "--to" => flags::once(&mut producer.changes.topic, flag.value(cursor, "a topic name")?.text, &name)?,
+            "--from" => flags::set_once(&mut from, flag.value(cursor, "a topic name")?.text, &name)?,
+            "--to" => flags::set_once(&mut producer.changes.topic, flag.value(cursor, "a topic name")?.text, &name)?,
             "--transactional-id" => {
                 let value = flag.value(cursor, "an ID such as `c-1`")?;
-                flags::once(&mut id, (), &name)?;
-                producer.set("transactional.id".to_owned(), &value)?;
+                flags::set_once(&mut id, (), &name)?;
+                producer.set_property("transactional.id".to_owned(), &value)?;
             }
-            "--producer-property" => producer.take(flag, cursor)?,
-            _ => consumer.take(flag, cursor)?,
+            "--producer-property" => producer.apply_flag(flag, cursor)?,
+            _ => consumer.apply_flag(flag, cursor)?,
         }
     }
     consumer.changes.reads = from.map(|topic| Reads::Topics(vec![topic]));

@@ -4,7 +4,7 @@
 
 use crate::base::reports::Measure;
 use crate::base::{SimDuration, TopicPartition};
-use crate::check::LAWS;
+use crate::check::GUARANTEES;
 use crate::client::ApplicationKind;
 use crate::script::ZooKeeperQuery;
 use crate::script::ast::{LocatedNode, Node};
@@ -28,26 +28,26 @@ pub(super) fn expression(cursor: &mut Cursor<'_>) -> Result<Expression, Error> {
 
 /// Parses a boolean expression.
 pub(super) fn predicate(cursor: &mut Cursor<'_>) -> Result<Expression, Error> {
-    let read = expression(cursor)?;
-    match read.kind() {
-        Kind::Truth => Ok(read),
+    let parsed = expression(cursor)?;
+    match parsed.kind() {
+        Kind::Truth => Ok(parsed),
         kind => {
             let message = format!(
                 "expected a condition, but `{}` is {kind}: use a comparison such as `{} = …`",
-                read.text, read.text
+                parsed.text, parsed.text
             );
-            Err(Error::new(read.at, message))
+            Err(Error::new(parsed.at, message))
         }
     }
 }
 
 fn spanned(
     cursor: &mut Cursor<'_>,
-    read: impl FnOnce(&mut Cursor<'_>) -> Result<ExpressionKind, Error>,
+    parse: impl FnOnce(&mut Cursor<'_>) -> Result<ExpressionKind, Error>,
 ) -> Result<Expression, Error> {
     let at = cursor.position();
     let start = *cursor;
-    let kind = read(cursor)?;
+    let kind = parse(cursor)?;
     Ok(Expression { at, text: cursor.text_since(start), kind })
 }
 
@@ -56,7 +56,7 @@ fn or(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
     let mut left = and(cursor, depth)?;
     while cursor.take_keyword("or") {
         let right = and(cursor, depth)?;
-        left = joined(start, cursor, ExpressionKind::Or, left, right)?;
+        left = logical_operation(start, cursor, ExpressionKind::Or, left, right)?;
     }
     Ok(left)
 }
@@ -66,27 +66,26 @@ fn and(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
     let mut left = not(cursor, depth)?;
     while cursor.take_keyword("and") {
         let right = not(cursor, depth)?;
-        left = joined(start, cursor, ExpressionKind::And, left, right)?;
+        left = logical_operation(start, cursor, ExpressionKind::And, left, right)?;
     }
     Ok(left)
 }
 
-fn joined(
+fn logical_operation(
     start: (Position, Cursor<'_>),
     cursor: &Cursor<'_>,
     make: fn(Box<Expression>, Box<Expression>) -> ExpressionKind,
     left: Expression,
     right: Expression,
 ) -> Result<Expression, Error> {
-    let (left, right) = (truth(left)?, truth(right)?);
+    let (left, right) = (expect_boolean(left)?, expect_boolean(right)?);
     Ok(Expression { at: start.0, text: cursor.text_since(start.1), kind: make(Box::new(left), Box::new(right)) })
 }
 
-/// Checks that an expression is boolean.
-fn truth(read: Expression) -> Result<Expression, Error> {
-    match read.kind() {
-        Kind::Truth => Ok(read),
-        kind => Err(Error::new(read.at, format!("expected a condition, but `{}` is {kind}", read.text))),
+fn expect_boolean(parsed: Expression) -> Result<Expression, Error> {
+    match parsed.kind() {
+        Kind::Truth => Ok(parsed),
+        kind => Err(Error::new(parsed.at, format!("expected a condition, but `{}` is {kind}", parsed.text))),
     }
 }
 
@@ -98,7 +97,7 @@ fn not(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
     }
     spanned(cursor, |cursor| {
         if cursor.take_keyword("not") {
-            return Ok(ExpressionKind::Not(Box::new(truth(not(cursor, depth + 1)?)?)));
+            return Ok(ExpressionKind::Not(Box::new(expect_boolean(not(cursor, depth + 1)?)?)));
         }
         comparison(cursor, depth)
     })
@@ -108,43 +107,43 @@ fn comparison(cursor: &mut Cursor<'_>, depth: usize) -> Result<ExpressionKind, E
     let left = sum(cursor, depth)?;
     let (token, at) = cursor.peek_token()?;
     let operator = match token {
-        Token::Sign("=") => Comparison::Equal,
-        Token::Sign("!=") => Comparison::NotEqual,
-        Token::Sign("<") => Comparison::Less,
-        Token::Sign("<=") => Comparison::AtMost,
-        Token::Sign(">") => Comparison::Greater,
-        Token::Sign(">=") => Comparison::AtLeast,
-        Token::Sign("==") => return Err(Error::new(at, "unknown operator `==`: use `=` to compare values")),
+        Token::Symbol("=") => Comparison::Equal,
+        Token::Symbol("!=") => Comparison::NotEqual,
+        Token::Symbol("<") => Comparison::Less,
+        Token::Symbol("<=") => Comparison::AtMost,
+        Token::Symbol(">") => Comparison::Greater,
+        Token::Symbol(">=") => Comparison::AtLeast,
+        Token::Symbol("==") => return Err(Error::new(at, "unknown operator `==`: use `=` to compare values")),
         _ => return Ok(left.kind),
     };
     cursor.token()?;
     let right = sum(cursor, depth)?;
-    comparable(operator, &left, &right, at)?;
+    check_comparable(operator, &left, &right, at)?;
     Ok(ExpressionKind::Compare { operator, left: Box::new(left), right: Box::new(right) })
 }
 
 fn sum(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
-    computed(cursor, depth, &[("+", Operator::Plus), ("-", Operator::Minus)], product)
+    arithmetic_chain(cursor, depth, &[("+", Operator::Plus), ("-", Operator::Minus)], product)
 }
 
 fn product(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
-    computed(cursor, depth, &[("*", Operator::Times), ("/", Operator::By)], primary)
+    arithmetic_chain(cursor, depth, &[("*", Operator::Times), ("/", Operator::By)], primary)
 }
 
 /// Parses a left-associative chain of operators with equal precedence. Operators need spaces around them, because names
 /// can contain dashes.
-fn computed(
+fn arithmetic_chain(
     cursor: &mut Cursor<'_>,
     depth: usize,
     operators: &[(&str, Operator)],
-    part: fn(&mut Cursor<'_>, usize) -> Result<Expression, Error>,
+    operand: fn(&mut Cursor<'_>, usize) -> Result<Expression, Error>,
 ) -> Result<Expression, Error> {
     let start = (cursor.position(), *cursor);
-    let mut left = part(cursor, depth)?;
+    let mut left = operand(cursor, depth)?;
     while let Some((_, operator)) =
-        operators.iter().find(|(sign, _)| cursor.take_keyword(sign) || cursor.take_sign(sign))
+        operators.iter().find(|(symbol, _)| cursor.take_keyword(symbol) || cursor.take_symbol(symbol))
     {
-        let right = part(cursor, depth)?;
+        let right = operand(cursor, depth)?;
         if operator.kind(left.kind(), right.kind()) == Kind::None {
             let message = format!("`{}` is {} and `{}` is {}", left.text, left.kind(), right.text, right.kind());
             return Err(Error::new(
@@ -158,7 +157,7 @@ fn computed(
     Ok(left)
 }
 
-fn comparable(operator: Comparison, left: &Expression, right: &Expression, at: Position) -> Result<(), Error> {
+fn check_comparable(operator: Comparison, left: &Expression, right: &Expression, at: Position) -> Result<(), Error> {
     let (a, b) = (left.kind(), right.kind());
     if a == Kind::Truth || b == Kind::Truth {
         let side = if a == Kind::Truth { left } else { right };
@@ -168,9 +167,9 @@ fn comparable(operator: Comparison, left: &Expression, right: &Expression, at: P
         let message = format!("cannot compare different types: `{}` is {b}, but `{}` is {a}", right.text, left.text);
         return Err(Error::new(right.at, message));
     }
-    let ordered = |kind| matches!(kind, Kind::Number | Kind::Duration);
-    if operator.is_order() && !(ordered(a) && ordered(b)) {
-        let kind = if ordered(a) { b } else { a };
+    let is_ordered = |kind| matches!(kind, Kind::Number | Kind::Duration);
+    if operator.is_order() && !(is_ordered(a) && is_ordered(b)) {
+        let kind = if is_ordered(a) { b } else { a };
         return Err(Error::new(at, format!("cannot use an ordering comparison on {kind}: use `=` or `!=`")));
     }
     Ok(())
@@ -180,16 +179,16 @@ fn primary(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
     spanned(cursor, |cursor| {
         let (token, at) = cursor.token()?;
         match token {
-            Token::Sign("(") => {
+            Token::Symbol("(") => {
                 let inner = or(cursor, depth + 1)?;
-                cursor.expect_sign(")", &format!("to close the parenthesis at column {}", at.column))?;
+                cursor.expect_symbol(")", &format!("to close the parenthesis at column {}", at.column))?;
                 Ok(inner.kind)
             }
-            Token::Sign("{") => set(cursor).map(|members| ExpressionKind::Literal(Value::Set(members))),
+            Token::Symbol("{") => set(cursor).map(|members| ExpressionKind::Literal(Value::Set(members))),
             Token::Quoted(name) => Ok(ExpressionKind::Literal(Value::Name(name))),
-            Token::Word(word) => match cursor.take_sign("(") {
+            Token::Word(word) => match cursor.take_symbol("(") {
                 true => call(cursor, &word, at),
-                false => bare(cursor, word, at),
+                false => bare_word(cursor, word, at),
             },
             found => {
                 Err(Error::new(at, format!("expected a value or a function such as `leader(orders-0)`, found {found}")))
@@ -199,7 +198,7 @@ fn primary(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
 }
 
 /// Parses a word that isn't a function call.
-fn bare(cursor: &mut Cursor<'_>, word: String, at: Position) -> Result<ExpressionKind, Error> {
+fn bare_word(cursor: &mut Cursor<'_>, word: String, at: Position) -> Result<ExpressionKind, Error> {
     if word == "laws" {
         return match cursor.take_keyword("hold") {
             true => Ok(ExpressionKind::LawsHold),
@@ -228,7 +227,7 @@ fn literal(word: String) -> Value {
 
 fn set(cursor: &mut Cursor<'_>) -> Result<Vec<Value>, Error> {
     let mut members = Vec::new();
-    if cursor.take_sign("}") {
+    if cursor.take_symbol("}") {
         return Ok(members);
     }
     loop {
@@ -237,55 +236,55 @@ fn set(cursor: &mut Cursor<'_>) -> Result<Vec<Value>, Error> {
             (Token::Quoted(name), _) => members.push(Value::Name(name)),
             (found, at) => return Err(Error::new(at, format!("expected a set member, found {found}"))),
         }
-        if cursor.take_sign("}") {
+        if cursor.take_symbol("}") {
             return Ok(members);
         }
-        cursor.expect_sign(",", "or `}` after a set member")?;
+        cursor.expect_symbol(",", "or `}` after a set member")?;
     }
 }
 
 /// Parses a function call, starting after its opening parenthesis.
 fn call(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<ExpressionKind, Error> {
     if name == "law" {
-        let (law, law_at) = argument(cursor, "a guarantee name")?;
-        let law = known_law(law, law_at)?;
-        close(cursor, name)?;
+        let (guarantee, guarantee_at) = argument(cursor, "a guarantee name")?;
+        let guarantee = known_guarantee(guarantee, guarantee_at)?;
+        expect_closing_paren(cursor, name)?;
         return match cursor.take_keyword("holds") {
-            true => Ok(ExpressionKind::LawHolds(law)),
+            true => Ok(ExpressionKind::LawHolds(guarantee)),
             false => Err(Error::new(
                 cursor.position(),
-                format!("missing `holds` after `law({law})`: write `law({law}) holds`"),
+                format!("missing `holds` after `law({guarantee})`: write `law({guarantee}) holds`"),
             )),
         };
     }
     let query = query(cursor, name, at)?;
-    close(cursor, name)?;
+    expect_closing_paren(cursor, name)?;
     Ok(ExpressionKind::Query(query))
 }
 
-/// Checks that `law` is the name of a guarantee.
-pub(super) fn known_law(law: String, at: Position) -> Result<String, Error> {
-    let known = LAWS.map(|(known, _)| known);
-    match known.contains(&law.as_str()) {
-        true => Ok(law),
-        false => Err(Error::new(at, format!("unknown guarantee `{law}`: expected one of {}", known.join(", ")))),
+/// Checks that `guarantee` is the name of a guarantee.
+pub(super) fn known_guarantee(guarantee: String, at: Position) -> Result<String, Error> {
+    let known = GUARANTEES.map(|(known, _)| known);
+    match known.contains(&guarantee.as_str()) {
+        true => Ok(guarantee),
+        false => Err(Error::new(at, format!("unknown guarantee `{guarantee}`: expected one of {}", known.join(", ")))),
     }
 }
 
 /// Parses the argument of `lost(`: nothing, a name, or `topic` and a name.
 fn lost(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
-    if cursor.peek_token()?.0 == Token::Sign(")") {
+    if cursor.peek_token()?.0 == Token::Symbol(")") {
         return Ok(Query::Lost(None));
     }
     let (name, _) = argument(cursor, "a producer or topic name")?;
-    match name == "topic" && cursor.peek_token()?.0 != Token::Sign(")") {
+    match name == "topic" && cursor.peek_token()?.0 != Token::Symbol(")") {
         true => Ok(Query::LostIn(argument(cursor, "a topic name")?.0)),
         false => Ok(Query::Lost(Some(name))),
     }
 }
 
-fn close(cursor: &mut Cursor<'_>, name: &str) -> Result<(), Error> {
-    cursor.expect_sign(")", &format!("to close `{name}(`"))
+fn expect_closing_paren(cursor: &mut Cursor<'_>, name: &str) -> Result<(), Error> {
+    cursor.expect_symbol(")", &format!("to close `{name}(`"))
 }
 
 fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Error> {
@@ -323,7 +322,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "lost" => lost(cursor)?,
         "requests" => {
             let api = api(cursor)?;
-            let client = if cursor.take_sign(",") { Some(argument(cursor, "a client name")?.0) } else { None };
+            let client = if cursor.take_symbol(",") { Some(argument(cursor, "a client name")?.0) } else { None };
             Query::Requests(api, client)
         }
         "sequence" => Query::Sequence(argument(cursor, "a consumer name")?.0),
@@ -332,7 +331,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "worked" => Query::Worked(argument(cursor, "a consumer name")?.0),
         "position" => {
             let consumer = argument(cursor, "a consumer name")?.0;
-            cursor.expect_sign(",", "and a partition after the consumer")?;
+            cursor.expect_symbol(",", "and a partition after the consumer")?;
             Query::Position(consumer, partition(cursor)?)
         }
         "duplicates" => Query::Duplicates(group(cursor)?),
@@ -341,12 +340,12 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "skipped" => Query::Skipped(group(cursor)?),
         "lag" => {
             let group = group(cursor)?;
-            let of = if cursor.take_sign(",") { Some(partition(cursor)?) } else { None };
-            Query::Lag(group, of)
+            let tp = if cursor.take_symbol(",") { Some(partition(cursor)?) } else { None };
+            Query::Lag(group, tp)
         }
         "committed" => {
             let group = group(cursor)?;
-            cursor.expect_sign(",", "and a partition after the group")?;
+            cursor.expect_symbol(",", "and a partition after the group")?;
             Query::Committed(group, partition(cursor)?)
         }
         "start-offset" | "acquired" | "accepted" | "archived" | "redelivered" | "deliveries" => {
@@ -365,7 +364,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
             let (name, at) = argument(cursor, "a metric such as `peak-lag`")?;
             Query::Metric(Measure::named(&name).map_err(|message| Error::new(at, message))?)
         }
-        "controller" if cursor.peek_token()?.0 == Token::Sign(")") => Query::Controller,
+        "controller" if cursor.peek_token()?.0 == Token::Symbol(")") => Query::Controller,
         "controller" => Query::ControllerOf(argument(cursor, "a cluster name")?.0),
         "mirror-lag" => Query::MirrorLag(argument(cursor, "a topic name")?.0),
         "mirror-duplicates" => Query::MirrorDuplicates(group(cursor)?),
@@ -384,7 +383,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
         "partition-of" => {
             let topic = argument(cursor, "a topic name")?.0;
-            cursor.expect_sign(",", "and a value after the topic")?;
+            cursor.expect_symbol(",", "and a value after the topic")?;
             Query::Streams(ExtendedQuery::PartitionOf(topic, argument(cursor, "a record's value")?.0))
         }
         other => Query::Streams(ExtendedQuery::Streams(streams_query(cursor, other, at)?)),
@@ -395,9 +394,9 @@ fn share_query(cursor: &mut Cursor<'_>, name: &str) -> Result<Query, Error> {
     let group = group(cursor)?;
     let needs_partition = matches!(name, "start-offset" | "deliveries");
     if needs_partition {
-        cursor.expect_sign(",", "and a partition after the group")?;
+        cursor.expect_symbol(",", "and a partition after the group")?;
     }
-    let tp = if needs_partition || cursor.take_sign(",") { Some(partition(cursor)?) } else { None };
+    let tp = if needs_partition || cursor.take_symbol(",") { Some(partition(cursor)?) } else { None };
     let query = match name {
         "start-offset" => ShareQuery::StartOffset,
         "acquired" => ShareQuery::Acquired,
@@ -411,7 +410,7 @@ fn share_query(cursor: &mut Cursor<'_>, name: &str) -> Result<Query, Error> {
 
 /// Parses the offset that follows a partition.
 fn offset(cursor: &mut Cursor<'_>) -> Result<i64, Error> {
-    cursor.expect_sign(",", "and an offset after the partition")?;
+    cursor.expect_symbol(",", "and an offset after the partition")?;
     let (offset, at) = argument(cursor, "an offset")?;
     offset.parse().map_err(|_| Error::new(at, format!("invalid offset `{offset}`: expected a whole number")))
 }
@@ -421,7 +420,7 @@ fn streams_query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<St
     Ok(match name {
         "count" => {
             let application = argument(cursor, application)?.0;
-            cursor.expect_sign(",", "and a key after the application")?;
+            cursor.expect_symbol(",", "and a key after the application")?;
             StreamsQuery::Count(application, argument(cursor, "a key")?.0)
         }
         "counted" => StreamsQuery::Counted(argument(cursor, application)?.0),
@@ -443,10 +442,10 @@ fn unknown_function(name: &str, at: Position) -> Error {
 }
 
 /// Parses one argument as a name, quoted or not.
-fn argument(cursor: &mut Cursor<'_>, what: &str) -> Result<(String, Position), Error> {
+fn argument(cursor: &mut Cursor<'_>, expected: &str) -> Result<(String, Position), Error> {
     match cursor.token()? {
         (Token::Word(text) | Token::Quoted(text), at) => Ok((text, at)),
-        (found, at) => Err(Error::new(at, format!("expected {what}, found {found}"))),
+        (found, at) => Err(Error::new(at, format!("expected {expected}, found {found}"))),
     }
 }
 
@@ -459,7 +458,7 @@ fn path(cursor: &mut Cursor<'_>) -> Result<String, Error> {
     let (path, at) = argument(cursor, "a path such as `/controller`")?;
     match crate::zookeeper::check_path(&path) {
         Ok(()) => Ok(path),
-        Err(why) => Err(Error::new(at, format!("invalid znode path `{path}`: {why}"))),
+        Err(reason) => Err(Error::new(at, format!("invalid znode path `{path}`: {reason}"))),
     }
 }
 
@@ -493,7 +492,7 @@ fn partition(cursor: &mut Cursor<'_>) -> Result<TopicPartition, Error> {
 
 /// Parses an optional `, 2` or `, broker 2`, which selects a replica.
 fn replica(cursor: &mut Cursor<'_>) -> Result<Option<i32>, Error> {
-    if !cursor.take_sign(",") {
+    if !cursor.take_symbol(",") {
         return Ok(None);
     }
     cursor.take_keyword("broker");
@@ -511,18 +510,18 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
         let is_kind = ["broker", "controller", "zookeeper", "producer", "consumer", "client", "copier", "program"]
             .contains(&word.as_str());
         let is_kind = is_kind || ApplicationKind::of_process_word(&word).is_some();
-        let follows = ahead.peek_token()?.0;
+        let next_token = ahead.peek_token()?.0;
         if word == REGISTRY
-            || follows == Token::Sign("(")
-            || is_kind && matches!(follows, Token::Word(_) | Token::Quoted(_))
+            || next_token == Token::Symbol("(")
+            || is_kind && matches!(next_token, Token::Word(_) | Token::Quoted(_))
         {
-            return node(cursor).map(|named| Query::NodeState(Box::new(named.node)));
+            return node(cursor).map(|located| Query::NodeState(Box::new(located.node)));
         }
     }
     group(cursor).map(Query::GroupState)
 }
 
-const NODES: &str = "try `broker 2`, `controller 101`, `zookeeper 1`, `producer p1`, `consumer c1`, `copier c1`, `program app`, \
+const HOST_EXAMPLES: &str = "try `broker 2`, `controller 101`, `zookeeper 1`, `producer p1`, `consumer c1`, `copier c1`, `program app`, \
  `registry`, `outside`, `leader(orders-0)`, `coordinator(g)`, `controller()`, or `zookeeper-leader()`";
 
 /// Parses a host reference: a kind and a name, or a function that returns a host.
@@ -530,31 +529,31 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<LocatedNode, Error> {
     let start = *cursor;
     let (token, at) = cursor.token()?;
     let Token::Word(word) = token else {
-        return Err(Error::new(at, format!("expected a host, found {token}: {NODES}")));
+        return Err(Error::new(at, format!("expected a host, found {token}: {HOST_EXAMPLES}")));
     };
-    if cursor.peek_token()?.0 == Token::Sign("(") {
+    if cursor.peek_token()?.0 == Token::Symbol("(") {
         // Check the name before parsing the call. These functions don't take a host argument, so host references can't
         // nest.
         if !["leader", "coordinator", "controller", "zookeeper-leader"].contains(&word.as_str()) {
-            return Err(Error::new(at, format!("expected a host, but `{word}` doesn't return one: {NODES}")));
+            return Err(Error::new(at, format!("expected a host, but `{word}` doesn't return one: {HOST_EXAMPLES}")));
         }
         *cursor = start;
         return primary(cursor, 0).map(|function| LocatedNode { node: Node::Found(function), at });
     }
     let (node, at) = match word.as_str() {
-        "broker" => with_place(node_id(cursor, "broker")?, Node::Broker),
-        "controller" => with_place(node_id(cursor, "controller")?, Node::Controller),
-        "zookeeper" => with_place(node_id(cursor, "ZooKeeper server")?, Node::ZooKeeper),
-        "producer" => with_place(argument(cursor, "a producer name")?, Node::Producer),
-        "consumer" => with_place(argument(cursor, "a consumer name")?, Node::Consumer),
+        "broker" => with_position(node_id(cursor, "broker")?, Node::Broker),
+        "controller" => with_position(node_id(cursor, "controller")?, Node::Controller),
+        "zookeeper" => with_position(node_id(cursor, "ZooKeeper server")?, Node::ZooKeeper),
+        "producer" => with_position(argument(cursor, "a producer name")?, Node::Producer),
+        "consumer" => with_position(argument(cursor, "a consumer name")?, Node::Consumer),
         // `Node` is released, so it has no variant for real clients. Their IDs are accepted after `consumer` too.
-        "client" => with_place(argument(cursor, "a real client's client.id")?, Node::Consumer),
-        "copier" => with_place(argument(cursor, "a copier name")?, Node::Copier),
-        "program" => with_place(argument(cursor, "a program name")?, Node::Program),
+        "client" => with_position(argument(cursor, "a real client's client.id")?, Node::Consumer),
+        "copier" => with_position(argument(cursor, "a copier name")?, Node::Copier),
+        "program" => with_position(argument(cursor, "a program name")?, Node::Program),
         "registry" => (Node::Registry, at),
         "outside" => (Node::Outside, at),
         _ => {
-            let unknown = || Error::new(at, format!("expected a host, found `{word}`: {NODES}"));
+            let unknown = || Error::new(at, format!("expected a host, found `{word}`: {HOST_EXAMPLES}"));
             let kind = ApplicationKind::of_process_word(&word).ok_or_else(unknown)?;
             let (name, at) = argument(cursor, &format!("the {word} name"))?;
             (Node::Process(kind, name), at)
@@ -563,7 +562,7 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<LocatedNode, Error> {
     Ok(LocatedNode { node, at })
 }
 
-fn with_place<T>((name, at): (T, Position), node: fn(T) -> Node) -> (Node, Position) {
+fn with_position<T>((name, at): (T, Position), node: fn(T) -> Node) -> (Node, Position) {
     (node(name), at)
 }
 

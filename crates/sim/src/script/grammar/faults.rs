@@ -25,16 +25,16 @@ pub(super) fn fault(verb: &str, cursor: &mut Cursor<'_>) -> Result<Option<Fault>
         "heal" => Fault::Heal(Some((node(cursor)?, node(cursor)?))),
         "slow" => slow(cursor)?,
         "reset" => Fault::Reset(node(cursor)?, node(cursor)?),
-        "drop" => Fault::Drop(message(cursor)?),
-        "delay" => Fault::Delay(message(cursor)?, duration(cursor, "a duration such as `2s`")?),
-        "skew" => Fault::Skew(node(cursor)?, signed(cursor)?),
+        "drop" => Fault::Drop(message_id(cursor)?),
+        "delay" => Fault::Delay(message_id(cursor)?, duration(cursor, "a duration such as `2s`")?),
+        "skew" => Fault::Skew(node(cursor)?, clock_offset(cursor)?),
         "fail" => disk(verb, DiskFault::Fail, cursor)?,
         "fill" => disk(verb, DiskFault::Fill(0), cursor)?,
         "repair" => disk(verb, DiskFault::Repair, cursor)?,
         "replace" => disk(verb, DiskFault::Replace, cursor)?,
         _ => return Ok(None),
     };
-    cursor.end(&format!("the `{verb}` command"))?;
+    cursor.expect_end(&format!("the `{verb}` command"))?;
     Ok(Some(fault))
 }
 
@@ -43,20 +43,20 @@ fn cut(cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
     let mut one_way = None;
     while let Some(flag) = flags::next(cursor, "cut", &["--one-way"])? {
         let name = flag.name.clone();
-        flags::once(&mut one_way, flag.no_value()?, &name)?;
+        flags::set_once(&mut one_way, flag.expect_no_value()?, &name)?;
     }
     Ok(Fault::Cut { from, to, one_way: one_way.is_some() })
 }
 
 /// `slow link NODE NODE --latency 300ms`, `slow disk NODE x10`, `slow cpu NODE x10`.
 fn slow(cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
-    let what = cursor.expect_word("`link`, `disk`, or `cpu`")?;
-    match what.text.as_str() {
+    let resource = cursor.expect_word("`link`, `disk`, or `cpu`")?;
+    match resource.text.as_str() {
         "disk" => Ok(Fault::SlowDisk(node(cursor)?, factor(cursor)?)),
         "cpu" => Ok(Fault::SlowCpu(node(cursor)?, factor(cursor)?)),
         "link" => {
             let (from, to) = (node(cursor)?, node(cursor)?);
-            Ok(match limits(cursor)? {
+            Ok(match link_limits(cursor)? {
                 LinkLimits { latency: Some(latency), bandwidth_bytes_per_s: None, loss_per_million: None } => {
                     Fault::SlowLink { from, to, latency }
                 }
@@ -64,26 +64,26 @@ fn slow(cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
             })
         }
         other => {
-            Err(what.error(format!("cannot slow down `{other}`: expected `slow link`, `slow disk`, or `slow cpu`")))
+            Err(resource.error(format!("cannot slow down `{other}`: expected `slow link`, `slow disk`, or `slow cpu`")))
         }
     }
 }
 
 /// Parses the flags of `slow link`.
-pub(super) fn limits(cursor: &mut Cursor<'_>) -> Result<LinkLimits, Error> {
+pub(super) fn link_limits(cursor: &mut Cursor<'_>) -> Result<LinkLimits, Error> {
     let (at, mut limits) = (cursor.position(), LinkLimits::default());
     while let Some(flag) = flags::next(cursor, "slow link", &["--latency", "--bandwidth", "--loss"])? {
         let name = flag.name.clone();
         match name.text.as_str() {
             "--latency" => {
-                let span = super::parse_duration(&flag.value(cursor, "a duration such as `300ms`")?)?;
-                flags::once(&mut limits.latency, span, &name)?;
+                let latency = super::parse_duration(&flag.value(cursor, "a duration such as `300ms`")?)?;
+                flags::set_once(&mut limits.latency, latency, &name)?;
             }
             "--bandwidth" => {
-                let bandwidth = super::setup::bandwidth_of(&flag.value(cursor, "a bandwidth such as `10Mbit`")?)?;
-                flags::once(&mut limits.bandwidth_bytes_per_s, bandwidth, &name)?;
+                let bandwidth = super::setup::parse_bandwidth(&flag.value(cursor, "a bandwidth such as `10Mbit`")?)?;
+                flags::set_once(&mut limits.bandwidth_bytes_per_s, bandwidth, &name)?;
             }
-            _ => flags::once(&mut limits.loss_per_million, loss(&flag.value(cursor, "a percentage")?)?, &name)?,
+            _ => flags::set_once(&mut limits.loss_per_million, packet_loss(&flag.value(cursor, "a percentage")?)?, &name)?,
         }
     }
     if limits == LinkLimits::default() {
@@ -96,7 +96,7 @@ pub(super) fn limits(cursor: &mut Cursor<'_>) -> Result<LinkLimits, Error> {
 }
 
 /// Parses a percentage such as `0.5%` into parts per million.
-fn loss(word: &Word) -> Result<u32, Error> {
+fn packet_loss(word: &Word) -> Result<u32, Error> {
     let percent = word.text.strip_suffix('%').and_then(|number| super::workload::decimal(number, 4));
     let parts = percent.and_then(|(count, scale)| u32::try_from(count.checked_mul(10_000)? / scale).ok());
     parts.filter(|parts| *parts <= 900_000).ok_or_else(|| {
@@ -106,10 +106,10 @@ fn loss(word: &Word) -> Result<u32, Error> {
 
 /// `VERB disk NODE [--dir PATH]`; `fill` also takes `--free BYTES`.
 fn disk(verb: &str, fault: DiskFault, cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
-    let what = cursor.expect_word("`disk`")?;
-    if what.text != "disk" {
+    let keyword = cursor.expect_word("`disk`")?;
+    if keyword.text != "disk" {
         return Err(
-            what.error(format!("expected `disk` after `{verb}`, found `{}`: try `{verb} disk broker 1`", what.text))
+            keyword.error(format!("expected `disk` after `{verb}`, found `{}`: try `{verb} disk broker 1`", keyword.text))
         );
     }
     let node = node(cursor)?;
@@ -118,12 +118,12 @@ fn disk(verb: &str, fault: DiskFault, cursor: &mut Cursor<'_>) -> Result<Fault, 
     while let Some(flag) = flags::next(cursor, verb, known)? {
         let name = flag.name.clone();
         if name.text == "--dir" {
-            flags::once(&mut path, flag.value(cursor, "one of the paths in log.dirs")?.text, &name)?;
+            flags::set_once(&mut path, flag.value(cursor, "one of the paths in log.dirs")?.text, &name)?;
         } else {
             let word = flag.value(cursor, "a number of bytes")?;
-            let wrong =
+            let invalid =
                 |_| word.error(format!("invalid size `{}`: expected a number of bytes, such as `50000`", word.text));
-            flags::once(&mut free, word.text.parse::<u32>().map_err(wrong)?, &name)?;
+            flags::set_once(&mut free, word.text.parse::<u32>().map_err(invalid)?, &name)?;
         }
     }
     Ok(Fault::Disk(node, path, free.map_or(fault, |free| DiskFault::Fill(free.into()))))
@@ -140,22 +140,22 @@ fn factor(cursor: &mut Cursor<'_>) -> Result<u32, Error> {
 }
 
 /// Parses a message ID from the trace.
-fn message(cursor: &mut Cursor<'_>) -> Result<EventId, Error> {
+fn message_id(cursor: &mut Cursor<'_>) -> Result<EventId, Error> {
     let word = cursor.expect_word("a message ID from the trace")?;
-    word.text.parse().map(EventId).map_err(|_| not_an_id(&word))
+    word.text.parse().map(EventId).map_err(|_| invalid_message_id(&word))
 }
 
-fn not_an_id(word: &Word) -> Error {
+fn invalid_message_id(word: &Word) -> Error {
     word.error(format!("invalid message ID `{}`: expected a number from the trace", word.text))
 }
 
 /// Parses a signed duration such as `+500ms` or `-2s` into microseconds.
-fn signed(cursor: &mut Cursor<'_>) -> Result<i64, Error> {
+fn clock_offset(cursor: &mut Cursor<'_>) -> Result<i64, Error> {
     let word = cursor.expect_word("a clock offset such as `+500ms`")?;
-    let span = |text: &str| text.parse::<SimDuration>().ok().and_then(|span| i64::try_from(span.0).ok());
+    let duration = |text: &str| text.parse::<SimDuration>().ok().and_then(|duration| i64::try_from(duration.0).ok());
     let micros = match word.text.split_at_checked(1) {
-        Some(("+", rest)) => span(rest),
-        Some(("-", rest)) => span(rest).map(|micros| -micros),
+        Some(("+", rest)) => duration(rest),
+        Some(("-", rest)) => duration(rest).map(|micros| -micros),
         _ => None,
     };
     micros.ok_or_else(|| {
@@ -171,7 +171,7 @@ mod tests {
     use crate::script::source::{Item, read};
 
     /// Parses a line as a fault, without checking whether the engine supports it.
-    fn parsed(text: &str) -> Result<Fault, String> {
+    fn parse_fault(text: &str) -> Result<Fault, String> {
         let Ok(Some(Item::Command(source))) = read(text).map(|items| items.into_iter().next()) else {
             panic!("{text} is one command")
         };
@@ -213,10 +213,10 @@ mod tests {
             ("fill disk broker 1 --free 500", Fault::Disk(broker(1, 18), None, DiskFault::Fill(500))),
             ("slow cpu broker 1 x3", Fault::SlowCpu(broker(1, 17), 3)),
         ] {
-            assert_eq!(parsed(text), Ok(fault), "{text}");
+            assert_eq!(parse_fault(text), Ok(fault), "{text}");
         }
         assert!(
-            matches!(parsed("crash leader(orders-0)"), Ok(Fault::Crash(LocatedNode { node: Node::Found(f), .. })) if f.text == "leader(orders-0)")
+            matches!(parse_fault("crash leader(orders-0)"), Ok(Fault::Crash(LocatedNode { node: Node::Found(f), .. })) if f.text == "leader(orders-0)")
         );
     }
 
@@ -247,7 +247,7 @@ mod tests {
             ("drop m1", "1:6: invalid message ID `m1`: expected a number from the trace"),
             ("cut broker 1", "1:13: expected a host, found the end of the command"),
         ] {
-            let found = parsed(text).expect_err(text);
+            let found = parse_fault(text).expect_err(text);
             assert!(found.starts_with(error), "{text}: {found}");
         }
     }

@@ -9,10 +9,10 @@ use crate::script::error::Error;
 use crate::sim::{BrokerSpec, GATEWAY_LISTENER};
 use std::sync::Arc;
 
-/// The flags that [`ListenerFlags::take`] handles.
+/// The flags that [`ListenerFlags::apply_flag`] handles.
 pub(super) const FLAGS: [&str; 4] = ["--listeners", "--advertised-listeners", "--container", "--publish"];
 
-const LISTENERS: &str = "listeners such as INTERNAL://kafka:29092,EXTERNAL://localhost:9092";
+const EXPECTED_LISTENERS: &str = "listeners such as INTERNAL://kafka:29092,EXTERNAL://localhost:9092";
 
 /// A flag's value and the named endpoints parsed from it.
 type ListenerList = (Word, Vec<(Arc<str>, Endpoint)>);
@@ -23,16 +23,16 @@ pub(super) struct ListenerFlags {
     sockets: Option<ListenerList>,
     advertised: Option<ListenerList>,
     /// The first `--container` or `--publish` flag.
-    of_container: Option<Word>,
+    container_flag: Option<Word>,
 }
 
 impl ListenerFlags {
-    pub(super) fn take(&mut self, broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    pub(super) fn apply_flag(&mut self, broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         match name.text.as_str() {
-            "--listeners" => return flags::once(&mut self.sockets, listed(flag.value(cursor, LISTENERS)?)?, &name),
+            "--listeners" => return flags::set_once(&mut self.sockets, parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?, &name),
             "--advertised-listeners" => {
-                return flags::once(&mut self.advertised, listed(flag.value(cursor, LISTENERS)?)?, &name);
+                return flags::set_once(&mut self.advertised, parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?, &name);
             }
             "--container" => {
                 let names = flag.value(cursor, "comma-separated container names")?;
@@ -44,31 +44,31 @@ impl ListenerFlags {
             _ => {
                 let word = flag.value(cursor, "a port mapping such as `9092:9092`")?;
                 let ports = word.text.split_once(':').and_then(|(on_host, inner)| port(on_host).zip(port(inner)));
-                let wrong =
+                let invalid =
                     || word.error(format!("invalid port mapping `{}`: expected HOST_PORT:CONTAINER_PORT", word.text));
-                broker.container.get_or_insert_default().published.push(ports.ok_or_else(wrong)?);
+                broker.container.get_or_insert_default().published.push(ports.ok_or_else(invalid)?);
             }
         }
-        self.of_container.get_or_insert(name);
+        self.container_flag.get_or_insert(name);
         Ok(())
     }
 
     /// Adds the listeners to the broker in their advertised order. As in Kafka, each list defaults to the other, and a
     /// listener without a host is advertised under its machine's name.
     pub(super) fn finish(self, broker: &mut BrokerSpec) -> Result<(), Error> {
-        let own_name = broker.container.as_ref().map(|container| container.names.first().cloned());
-        if let (Some(flag), Some(None)) = (&self.of_container, &own_name) {
+        let container_name = broker.container.as_ref().map(|container| container.names.first().cloned());
+        if let (Some(flag), Some(None)) = (&self.container_flag, &container_name) {
             return Err(flag.error("missing `--container`: `--publish` only works for a broker in a container"));
         }
         let Some((word, advertised)) = self.advertised.as_ref().or(self.sockets.as_ref()) else {
-            return match self.of_container.filter(|_| broker.listeners.is_empty()) {
+            return match self.container_flag.filter(|_| broker.listeners.is_empty()) {
                 Some(flag) => {
-                    Err(flag.error(format!("missing `--advertised-listeners`: a container needs {LISTENERS}")))
+                    Err(flag.error(format!("missing `--advertised-listeners`: a container needs {EXPECTED_LISTENERS}")))
                 }
                 None => Ok(()),
             };
         };
-        let own_name = own_name.flatten().unwrap_or_else(|| "localhost".into());
+        let machine_name = container_name.flatten().unwrap_or_else(|| "localhost".into());
         broker.listeners.clear();
         for (name, address) in advertised {
             let socket = match &self.sockets {
@@ -87,8 +87,8 @@ impl ListenerFlags {
                     word.error(format!("invalid listener `{name}`: another listener has the same name or port"))
                 );
             }
-            let is_open = matches!(&*address.host, "" | "0.0.0.0");
-            let advertised = Endpoint { host: if is_open { &own_name } else { &address.host }.clone(), ..*address };
+            let is_wildcard = matches!(&*address.host, "" | "0.0.0.0");
+            let advertised = Endpoint { host: if is_wildcard { &machine_name } else { &address.host }.clone(), ..*address };
             broker.listeners.push(Listener { name: name.clone(), socket, advertised });
         }
         let sockets = self.sockets.iter().flat_map(|(_, sockets)| sockets);
@@ -103,11 +103,11 @@ impl ListenerFlags {
 
 /// Finalizes a broker's address at the end of the setup. If the broker has named listeners, the first one becomes its
 /// address, and any `--host` or `--port` becomes an extra listener for the gateway.
-pub(super) fn settle(broker: &mut BrokerSpec, has_own_address: bool) {
+pub(super) fn finalize_address(broker: &mut BrokerSpec, has_explicit_address: bool) {
     let Some(first) = broker.listeners.first().map(|listener| listener.advertised.clone()) else { return };
-    let own = std::mem::replace(&mut broker.listener, first);
-    if has_own_address {
-        broker.listeners.push(Listener { name: GATEWAY_LISTENER.into(), ..Listener::plaintext(&own) });
+    let gateway_address = std::mem::replace(&mut broker.listener, first);
+    if has_explicit_address {
+        broker.listeners.push(Listener { name: GATEWAY_LISTENER.into(), ..Listener::plaintext(&gateway_address) });
     }
 }
 
@@ -125,18 +125,18 @@ fn port(text: &str) -> Option<u16> {
     text.parse().ok().filter(|port| *port > 0)
 }
 
-fn listed(word: Word) -> Result<ListenerList, Error> {
+fn parse_listeners(word: Word) -> Result<ListenerList, Error> {
     let entry = |text: &str| {
         let (name, address) = text.trim().split_once("://")?;
         let (host, number) = address.rsplit_once(':')?;
         let name = name.to_ascii_uppercase();
-        let is_free = !name.is_empty() && name != GATEWAY_LISTENER;
-        is_free.then_some((name.into(), Endpoint { host: host.into(), port: port(number)? }))
+        let is_valid_name = !name.is_empty() && name != GATEWAY_LISTENER;
+        is_valid_name.then_some((name.into(), Endpoint { host: host.into(), port: port(number)? }))
     };
     match word.text.split(',').map(entry).collect() {
         Some(entries) => Ok((word, entries)),
         None => Err(word.error(format!(
-            "invalid listeners `{}`: expected {LISTENERS} (the name {GATEWAY_LISTENER} is reserved)",
+            "invalid listeners `{}`: expected {EXPECTED_LISTENERS} (the name {GATEWAY_LISTENER} is reserved)",
             word.text
         ))),
     }

@@ -1,6 +1,6 @@
 //! The script parser, which turns a command's text into a `Statement`.
 
-mod breaks;
+mod breakpoints;
 mod bulk;
 mod clients;
 mod clusters;
@@ -11,7 +11,7 @@ mod expression;
 mod faults;
 mod flags;
 mod listeners;
-mod looking;
+mod inspection;
 mod parameters;
 mod partitions;
 mod programs;
@@ -35,37 +35,37 @@ use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;
 use crate::sim::usage::MEGABYTE;
 use crate::tools::ToolInput;
-pub(crate) use scaling::ACCURATE_WORK;
+pub(crate) use scaling::MAX_ACCURATE_WORK;
 use tutorial::Step;
 
 /// The timeout for `run until` without `within`. It's longer than any of Kafka's default timeouts.
-const DEFAULT_WITHIN: SimDuration = SimDuration::from_secs(300);
+const DEFAULT_RUN_UNTIL_TIMEOUT: SimDuration = SimDuration::from_secs(300);
 
 /// A compiled pattern can take a megabyte, and a script keeps all of them.
 const MAX_LARGE_PATTERNS: usize = 200;
 
 /// Parses a whole script.
 pub(super) fn script(text: &str) -> Result<(Script, Experiment), Error> {
-    lines(text).map_err(|error| tutorial::explain(text, error))
+    parse_lines(text).map_err(|error| tutorial::explain_error(text, error))
 }
 
-fn lines(text: &str) -> Result<(Script, Experiment), Error> {
-    let mut setup = setup::SetUp::default();
-    let mut declared = parameters::Declarations::default();
+fn parse_lines(text: &str) -> Result<(Script, Experiment), Error> {
+    let mut setup = setup::Setup::default();
+    let mut declarations = parameters::Declarations::default();
     let (mut title, mut notes) = (None, Vec::new());
     let mut lines = Vec::new();
     let mut large_patterns = 0;
     let mut expansion = bulk::Expansion::default();
-    for step in tutorial::read(text)? {
+    for step in tutorial::parse(text)? {
         let line = match step {
             Step::Skipped(line) => *line,
-            Step::Item(Item::Command(mut source)) => match declared.take(&mut source)? {
+            Step::Item(Item::Command(mut source)) => match declarations.process_command(&mut source)? {
                 true => continue,
                 false => command(&source, Some(&mut setup))?,
             },
             Step::Item(Item::Note { at, text }) => {
                 notes.push(Word { text: text.clone(), at });
-                let Some(text) = declared.note(&Word { text, at })? else { continue };
+                let Some(text) = declarations.substitute_note(&Word { text, at })? else { continue };
                 let heading = text.strip_prefix("# ").map(|heading| heading.trim().to_owned());
                 title = title.or(heading);
                 Line { at, text: format!("> {text}").trim_end().into(), kind: Statement::Note(text) }
@@ -85,7 +85,7 @@ fn lines(text: &str) -> Result<(Script, Experiment), Error> {
         }
     }
     let (spec, stated) = setup.finish();
-    let (mut script, experiment) = (Script { title, spec, stated, lines }, declared.finish(notes)?);
+    let (mut script, experiment) = (Script { title, spec, stated, lines }, declarations.finish(notes)?);
     scaling::apply(&mut script)?;
     Ok((script, experiment))
 }
@@ -102,7 +102,7 @@ fn has_large_pattern(statement: &Statement) -> bool {
 }
 
 /// Parses one command typed into a running simulation.
-pub(super) fn typed(text: &str) -> Result<Line, Error> {
+pub(super) fn typed_command(text: &str) -> Result<Line, Error> {
     let mut items = source::read(text)?.into_iter();
     let at = super::Position { line: 1, column: 1 };
     let line = match items.next() {
@@ -124,53 +124,53 @@ pub(super) fn typed(text: &str) -> Result<Line, Error> {
 
 /// Parses a standalone breakpoint.
 pub(super) fn breakpoint(text: &str) -> Result<Breakpoint, Error> {
-    alone(text, "a breakpoint such as `leader changes`", breaks::breakpoint)
+    parse_standalone(text, "a breakpoint such as `leader changes`", breakpoints::breakpoint)
 }
 
 /// Parses a standalone predicate.
 pub(super) fn predicate(text: &str) -> Result<Expression, Error> {
-    alone(text, "a condition such as `lost() > 0`", expression::predicate)
+    parse_standalone(text, "a condition such as `lost() > 0`", expression::predicate)
 }
 
-fn alone<T>(text: &str, what: &str, read: fn(&mut Cursor<'_>) -> Result<T, Error>) -> Result<T, Error> {
+fn parse_standalone<T>(text: &str, expected: &str, parse: fn(&mut Cursor<'_>) -> Result<T, Error>) -> Result<T, Error> {
     let [Item::Command(source)] = &source::read(text)?[..] else {
-        return Err(Error::new(super::Position { line: 1, column: 1 }, format!("expected a single line with {what}")));
+        return Err(Error::new(super::Position { line: 1, column: 1 }, format!("expected a single line with {expected}")));
     };
     let mut cursor = Cursor::new(source);
-    let read = read(&mut cursor)?;
-    expression_end(&mut cursor).map(|()| read)
+    let parsed = parse(&mut cursor)?;
+    expect_expression_end(&mut cursor).map(|()| parsed)
 }
 
 /// Parses one command. `setup` is `Some` for a script and `None` for a typed command.
-fn command(source: &Source, setup: Option<&mut setup::SetUp>) -> Result<Line, Error> {
+fn command(source: &Source, setup: Option<&mut setup::Setup>) -> Result<Line, Error> {
     let line = statement(&mut Cursor::new(source), setup, false)?;
     let has_input = |kind: &Statement| {
         matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::Change(Command::Program(_)))
             && kind.script_command().is_none()
     };
-    let reads = match &line.kind {
+    let reads_stdin = match &line.kind {
         Statement::At { then, .. } => has_input(&then.kind),
         kind => has_input(kind) || matches!(kind, Statement::ExpectOutput(_)),
     };
     match &source.stdin {
-        Some((at, _)) if !reads => Err(Error::new(*at, "unexpected `<<`: this command doesn't read standard input")),
+        Some((at, _)) if !reads_stdin => Err(Error::new(*at, "unexpected `<<`: this command doesn't read standard input")),
         _ => Ok(line),
     }
 }
 
 /// Parses a statement. `nested` is `true` for the command after `at 12s`.
-fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: bool) -> Result<Line, Error> {
+fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::Setup>, nested: bool) -> Result<Line, Error> {
     let rest = cursor.rest();
     let first = pasted::without_prompt(rest.trim_start()).split([' ', '\t', '|', ';', '>', '&']).next();
     if first == Some("logs") || pasted::is_for_shell(&rest) {
         cursor.skip(pasted::before_command(&rest));
         let (at, start) = (cursor.position(), *cursor);
-        let kind = shell::read(cursor)?;
+        let kind = shell::parse(cursor)?;
         if nested && matches!(kind, Statement::Run(_)) {
             return Err(Error::new(at, "cannot schedule `sleep` with `at`: add its duration to the time instead"));
         }
         if let Some(setup) = setup {
-            setup.over |= !kind.only_prepares();
+            setup.is_finished |= !kind.only_prepares();
         }
         return Ok(Line { at, text: cursor.text_since(start).into(), kind });
     }
@@ -184,30 +184,30 @@ fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: 
         );
         return Err(verb.error(message));
     }
-    let sets_up = |over: bool| match verb.text.as_str() {
+    let is_setup = |is_setup_finished: bool| match verb.text.as_str() {
         "cluster" => true,
         // After the setup, these commands add a node to the running cluster.
-        "broker" | "controller" => !over,
+        "broker" | "controller" => !is_setup_finished,
         _ => false,
     };
     let kind = match setup {
-        Some(setup) if sets_up(setup.over) => setup.line(&verb, cursor)?,
+        Some(setup) if is_setup(setup.is_finished) => setup.parse_line(&verb, cursor)?,
         Some(setup) => {
-            setup.over = true;
-            ordinary(&verb, cursor)?
+            setup.is_finished = true;
+            runtime_command(&verb, cursor)?
         }
-        None => ordinary(&verb, cursor)?,
+        None => runtime_command(&verb, cursor)?,
     };
     Ok(Line { at: verb.at, text: cursor.text_since(start).into(), kind })
 }
 
 /// Parses the arguments of a command that isn't part of the setup.
-fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+fn runtime_command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     if verb.text.ends_with("connect-mirror-maker.sh") || verb.text.ends_with("connect-mirror-maker") {
         return clusters::mirror_maker(cursor);
     }
     if !VERBS.iter().any(|known| known.name == verb.text) {
-        return Err(unknown(verb));
+        return Err(unknown_command(verb));
     }
     if let Some(fault) = clusters::fault(verb, cursor)? {
         return Ok(fault);
@@ -220,7 +220,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
             Err(verb.error(format!("cannot use `{}` here: it must be on its own line in a script", verb.text)))
         }
         "reset" if cursor.take_word("metrics").is_some() => {
-            cursor.end("the `reset metrics` command").map(|()| Statement::ResetMetrics)
+            cursor.expect_end("the `reset metrics` command").map(|()| Statement::ResetMetrics)
         }
         "drop" | "delay" | "fail" if cursor.take_word("next").is_some() => request_faults::command(&verb.text, cursor),
         "partition" => partitions::set_state(verb, cursor),
@@ -242,12 +242,12 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "flush" => clients::flush(cursor),
         "close" => clients::close(cursor),
         "input" => Ok(clients::input(cursor)),
-        "interrupt" => cursor.end("the `interrupt` command").map(|()| Statement::Input(ToolInput::Interrupt)),
+        "interrupt" => cursor.expect_end("the `interrupt` command").map(|()| Statement::Input(ToolInput::Interrupt)),
         "fg" => {
             let name = cursor.expect_word("the name of a running tool, such as `console-producer`")?;
-            cursor.end("the `fg` command").map(|()| Statement::Front(name.text))
+            cursor.expect_end("the `fg` command").map(|()| Statement::Front(name.text))
         }
-        "restart" if clients::is_next(*cursor) => clients::restart(cursor),
+        "restart" if clients::is_client_next(*cursor) => clients::restart(cursor),
         "poll" => consumers::poll(cursor),
         "commit" => consumers::commit(cursor),
         "seek" => consumers::seek(cursor),
@@ -255,40 +255,40 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "unsubscribe" => consumers::unsubscribe(cursor),
         "run" => run(cursor),
         "at" => at(cursor),
-        "show" => looking::show(cursor),
-        "status" => cursor.end("the `status` command").map(|()| Statement::Status),
-        "expect" => looking::expect(cursor),
-        "break" => breaks::command(cursor).map(Statement::Break),
+        "show" => inspection::show(cursor),
+        "status" => cursor.expect_end("the `status` command").map(|()| Statement::Status),
+        "expect" => inspection::expect(cursor),
+        "break" => breakpoints::command(cursor).map(Statement::Break),
         "cancel" => cancel(cursor),
         "scale" => scaling::command(cursor),
         "backlog" => workload::backlog(cursor),
-        "metrics" => cursor.end("the `metrics` command").map(|()| shell::ScriptCommand::Metrics.into_statement()),
+        "metrics" => cursor.expect_end("the `metrics` command").map(|()| shell::ScriptCommand::Metrics.into_statement()),
         "limit" if cursor.take_word("bandwidth").is_some() => limit_bandwidth(cursor),
-        "limit" => limit(cursor),
-        "allow" => looking::allow(cursor),
+        "limit" => limit_memory(cursor),
+        "allow" => inspection::allow(cursor),
         "cluster" => Err(verb
             .error("cannot use `cluster` while the simulation is running: it must be the first command in a script")),
-        "controller" => setup::join_controller(cursor),
-        "broker" => setup::join(cursor),
+        "controller" => setup::add_controller(cursor),
+        "broker" => setup::add_broker(cursor),
         other => {
             if matches!(other, "pause" | "resume")
-                && let Some(statement) = consumers::partition_flow(other, cursor)?
+                && let Some(statement) = consumers::pause_or_resume_partition(other, cursor)?
             {
                 return Ok(statement);
             }
             match faults::fault(other, cursor)? {
                 Some(fault) => Ok(Statement::Fault(fault)),
-                None => Err(unknown(verb)),
+                None => Err(unknown_command(verb)),
             }
         }
     }
 }
 
 /// `limit memory 4000MB` or `limit memory 4GB`.
-fn limit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let what = cursor.expect_word("`memory` and a size, such as `limit memory 4000MB`")?;
-    if what.text != "memory" {
-        return Err(what.error(format!("unknown limit `{}`: expected `memory` or `bandwidth`", what.text)));
+fn limit_memory(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let resource = cursor.expect_word("`memory` and a size, such as `limit memory 4000MB`")?;
+    if resource.text != "memory" {
+        return Err(resource.error(format!("unknown limit `{}`: expected `memory` or `bandwidth`", resource.text)));
     }
     let size = cursor.expect_word("a size such as `4000MB` or `4GB`")?;
     let bytes = [("MB", MEGABYTE), ("GB", 1_000 * MEGABYTE)].into_iter().find_map(|(suffix, unit)| {
@@ -298,46 +298,46 @@ fn limit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let invalid =
         || size.error(format!("invalid size `{}`: expected a whole number of MB or GB, such as `4GB`", size.text));
     let bytes = bytes.ok_or_else(invalid)?;
-    cursor.end("the `limit` command").map(|()| shell::ScriptCommand::LimitMemory(bytes).into_statement())
+    cursor.expect_end("the `limit` command").map(|()| shell::ScriptCommand::LimitMemory(bytes).into_statement())
 }
 
 /// `limit bandwidth broker 1 100Mbit` or `limit bandwidth brokers none`.
 fn limit_bandwidth(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let who = cursor.expect_word("`brokers`, or `broker` and an ID")?;
-    let broker = match who.text.as_str() {
+    let target = cursor.expect_word("`brokers`, or `broker` and an ID")?;
+    let broker = match target.text.as_str() {
         "brokers" => None,
         "broker" => Some(flags::number(&cursor.expect_word("a broker ID")?, 0, i32::MAX.into())? as i32),
-        other => return Err(who.error(format!("expected `brokers` or `broker`, found `{other}`"))),
+        other => return Err(target.error(format!("expected `brokers` or `broker`, found `{other}`"))),
     };
     let limit = cursor.expect_word("a bandwidth such as `100Mbit`, or `none`")?;
-    let bytes_per_second = (limit.text != "none").then(|| setup::bandwidth_of(&limit)).transpose()?;
-    cursor.end("the `limit` command")?;
+    let bytes_per_second = (limit.text != "none").then(|| setup::parse_bandwidth(&limit)).transpose()?;
+    cursor.expect_end("the `limit` command")?;
     Ok(shell::ScriptCommand::LimitBandwidth { broker, bytes_per_second }.into_statement())
 }
 
 /// Parses `cancel script`.
 fn cancel(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let what = cursor.expect_word("`script`, as in `cancel script`")?;
-    if what.text != "script" {
-        return Err(what.error(format!("cannot cancel `{}`: expected `script`", what.text)));
+    let target = cursor.expect_word("`script`, as in `cancel script`")?;
+    if target.text != "script" {
+        return Err(target.error(format!("cannot cancel `{}`: expected `script`", target.text)));
     }
-    cursor.end("the `cancel` command").map(|()| shell::ScriptCommand::CancelScript.into_statement())
+    cursor.expect_end("the `cancel` command").map(|()| shell::ScriptCommand::CancelScript.into_statement())
 }
 
-fn unknown(verb: &Word) -> Error {
+fn unknown_command(verb: &Word) -> Error {
     if verb.text == "wait" {
         return verb
             .error("cannot use `wait` here: only a running gateway has `wait until`, so use `run until` instead");
     }
-    if let Some(why) = pasted::not_here(&verb.text) {
-        return verb.error(format!("cannot run `{}`: {why}", verb.text));
+    if let Some(reason) = pasted::unsupported_program_hint(&verb.text) {
+        return verb.error(format!("cannot run `{}`: {reason}", verb.text));
     }
     let tools: Vec<String> = crate::tools::names().flat_map(|tool| [format!("{tool}.sh"), tool.to_owned()]).collect();
     let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
-    let mut all = verbs.clone();
-    all.extend(tools.iter().map(String::as_str));
+    let mut candidates = verbs.clone();
+    candidates.extend(tools.iter().map(String::as_str));
     let found = &verb.text;
-    match nearest(found, &all) {
+    match nearest(found, &candidates) {
         Some(near) => verb.error(format!("unknown command `{found}`; did you mean `{near}`?")),
         None => {
             verb.error(format!("unknown command `{found}`; the commands are {}, and Kafka's tools", verbs.join(", ")))
@@ -348,16 +348,16 @@ fn unknown(verb: &Word) -> Error {
 /// `run 10s`, `run until PREDICATE [within 30s]`.
 fn run(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     if cursor.take_word("until").is_none() {
-        let span = duration(cursor, "a duration such as `10s`, or `until` and a condition")?;
-        cursor.end("the `run` command")?;
-        return Ok(Statement::Run(span));
+        let length = duration(cursor, "a duration such as `10s`, or `until` and a condition")?;
+        cursor.expect_end("the `run` command")?;
+        return Ok(Statement::Run(length));
     }
     let predicate = expression::predicate(cursor)?;
     let within = match cursor.take_word("within") {
         Some(_) => duration(cursor, "a duration such as `30s`")?,
-        None => DEFAULT_WITHIN,
+        None => DEFAULT_RUN_UNTIL_TIMEOUT,
     };
-    expression_end(cursor)?;
+    expect_expression_end(cursor)?;
     Ok(Statement::RunUntil { predicate, within })
 }
 
@@ -368,17 +368,17 @@ fn at(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     Ok(Statement::At { time: SimTime::ZERO + since_start, then: Box::new(then) })
 }
 
-fn duration(cursor: &mut Cursor<'_>, what: &str) -> Result<SimDuration, Error> {
-    let word = cursor.expect_word(what)?;
+fn duration(cursor: &mut Cursor<'_>, expected: &str) -> Result<SimDuration, Error> {
+    let word = cursor.expect_word(expected)?;
     parse_duration(&word)
 }
 
 fn parse_duration(word: &Word) -> Result<SimDuration, Error> {
-    word.text.parse().map_err(|right| word.error(format!("invalid duration `{}`: expected {right}", word.text)))
+    word.text.parse().map_err(|expected| word.error(format!("invalid duration `{}`: expected {expected}", word.text)))
 }
 
 /// Fails if anything follows the expression.
-fn expression_end(cursor: &mut Cursor<'_>) -> Result<(), Error> {
+fn expect_expression_end(cursor: &mut Cursor<'_>) -> Result<(), Error> {
     match cursor.is_at_end() {
         true => Ok(()),
         false => {

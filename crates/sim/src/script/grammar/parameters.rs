@@ -20,14 +20,14 @@ const MAX_VALUES: usize = 12;
 pub(super) struct Declarations {
     experiment: Experiment,
     /// The details of each of the experiment's parameters.
-    details: Vec<Details>,
+    details: Vec<ParameterDetails>,
     /// The arguments of `--vary`, which can name parameters that are declared later.
     vary: Vec<Word>,
     /// How much text has been inserted. One choice can refer to another, so this could grow exponentially.
-    inserted: usize,
+    inserted_bytes: usize,
 }
 
-struct Details {
+struct ParameterDetails {
     value: Word,
     /// The minimum and maximum.
     range: [Option<f64>; 2],
@@ -37,10 +37,10 @@ struct Details {
 
 impl Declarations {
     /// Fills in a command's parameters. Returns `true` if the command is a declaration, which isn't a line of the script.
-    pub(super) fn take(&mut self, source: &mut Source) -> Result<bool, Error> {
+    pub(super) fn process_command(&mut self, source: &mut Source) -> Result<bool, Error> {
         // A parameter's value is edited in place, so its line has to stay as it is.
         if Cursor::new(source).take_word("param").is_none() {
-            self.fill(source)?;
+            self.substitute(source)?;
         }
         let cursor = &mut Cursor::new(source);
         let Some(verb) = cursor.word() else { return Ok(true) };
@@ -53,56 +53,56 @@ impl Declarations {
         Ok(true)
     }
 
-    fn find(&self, name: &Word) -> Result<usize, Error> {
-        let names: Vec<&str> = self.experiment.parameters.iter().map(|it| &*it.name).collect();
-        names.iter().position(|it| *it == name.text).ok_or_else(|| {
+    fn parameter_index(&self, name: &Word) -> Result<usize, Error> {
+        let names: Vec<&str> = self.experiment.parameters.iter().map(|parameter| &*parameter.name).collect();
+        names.iter().position(|known_name| *known_name == name.text).ok_or_else(|| {
             let known = if names.is_empty() { "a name from a `param` line".into() } else { names.join(", ") };
             name.error(format!("unknown parameter `{}`: expected {known}", name.text))
         })
     }
 
-    fn fill(&mut self, source: &mut Source) -> Result<(), Error> {
+    fn substitute(&mut self, source: &mut Source) -> Result<(), Error> {
         if self.details.is_empty() {
             return Ok(());
         }
-        let (mut filled, mut rest) = (Vec::new(), &source.chars[..]);
+        let (mut substituted, mut rest) = (Vec::new(), &source.chars[..]);
         while let [first, after @ ..] = rest {
-            let is_here = |it: &Parameter| {
-                let name = ['{'].into_iter().chain(it.name.chars()).chain(['}']);
-                first.c == '$' && name.eq(after.iter().take(it.name.len() + 2).map(|it| it.c))
+            let is_referenced_here = |parameter: &Parameter| {
+                let name = ['{'].into_iter().chain(parameter.name.chars()).chain(['}']);
+                first.c == '$' && name.eq(after.iter().take(parameter.name.len() + 2).map(|next| next.c))
             };
-            let Some(nth) = self.experiment.parameters.iter().position(is_here) else {
-                filled.push(*first);
+            let Some(index) = self.experiment.parameters.iter().position(is_referenced_here) else {
+                substituted.push(*first);
                 rest = after;
                 continue;
             };
-            let text = self.text(nth, &self.details[nth].value)?.to_owned();
+            let text = self.substitution_text(index, &self.details[index].value)?.to_owned();
             self.count_inserted(&text, first.at)?;
-            filled.extend(text.chars().map(|c| Char { c, at: first.at }));
-            rest = &after[self.experiment.parameters[nth].name.len() + 2..];
+            substituted.extend(text.chars().map(|c| Char { c, at: first.at }));
+            rest = &after[self.experiment.parameters[index].name.len() + 2..];
         }
-        source.chars = filled;
+        source.chars = substituted;
         Ok(())
     }
 
-    /// Validates a value of the `nth` parameter, and returns the text that it stands for.
-    fn text<'a>(&'a self, nth: usize, value: &'a Word) -> Result<&'a str, Error> {
-        let (Parameter { label, choices, .. }, Details { range, texts, .. }) =
-            (&self.experiment.parameters[nth], &self.details[nth]);
+    /// Validates a value of the `index` parameter, and returns the text that it stands for.
+    fn substitution_text<'a>(&'a self, index: usize, value: &'a Word) -> Result<&'a str, Error> {
+        let (Parameter { label, choices, .. }, ParameterDetails { range, texts, .. }) =
+            (&self.experiment.parameters[index], &self.details[index]);
         let text = &*value.text;
         let expected = match *range {
             _ if !choices.is_empty() => match choices.iter().position(|(choice, _)| choice == text) {
                 Some(n) => return Ok(&texts[n]),
                 None => format!("one of {}", choices.iter().map(|(it, _)| &**it).collect::<Vec<_>>().join(", ")),
             },
-            [None, None] if is_plain(text) => return Ok(text),
+            [None, None] if is_plain_word(text) => return Ok(text),
             [None, None] => "one word made of letters, digits, and `_-./:=%`".into(),
-            [least, most] => {
-                let (least, most) = (least.unwrap_or(0.0), most.unwrap_or(1e9));
-                if number(text).is_some_and(|it| (least..=most).contains(&it)) {
+            [min, max] => {
+                let (min, max) = (min.unwrap_or(0.0), max.unwrap_or(1e9));
+                if number(text).is_some_and(|it| (min..=max).contains(&it)) {
                     return Ok(text);
                 }
-                format!("a number from {least} to {most}")
+                format!("a number from {min} to {max}")
             }
         };
         Err(value.error(format!("invalid value `{text}` for {label}: expected {expected}")))
@@ -111,7 +111,7 @@ impl Declarations {
     /// `param NAME VALUE [--label TEXT] [--unit UNIT] [--min N] [--max N] [--extra]`.
     fn parameter(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let word = cursor.expect_word("a parameter name")?;
-        if self.find(&word).is_ok() {
+        if self.parameter_index(&word).is_ok() {
             return Err(word.error(format!("cannot declare `{}` twice", word.text)));
         }
         if self.details.len() == MAX_PARAMETERS {
@@ -130,43 +130,43 @@ impl Declarations {
             match name.text.as_str() {
                 "--label" => parameter.label = flag.value(cursor, "a label")?.text,
                 "--unit" => parameter.unit = flag.value(cursor, "a unit such as `ms`")?.text,
-                "--extra" => parameter.is_extra = flag.no_value().map(|()| true)?,
+                "--extra" => parameter.is_extra = flag.expect_no_value().map(|()| true)?,
                 _ => {
                     let word = flag.value(cursor, "a number")?;
                     let limit =
                         number(&word.text).ok_or_else(|| word.error(format!("invalid number `{}`", word.text)))?;
-                    flags::once(&mut range[usize::from(name.text == "--max")], limit, &name)?;
+                    flags::set_once(&mut range[usize::from(name.text == "--max")], limit, &name)?;
                 }
             }
         }
         self.experiment.parameters.push(parameter);
-        self.details.push(Details { value, range, texts: Vec::new() });
+        self.details.push(ParameterDetails { value, range, texts: Vec::new() });
         Ok(())
     }
 
     /// `choice NAME VALUE LABEL [TEXT…]`.
     fn choice(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
-        let nth = self.find(&cursor.expect_word("a parameter name")?)?;
+        let index = self.parameter_index(&cursor.expect_word("a parameter name")?)?;
         let value = flags::name(cursor.expect_word("a value")?, "value")?;
         let label = cursor.expect_word("a label")?.text;
-        self.experiment.parameters[nth].choices.push((value, label));
-        self.details[nth].texts.push(cursor.rest());
+        self.experiment.parameters[index].choices.push((value, label));
+        self.details[index].texts.push(cursor.rest());
         Ok(())
     }
 
     /// `experiment [--vary NAME=A,B]… [--seeds N] [--report METRICS] [--chart SERIES]`.
     fn experiment(&mut self, verb: &Word, end: Position, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let experiment = &mut self.experiment;
-        flags::once(&mut experiment.lines, (verb.at.line - 1, end.line - 1), verb)?;
+        flags::set_once(&mut experiment.lines, (verb.at.line - 1, end.line - 1), verb)?;
         while let Some(flag) = flags::next(cursor, "experiment", &["--vary", "--seeds", "--report", "--chart"])? {
             let name = flag.name.text.clone();
             let word = flag.value(cursor, "a value")?;
             let (names, error) = (word.text.split(','), |message: String| word.error(message));
             match name.as_str() {
                 "--seeds" => {
-                    let limit =
+                    let invalid =
                         |_| error(format!("invalid number of seeds `{}`: expected 1 to {MAX_SEEDS}", word.text));
-                    experiment.seeds = flags::number(&word, 1, MAX_SEEDS).map_err(limit)? as u32;
+                    experiment.seeds = flags::number(&word, 1, MAX_SEEDS).map_err(invalid)? as u32;
                 }
                 "--report" => experiment.report = names.map(Measure::named).collect::<Result<_, _>>().map_err(error)?,
                 "--chart" => experiment.charts = names.map(Series::named).collect::<Result<_, _>>().map_err(error)?,
@@ -179,9 +179,9 @@ impl Declarations {
 
     /// Fills in a note's parameters with their values, as people would read them. The inserted text isn't expanded again.
     /// Returns `None` if the note has a condition, such as `${acks=0}`, that no variant meets.
-    pub(super) fn note(&mut self, note: &Word) -> Result<Option<String>, Error> {
+    pub(super) fn substitute_note(&mut self, note: &Word) -> Result<Option<String>, Error> {
         let mut pieces = note.text.split("${");
-        let mut filled = pieces.next().unwrap_or_default().to_owned();
+        let mut substituted = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
             if let Some((condition, rest)) = piece.split_once('}')
                 && let Some((name, value)) = condition.split_once('=')
@@ -190,12 +190,12 @@ impl Declarations {
                 if !uses_value(&self.experiment, name, value) {
                     return Ok(None);
                 }
-                filled += rest.trim_start();
+                substituted += rest.trim_start();
                 continue;
             }
             let found = piece.split_once('}').and_then(|(name, rest)| Some((self.experiment.parameter(name)?, rest)));
             let Some((parameter, rest)) = found else {
-                filled.extend(["${", piece]);
+                substituted.extend(["${", piece]);
                 continue;
             };
             let text = match self.experiment.vary.iter().find(|(name, _)| *name == parameter.name) {
@@ -203,14 +203,14 @@ impl Declarations {
                 None => parameter.shown(&parameter.value),
             };
             self.count_inserted(&text, note.at)?;
-            filled.extend([&text, rest]);
+            substituted.extend([&text, rest]);
         }
-        Ok(Some(filled))
+        Ok(Some(substituted))
     }
 
     fn count_inserted(&mut self, text: &str, at: Position) -> Result<(), Error> {
-        self.inserted += text.len();
-        if self.inserted > MAX_SCRIPT_BYTES {
+        self.inserted_bytes += text.len();
+        if self.inserted_bytes > MAX_SCRIPT_BYTES {
             return Err(Error::new(at, format!("cannot expand parameters past {MAX_SCRIPT_BYTES} bytes")));
         }
         Ok(())
@@ -218,14 +218,14 @@ impl Declarations {
 
     /// Validates the declarations. `notes` are the script's notes, with nothing filled in.
     pub(super) fn finish(mut self, notes: Vec<Word>) -> Result<Experiment, Error> {
-        for (nth, details) in self.details.iter().enumerate() {
-            self.text(nth, &details.value)?;
+        for (index, details) in self.details.iter().enumerate() {
+            self.substitution_text(index, &details.value)?;
         }
         for word in std::mem::take(&mut self.vary) {
-            let (name, list) = flags::pair(&word)?;
-            let nth = self.find(&Word { text: name.clone(), at: word.at })?;
+            let (name, list) = flags::key_value(&word)?;
+            let index = self.parameter_index(&Word { text: name.clone(), at: word.at })?;
             let values: Vec<String> = list.text.split(',').map(|value| value.trim().to_owned()).collect();
-            let label = &self.experiment.parameters[nth].label;
+            let label = &self.experiment.parameters[index].label;
             if list.text.is_empty() || values.len() > MAX_VALUES {
                 return Err(list.error(format!("cannot vary {label}: expected 1 to {MAX_VALUES} values")));
             }
@@ -233,7 +233,7 @@ impl Declarations {
                 return Err(word.error(format!("cannot vary {label} twice")));
             }
             for (n, value) in values.iter().enumerate() {
-                self.text(nth, &Word { text: value.clone(), at: list.at })?;
+                self.substitution_text(index, &Word { text: value.clone(), at: list.at })?;
                 if values[..n].contains(value) {
                     return Err(list.error(format!("cannot try `{value}` twice for {label}")));
                 }
@@ -241,7 +241,7 @@ impl Declarations {
             self.experiment.vary.push((name, values));
         }
         for note in notes {
-            let Some(note) = self.note(&note)? else { continue };
+            let Some(note) = self.substitute_note(&note)? else { continue };
             match note.strip_prefix("- ") {
                 Some(assumption) => self.experiment.assumptions.push(assumption.into()),
                 None if self.experiment.question.is_empty() && !note.starts_with('#') => {
@@ -254,7 +254,7 @@ impl Declarations {
     }
 }
 
-fn is_plain(text: &str) -> bool {
+fn is_plain_word(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_-./:=%".contains(c))
 }
 

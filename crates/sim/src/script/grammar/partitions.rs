@@ -28,7 +28,7 @@ pub(super) fn set_state(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statemen
         } else if name.text == "--replicas" && ids.is_empty() {
             return Err(word.error("invalid replicas `none`: expected at least one broker ID"));
         }
-        flags::once(&mut values[index], ids, &name)?;
+        flags::set_once(&mut values[index], ids, &name)?;
     }
     let [Some(leader), Some(isr), optional @ ..] = values else {
         return Err(verb.error("missing flag: expected both `--leader` and `--isr`, as in `--leader 2 --isr 2,3`"));
@@ -42,7 +42,7 @@ pub(super) fn set_state(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statemen
 /// `heal partition orders-0`.
 pub(super) fn heal(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let tp = partition(cursor)?;
-    cursor.end("the `heal` command")?;
+    cursor.expect_end("the `heal` command")?;
     Ok(ScriptCommand::HealPartition(tp).into_statement())
 }
 

@@ -21,10 +21,10 @@ pub(super) fn registry(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     while let Some(flag) = flags::next(cursor, "registry", &["--port", "--set"])? {
         let name = flag.name.clone();
         if name.text == "--port" {
-            flags::once(&mut port, flags::number(&flag.value(cursor, "a port")?, 1, 65_535)? as u16, &name)?;
+            flags::set_once(&mut port, flags::number(&flag.value(cursor, "a port")?, 1, 65_535)? as u16, &name)?;
         } else {
             let word = flag.value(cursor, "KEY=VALUE")?;
-            let (key, value) = flags::pair(&word)?;
+            let (key, value) = flags::key_value(&word)?;
             config.set(&key, &value.text).map_err(|error| word.error(error.to_string()))?;
         }
     }

@@ -16,22 +16,22 @@ pub(super) fn command(verb: &str, cursor: &mut Cursor<'_>) -> Result<Statement, 
     let action = match verb {
         "drop" => RequestAction::Drop,
         "delay" => RequestAction::Delay(duration(cursor, "a duration such as `5s`")?),
-        _ => RequestAction::Fail(error(api, cursor)?),
+        _ => RequestAction::Fail(error_code(api, cursor)?),
     };
     let (mut response, mut client, mut topic, mut group, mut times) = (None, None, None, None, None);
     while let Some(flag) = flags::next(cursor, &format!("{verb} next"), &FLAGS)? {
         let name = flag.name.clone();
         match name.text.as_str() {
-            "--response" => flags::once(&mut response, flag.no_value()?, &name)?,
+            "--response" => flags::set_once(&mut response, flag.expect_no_value()?, &name)?,
             "--times" => {
-                flags::once(&mut times, flags::number(&flag.value(cursor, "a number")?, 1, 1_000_000)?, &name)?
+                flags::set_once(&mut times, flags::number(&flag.value(cursor, "a number")?, 1, 1_000_000)?, &name)?
             }
-            "--client" => flags::once(&mut client, flag.value(cursor, "a client.id")?.text, &name)?,
+            "--client" => flags::set_once(&mut client, flag.value(cursor, "a client.id")?.text, &name)?,
             "--topic" if subjects::has_topics(api) => {
-                flags::once(&mut topic, flag.value(cursor, "a topic")?.text, &name)?
+                flags::set_once(&mut topic, flag.value(cursor, "a topic")?.text, &name)?
             }
             "--group" if subjects::has_groups(api) => {
-                flags::once(&mut group, flag.value(cursor, "a group")?.text, &name)?
+                flags::set_once(&mut group, flag.value(cursor, "a group")?.text, &name)?
             }
             filter => {
                 let api = api_name(api);
@@ -44,7 +44,7 @@ pub(super) fn command(verb: &str, cursor: &mut Cursor<'_>) -> Result<Statement, 
     Ok(ScriptCommand::RequestFault(Box::new(fault)).into_statement())
 }
 
-fn error(api: ApiKey, cursor: &mut Cursor<'_>) -> Result<ErrorCode, Error> {
+fn error_code(api: ApiKey, cursor: &mut Cursor<'_>) -> Result<ErrorCode, Error> {
     let name = api_name(api);
     let Some(possible) = failures::possible_errors(api) else {
         let known = Vec::from_iter(failures::apis()).join(", ");

@@ -11,9 +11,9 @@ use crate::script::{Error, Roll, Statement};
 const KUBERNETES_FLAGS: [&str; 6] = ["--as", "--surge", "--unavailable", "--startup", "--min-ready", "--grace"];
 
 /// The flags, each with its value. A flag without one is its own value.
-struct Given(Vec<(Word, Word)>);
+struct RollFlags(Vec<(Word, Word)>);
 
-impl Given {
+impl RollFlags {
     fn get(&self, name: &str) -> Option<&Word> {
         self.0.iter().find(|(flag, _)| flag.text == name).map(|(_, value)| value)
     }
@@ -37,68 +37,68 @@ impl Given {
 
 /// `roll group NAME …` or `roll brokers …`.
 pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let what = cursor.expect_word("`brokers`, or `group` and a group name")?;
-    let (group, more): (_, &[&str]) = match what.text.as_str() {
+    let target = cursor.expect_word("`brokers`, or `group` and a group name")?;
+    let (group, extra_flags): (_, &[&str]) = match target.text.as_str() {
         "brokers" => (None, &["--wait-for-isr"]),
         "group" => (Some(cursor.expect_word("a group name")?.text), &KUBERNETES_FLAGS),
-        other => return Err(what.error(format!("cannot roll `{other}`: expected `roll brokers` or `roll group NAME`"))),
+        other => return Err(target.error(format!("cannot roll `{other}`: expected `roll brokers` or `roll group NAME`"))),
     };
-    let (known, mut given) = ([&["--down", "--gap", "--kill"], more].concat(), Given(Vec::new()));
+    let (known, mut parsed) = ([&["--down", "--gap", "--kill"], extra_flags].concat(), RollFlags(Vec::new()));
     while let Some(flag) = flags::next(cursor, "roll", &known)? {
         let name = flag.name.clone();
         let value = match name.text.as_str() {
-            "--kill" | "--wait-for-isr" => flag.no_value().map(|()| name.clone())?,
+            "--kill" | "--wait-for-isr" => flag.expect_no_value().map(|()| name.clone())?,
             "--as" => flag.value(cursor, "`deployment` or `statefulset`")?,
             "--surge" | "--unavailable" => flag.value(cursor, "a percentage or a number of pods")?,
             _ => flag.value(cursor, "a duration")?,
         };
-        flags::once(&mut given.get(&name.text), &value, &name)?;
-        given.0.push((name, value));
+        flags::set_once(&mut parsed.get(&name.text), &value, &name)?;
+        parsed.0.push((name, value));
     }
     match group {
-        Some(group) if KUBERNETES_FLAGS.iter().any(|name| given.get(name).is_some()) => {
-            Ok(ScriptCommand::Rollout(Box::new(rollout(group, &given)?)).into_statement())
+        Some(group) if KUBERNETES_FLAGS.iter().any(|name| parsed.get(name).is_some()) => {
+            Ok(ScriptCommand::Rollout(Box::new(rollout(group, &parsed)?)).into_statement())
         }
         _ => Ok(Statement::Roll(Roll {
             group,
-            down: given.duration("--down", 10)?,
-            gap: given.duration("--gap", 10)?,
-            kills: given.get("--kill").is_some(),
-            waits_for_isr: given.get("--wait-for-isr").is_some(),
+            down: parsed.duration("--down", 10)?,
+            gap: parsed.duration("--gap", 10)?,
+            kills: parsed.get("--kill").is_some(),
+            waits_for_isr: parsed.get("--wait-for-isr").is_some(),
         })),
     }
 }
 
 /// The defaults are Kubernetes' own, except for the startup time.
-fn rollout(group: String, given: &Given) -> Result<RolloutPlan, Error> {
+fn rollout(group: String, parsed: &RollFlags) -> Result<RolloutPlan, Error> {
     for (flag, replacement) in [("--down", "--startup"), ("--gap", "--min-ready")] {
-        if let Some(value) = given.get(flag) {
+        if let Some(value) = parsed.get(flag) {
             return Err(value.error(format!("cannot use `{flag}` in a Kubernetes rollout: use `{replacement}`")));
         }
     }
-    let (surge, unavailable) = match given.get("--as").filter(|kind| !kind.text.eq_ignore_ascii_case("deployment")) {
-        None => (Some(given.pods("--surge", Pods::Percent(25))?), given.pods("--unavailable", Pods::Percent(25))?),
+    let (surge, unavailable) = match parsed.get("--as").filter(|kind| !kind.text.eq_ignore_ascii_case("deployment")) {
+        None => (Some(parsed.pods("--surge", Pods::Percent(25))?), parsed.pods("--unavailable", Pods::Percent(25))?),
         Some(kind) if !kind.text.eq_ignore_ascii_case("statefulset") => {
             return Err(kind.error(format!("unknown kind `{}`: expected `deployment` or `statefulset`", kind.text)));
         }
-        Some(_) if let Some(surge) = given.get("--surge") => {
+        Some(_) if let Some(surge) = parsed.get("--surge") => {
             return Err(
                 surge.error("cannot use `--surge` with a StatefulSet: a pod must exit before its replacement starts")
             );
         }
-        Some(_) => (None, given.pods("--unavailable", Pods::Count(1))?),
+        Some(_) => (None, parsed.pods("--unavailable", Pods::Count(1))?),
     };
     let is_zero = |pods: Pods| matches!(pods, Pods::Count(0) | Pods::Percent(0));
-    if let Some(word) = given.get("--unavailable").filter(|_| is_zero(unavailable) && surge.is_none_or(is_zero)) {
+    if let Some(word) = parsed.get("--unavailable").filter(|_| is_zero(unavailable) && surge.is_none_or(is_zero)) {
         return Err(word.error("cannot replace any pod: without a surge, maxUnavailable must be more than 0"));
     }
     Ok(RolloutPlan {
         group,
         surge,
         unavailable,
-        startup: given.duration("--startup", 10)?,
-        min_ready: given.duration("--min-ready", 0)?,
-        grace: given.duration("--grace", 30)?,
-        ignores_sigterm: given.get("--kill").is_some(),
+        startup: parsed.duration("--startup", 10)?,
+        min_ready: parsed.duration("--min-ready", 0)?,
+        grace: parsed.duration("--grace", 30)?,
+        ignores_sigterm: parsed.get("--kill").is_some(),
     })
 }

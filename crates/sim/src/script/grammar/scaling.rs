@@ -8,7 +8,7 @@ use crate::base::reports::Unit;
 use crate::client::{ConsumerConfig, ProducerConfig};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::shell::ScriptCommand;
-use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, Size};
+use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, SizeEstimate};
 use crate::script::{Error, Fault, Line, Script, Statement};
 use crate::sim::{ClusterSpec, Command, MEGABYTE};
 use crate::wire::records::HEADER_LEN;
@@ -23,7 +23,7 @@ const SMALL_BACKLOG: u64 = 100_000;
 const TARGET_RATE: u64 = 150;
 
 /// A consumer can't react to a rebalance in the middle of a record, so longer records than this distort the timing.
-pub(crate) const ACCURATE_WORK: SimDuration = SimDuration::from_millis(100);
+pub(crate) const MAX_ACCURATE_WORK: SimDuration = SimDuration::from_millis(100);
 
 /// A generated record's key and framing, in bytes.
 const RECORD_OVERHEAD: u64 = 40;
@@ -36,7 +36,7 @@ const BROKER_CONFIGS: [(&str, u64, u64); 3] = [
 ];
 
 /// The ends of other settings that count records or bytes, and of tools that write records.
-const UNSCALED: [&str; 9] = [
+const UNSCALABLE_SUFFIXES: [&str; 9] = [
     "retention.bytes",
     "segment.bytes",
     "flush.messages",
@@ -50,13 +50,13 @@ const UNSCALED: [&str; 9] = [
 
 /// `scale traffic FACTOR|auto`.
 pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-    let what = cursor.expect_word("`traffic` or `group`, such as `scale group billing 6`")?;
-    if what.text != "traffic" {
-        return Err(what.error(format!("cannot scale `{}`: expected `traffic` or `group`", what.text)));
+    let target = cursor.expect_word("`traffic` or `group`, such as `scale group billing 6`")?;
+    if target.text != "traffic" {
+        return Err(target.error(format!("cannot scale `{}`: expected `traffic` or `group`", target.text)));
     }
     let word = cursor.expect_word("a factor such as `10`, or `auto`")?;
     let factor = (word.text != "auto").then(|| flags::number(&word, 1, MAX_FACTOR as i64)).transpose()?;
-    cursor.end("the `scale` command")?;
+    cursor.expect_end("the `scale` command")?;
     Ok(ScriptCommand::ScaleTraffic(factor.map(|factor| factor as u64)).into_statement())
 }
 
@@ -67,7 +67,7 @@ pub(super) fn apply(script: &mut Script) -> Result<(), Error> {
             ScriptCommand::ScaleTraffic(factor) => Some((index, line.at, *factor)),
             _ => None,
         });
-    let Some((index, at, wanted)) = requests.next() else { return Ok(()) };
+    let Some((index, at, requested)) = requests.next() else { return Ok(()) };
     if let Some((_, at, _)) = requests.next() {
         return Err(Error::new(at, "cannot use `scale traffic` twice"));
     }
@@ -75,7 +75,7 @@ pub(super) fn apply(script: &mut Script) -> Result<(), Error> {
         return Err(Error::new(at, "cannot use `scale traffic` here: it must directly follow the cluster's setup"));
     }
     let (cap, setting) = largest_factor(script);
-    let factor = match wanted {
+    let factor = match requested {
         Some(factor) if factor > cap => {
             return Err(Error::new(
                 at,
@@ -83,7 +83,7 @@ pub(super) fn apply(script: &mut Script) -> Result<(), Error> {
             ));
         }
         Some(factor) => factor,
-        None => choose(script, cap, setting).map_err(|message| Error::new(at, message))?,
+        None => auto_factor(script, cap, setting).map_err(|message| Error::new(at, message))?,
     };
     script.lines[index].kind = ScriptCommand::ScaleTraffic(Some(factor)).into_statement();
     if factor > 1 {
@@ -107,10 +107,10 @@ fn largest_factor(script: &Script) -> (u64, &'static str) {
         Command::Producer { workload, .. } => Some(workload.as_ref()?.value_size.1 as u64),
         _ => None,
     });
-    let record = sizes.max().unwrap_or(0) + RECORD_OVERHEAD;
-    let batches = |bytes: u64| bytes / (record + HEADER_LEN as u64);
+    let record_bytes = sizes.max().unwrap_or(0) + RECORD_OVERHEAD;
+    let batches = |bytes: u64| bytes / (record_bytes + HEADER_LEN as u64);
     let [replica_fetch, _, locks] =
-        BROKER_CONFIGS.map(|(name, default, least)| (broker_config(&script.spec, name, default) / least, name));
+        BROKER_CONFIGS.map(|(name, default, min)| (broker_config(&script.spec, name, default) / min, name));
     let mut limits = vec![(MAX_FACTOR, "the simulator"), (batches(replica_fetch.0), replica_fetch.1)];
     for command in commands(script) {
         match command {
@@ -133,8 +133,8 @@ fn largest_factor(script: &Script) -> (u64, &'static str) {
 }
 
 /// Returns the factor for `auto`: one that is fast and accurate, or else the smallest that fits in a run.
-fn choose(script: &Script, cap: u64, setting: &str) -> Result<u64, String> {
-    let size = Size::of(script);
+fn auto_factor(script: &Script, cap: u64, setting: &str) -> Result<u64, String> {
+    let size = SizeEstimate::of(script);
     // Recovering from a fault takes time that the script's text doesn't show.
     let (records, bytes) = (MAX_RECORDS * 2 / 3, MAX_MEGABYTES * MEGABYTE * 2 / 3);
     let needed = size.records.saturating_add(size.backlog).div_ceil(records).max(size.bytes.div_ceil(bytes)).max(1);
@@ -144,18 +144,18 @@ fn choose(script: &Script, cap: u64, setting: &str) -> Result<u64, String> {
     };
     if !fits(cap) {
         let by_records = (records * cap).saturating_sub(size.backlog) as f64 / size.records.max(1) as f64;
-        let most = match (size.rate as f64 * by_records.min((bytes * cap) as f64 / size.bytes.max(1) as f64)) as u64 {
+        let hint = match (size.rate as f64 * by_records.min((bytes * cap) as f64 / size.bytes.max(1) as f64)) as u64 {
             0 => format!("The largest backlog that fits is {} records", Unit::Count.format(records * cap)),
             rate => format!("The largest rate that fits is {} records/s", Unit::Count.format(rate)),
         };
         return Err(format!(
-            "cannot simulate this much traffic, because {setting} limits the scale factor to {cap}. {most}"
+            "cannot simulate this much traffic, because {setting} limits the scale factor to {cap}. {hint}"
         ));
     }
     let for_rate = if size.rate > SMALL_RATE { size.rate / TARGET_RATE } else { 1 };
-    let preferred = for_rate.max(size.backlog.div_ceil(SMALL_BACKLOG)).min(ACCURATE_WORK.0 / size.work.0.max(1));
+    let preferred = for_rate.max(size.backlog.div_ceil(SMALL_BACKLOG)).min(MAX_ACCURATE_WORK.0 / size.max_work.0.max(1));
     // Rounding `max.poll.records` would change the time between polls.
-    let divides = |factor: &u64| {
+    let divides_poll_records = |factor: &u64| {
         commands(script).all(|command| match command {
             Command::Consumer { config, .. } => {
                 config.max_poll_records as u64 % factor * 50 <= config.max_poll_records as u64
@@ -163,30 +163,30 @@ fn choose(script: &Script, cap: u64, setting: &str) -> Result<u64, String> {
             _ => true,
         })
     };
-    Ok((needed..=preferred.min(cap)).rfind(divides).or_else(|| (needed..=cap).find(divides)).unwrap_or(cap))
+    Ok((needed..=preferred.min(cap)).rfind(divides_poll_records).or_else(|| (needed..=cap).find(divides_poll_records)).unwrap_or(cap))
 }
 
 fn broker_config(spec: &ClusterSpec, name: &str, default: u64) -> u64 {
-    spec.configs.iter().rfind(|(own, _)| own == name).and_then(|(_, value)| value.parse().ok()).unwrap_or(default)
+    spec.configs.iter().rfind(|(key, _)| key == name).and_then(|(_, value)| value.parse().ok()).unwrap_or(default)
 }
 
 fn scale_cluster(spec: &mut ClusterSpec, factor: u64) {
-    for (name, default, least) in BROKER_CONFIGS {
-        let value = (broker_config(spec, name, default) / factor).max(least);
-        spec.configs.retain(|(own, _)| own != name);
+    for (name, default, min) in BROKER_CONFIGS {
+        let value = (broker_config(spec, name, default) / factor).max(min);
+        spec.configs.retain(|(key, _)| key != name);
         spec.configs.push((name.into(), value.to_string()));
     }
 }
 
 fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
     let unsupported =
-        |what: &str| Err(Error::new(line.at, format!("cannot scale a script with {what}: use `scale traffic 1`")));
+        |feature: &str| Err(Error::new(line.at, format!("cannot scale a script with {feature}: use `scale traffic 1`")));
     let mut words = line.text.split(|c: char| c.is_whitespace() || "=,\"'".contains(c));
-    let is_unscaled = |word: &&str| match word.strip_prefix("--") {
+    let is_unscalable = |word: &&str| match word.strip_prefix("--") {
         Some(flag) => ["throttle", "bandwidth"].contains(&flag),
-        None => UNSCALED.iter().any(|end| word.trim_end_matches(".sh").ends_with(end)),
+        None => UNSCALABLE_SUFFIXES.iter().any(|suffix| word.trim_end_matches(".sh").ends_with(suffix)),
     };
-    if let Some(word) = words.find(is_unscaled).filter(|_| !matches!(line.kind, Statement::Note(_))) {
+    if let Some(word) = words.find(is_unscalable).filter(|_| !matches!(line.kind, Statement::Note(_))) {
         return unsupported(&format!("`{word}`"));
     }
     match &mut line.kind {
@@ -227,13 +227,13 @@ fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
     Ok(())
 }
 
-fn scale_producer(config: &mut ProducerConfig, record: u64, factor: u64) {
+fn scale_producer(config: &mut ProducerConfig, record_bytes: u64, factor: u64) {
     // A batch's header doesn't shrink, so the buffer is scaled by the number of records that it holds.
     let header = HEADER_LEN as u64;
-    let batch = (config.batch_size as u64).max(header + record);
-    let records = (batch - header) / record;
+    let batch = (config.batch_size as u64).max(header + record_bytes);
+    let records = (batch - header) / record_bytes;
     let scaled_records = (records / factor).max(1);
-    let scaled_batch = header + scaled_records * record;
+    let scaled_batch = header + scaled_records * record_bytes;
     config.buffer_memory = (config.buffer_memory / batch * records / factor / scaled_records).max(2) * scaled_batch;
     config.batch_size = scaled_batch as usize;
     config.max_request_size /= factor as usize;

@@ -5,7 +5,7 @@ use super::flags::{self, Flag};
 use super::{clusters, listeners, parse_duration};
 use crate::base::{Endpoint, SimDuration};
 use crate::broker::check_broker_config;
-use crate::cluster::config_defs::is_built_for_brokers;
+use crate::cluster::config_defs::is_simulated_broker_config;
 use crate::cluster::config_defs::zookeeper_config;
 use crate::script::ast::{ExplicitSettings, Statement};
 use crate::script::cursor::{Cursor, Word};
@@ -29,7 +29,7 @@ const CLUSTER_FLAGS: [&str; 10] = [
     "--zookeeper",
 ];
 /// A second cluster shares the first one's network and date, so it has no flags for them.
-const SECOND_FLAGS: [&str; 9] =
+const SECOND_CLUSTER_FLAGS: [&str; 9] =
     ["--name", "--brokers", "--controllers", "--racks", "--link", "--set", "--first-id", "--quorum", "--zookeeper"];
 const BROKER_FLAGS: [&str; 4] = ["--rack", "--host", "--port", "--set"];
 
@@ -41,14 +41,14 @@ const MAX_BROKERS: i64 = 1_000;
 
 /// The cluster setup, built up as a script is parsed.
 #[derive(Default)]
-pub(super) struct SetUp {
+pub(super) struct Setup {
     spec: Option<ClusterSpec>,
     /// Each cluster's `--racks`, which can include a rack that ends up without a broker.
     racks: Vec<Arc<str>>,
     second_racks: Vec<Arc<str>>,
-    stated: ExplicitSettings,
+    explicit: ExplicitSettings,
     /// Set by the first non-setup command, at which point the simulation is running.
-    pub(super) over: bool,
+    pub(super) is_finished: bool,
 }
 
 /// The parsed flags of a `cluster` command.
@@ -60,24 +60,24 @@ struct ClusterFlags {
     /// The ZooKeeper server count, and its flag for errors.
     zookeeper: Option<(Word, u16)>,
     /// A ZooKeeper-only config, and its source word for errors.
-    needs_zookeeper: Option<(Word, String)>,
+    zookeeper_only_config: Option<(Word, String)>,
     racks: Option<(Word, Vec<Arc<str>>)>,
     network: Option<NetworkProfile>,
     start_ms: Option<i64>,
     first_id: Option<i32>,
     has_dynamic_quorum: Option<bool>,
     name: Option<String>,
-    set: Vec<(String, String)>,
+    configs: Vec<(String, String)>,
     /// The word that sets `authorizer.class.name`.
     authorizer: Option<Word>,
 }
 
-impl SetUp {
+impl Setup {
     /// Parses the arguments of a setup command.
-    pub(super) fn line(&mut self, verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
-        let ignored = ignored(*cursor);
+    pub(super) fn parse_line(&mut self, verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+        let ignored = ignored_configs(*cursor);
         match verb.text.as_str() {
-            "cluster" if self.over => {
+            "cluster" if self.is_finished => {
                 Err(verb.error("cannot use `cluster` after other commands: move it to the top of the script"))
             }
             "cluster" if self.spec.is_some() => self.second_cluster(verb, cursor),
@@ -85,7 +85,7 @@ impl SetUp {
             "controller" => self.controller(cursor),
             _ => self.broker(cursor),
         }?;
-        self.spec.as_ref().map_or(Ok(()), |spec| check_apart(verb, spec))?;
+        self.spec.as_ref().map_or(Ok(()), |spec| check_no_overlap(verb, spec))?;
         Ok(Statement::SetUp { ignored })
     }
 
@@ -94,23 +94,23 @@ impl SetUp {
     pub(super) fn finish(self) -> (ClusterSpec, ExplicitSettings) {
         let mut spec = self.spec.unwrap_or_else(|| ClusterSpec::new(DEFAULT_BROKERS));
         for broker in &mut spec.brokers {
-            listeners::settle(broker, self.stated.hosts.contains(&broker.id) || self.stated.ports.contains(&broker.id));
+            listeners::finalize_address(broker, self.explicit.hosts.contains(&broker.id) || self.explicit.ports.contains(&broker.id));
         }
         spec.spread_quorum(&self.racks);
         if let Some(second) = &mut spec.second {
             second.spread_quorum(&self.second_racks);
         }
-        (spec, self.stated)
+        (spec, self.explicit)
     }
 
     fn cluster(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
-        let mut given = ClusterFlags::default();
+        let mut parsed = ClusterFlags::default();
         while let Some(flag) = flags::next(cursor, "cluster", &CLUSTER_FLAGS)? {
-            given.take(flag, cursor)?;
+            parsed.apply_flag(flag, cursor)?;
         }
-        (self.stated.network, self.stated.date) = (given.network.is_some(), given.start_ms.is_some());
-        self.racks = given.rack_names();
-        self.spec = Some(given.spec()?);
+        (self.explicit.network, self.explicit.date) = (parsed.network.is_some(), parsed.start_ms.is_some());
+        self.racks = parsed.rack_names();
+        self.spec = Some(parsed.into_spec()?);
         Ok(())
     }
 
@@ -121,26 +121,26 @@ impl SetUp {
         if first.second.is_some() {
             return Err(verb.error("cannot add a third cluster: a simulation has at most two"));
         }
-        let mut given = ClusterFlags::default();
-        while let Some(flag) = flags::next(cursor, "cluster", &SECOND_FLAGS)? {
-            given.take(flag, cursor)?;
+        let mut parsed = ClusterFlags::default();
+        while let Some(flag) = flags::next(cursor, "cluster", &SECOND_CLUSTER_FLAGS)? {
+            parsed.apply_flag(flag, cursor)?;
         }
-        if first.has_zookeeper() || given.zookeeper.is_some() {
+        if first.has_zookeeper() || parsed.zookeeper.is_some() {
             return Err(verb.error("cannot use `--zookeeper` with two clusters: both must run in KRaft mode"));
         }
-        if given.name.as_deref().is_none_or(|name| *name == *first.name) {
+        if parsed.name.as_deref().is_none_or(|name| *name == *first.name) {
             return Err(verb.error("expected a unique name for the second cluster, such as `cluster --name B`"));
         }
         let highest = first.brokers.iter().map(|broker| broker.id).max().unwrap_or(0);
-        given.first_id.get_or_insert(highest.min(1_000_000) / 10 * 10 + 11);
-        given.network.get_or_insert(NetworkProfile::WAN);
-        self.second_racks = given.rack_names();
-        let mut second = given.spec()?;
+        parsed.first_id.get_or_insert(highest.min(1_000_000) / 10 * 10 + 11);
+        parsed.network.get_or_insert(NetworkProfile::WAN);
+        self.second_racks = parsed.rack_names();
+        let mut second = parsed.into_spec()?;
         if second.brokers.is_empty() {
             return Err(verb.error("expected at least one broker in the second cluster"));
         }
-        let shift = (first.brokers.len() as u16 / 100 + 1) * 100;
-        second.brokers.iter_mut().for_each(|broker| broker.listener.port += shift);
+        let port_offset = (first.brokers.len() as u16 / 100 + 1) * 100;
+        second.brokers.iter_mut().for_each(|broker| broker.listener.port += port_offset);
         (second.first_controller_id, second.start_ms) = (FIRST_CONTROLLER_ID + 10, first.start_ms);
         first.second = Some(Box::new(second));
         Ok(())
@@ -148,9 +148,9 @@ impl SetUp {
 
     /// Picks the cluster that a node's line applies to: the second one if the ID is in or above its range for that kind
     /// of node.
-    fn spec_for(spec: &mut Option<ClusterSpec>, is_of_second: impl Fn(&ClusterSpec) -> bool) -> &mut ClusterSpec {
+    fn spec_for(spec: &mut Option<ClusterSpec>, belongs_to_second: impl Fn(&ClusterSpec) -> bool) -> &mut ClusterSpec {
         let spec = spec.get_or_insert_with(|| ClusterSpec::new(DEFAULT_BROKERS));
-        match spec.second.as_deref().is_some_and(is_of_second) {
+        match spec.second.as_deref().is_some_and(belongs_to_second) {
             true => spec.second.as_deref_mut().expect("the second cluster was checked above"),
             false => spec,
         }
@@ -161,7 +161,7 @@ impl SetUp {
         let id = cursor.expect_word("a controller ID")?;
         let number = flags::number(&id, 0, i64::from(i32::MAX))? as i32;
         let spec = Self::spec_for(&mut self.spec, |second| number >= second.first_controller_id);
-        if check_not_a_controllers(&id, number, spec).is_ok() {
+        if check_not_controller_id(&id, number, spec).is_ok() {
             return Err(id.error(format!("unknown controller {number}: expected the ID of a dedicated controller")));
         }
         while let Some(flag) = flags::next(cursor, "controller", &["--set"])? {
@@ -175,7 +175,7 @@ impl SetUp {
         let id = cursor.expect_word("a broker ID")?;
         let number = flags::number(&id, 0, i64::from(i32::MAX))? as i32;
         let spec = Self::spec_for(&mut self.spec, |second| second.brokers.iter().any(|broker| number >= broker.id));
-        check_not_a_controllers(&id, number, spec)?;
+        check_not_controller_id(&id, number, spec)?;
         let index = match spec.brokers.iter().position(|broker| broker.id == number) {
             Some(index) => index,
             None => {
@@ -186,26 +186,26 @@ impl SetUp {
             }
         };
         let broker = &mut spec.brokers[index];
-        let mut named = listeners::ListenerFlags::default();
+        let mut listener_flags = listeners::ListenerFlags::default();
         while let Some(flag) = flags::next(cursor, "broker", &[BROKER_FLAGS, listeners::FLAGS].concat())? {
             if listeners::FLAGS.contains(&flag.name.text.as_str()) {
-                named.take(broker, flag, cursor)?;
+                listener_flags.apply_flag(broker, flag, cursor)?;
                 continue;
             }
-            let stated = &mut self.stated;
+            let explicit = &mut self.explicit;
             match flag.name.text.as_str() {
-                "--host" => stated.hosts.insert(number),
-                "--port" => stated.ports.insert(number),
+                "--host" => explicit.hosts.insert(number),
+                "--port" => explicit.ports.insert(number),
                 _ => false,
             };
-            set_up_broker(broker, flag, cursor)?;
+            apply_broker_flag(broker, flag, cursor)?;
         }
-        named.finish(broker)
+        listener_flags.finish(broker)
     }
 }
 
 /// Returns the configs that a line sets but the simulation ignores.
-fn ignored(mut cursor: Cursor<'_>) -> Vec<String> {
+fn ignored_configs(mut cursor: Cursor<'_>) -> Vec<String> {
     let mut names = Vec::new();
     while let Some(word) = cursor.word() {
         let pair = match word.text.strip_prefix("--set=") {
@@ -213,13 +213,13 @@ fn ignored(mut cursor: Cursor<'_>) -> Vec<String> {
             None if word.text == "--set" => cursor.word().map(|word| word.text).unwrap_or_default(),
             None => continue,
         };
-        names.extend(pair.split('=').next().map(str::to_owned).filter(|name| !is_built_for_brokers(name)));
+        names.extend(pair.split('=').next().map(str::to_owned).filter(|name| !is_simulated_broker_config(name)));
     }
     names
 }
 
 /// Parses the arguments of a `broker N …` that joins a running cluster.
-pub(super) fn join(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+pub(super) fn add_broker(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let id = flags::number(&cursor.expect_word("a broker ID")?, 0, i64::from(i32::MAX))? as i32;
     let mut broker = NewBroker { id, ..NewBroker::default() };
     while let Some(flag) = flags::next(cursor, "broker", &BROKER_FLAGS)? {
@@ -234,7 +234,7 @@ pub(super) fn join(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 }
 
 /// Parses the arguments of a `controller N …` that joins a running cluster.
-pub(super) fn join_controller(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+pub(super) fn add_controller(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let id = flags::number(&cursor.expect_word("a controller ID")?, 0, i64::from(i32::MAX))? as i32;
     let mut controller = NewController { id, ..NewController::default() };
     while let Some(flag) = flags::next(cursor, "controller", &["--set"])? {
@@ -243,7 +243,7 @@ pub(super) fn join_controller(cursor: &mut Cursor<'_>) -> Result<Statement, Erro
     Ok(Statement::Change(Command::Controller(controller)))
 }
 
-fn set_up_broker(broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+fn apply_broker_flag(broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
     match flag.name.text.as_str() {
         "--rack" => broker.rack = Some(flag.value(cursor, "a rack name")?.text.into()),
         "--host" => broker.listener.host = flag.value(cursor, "a host name")?.text.into(),
@@ -257,41 +257,41 @@ fn set_up_broker(broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -
 
 /// Parses and validates a broker config given as `KEY=VALUE`.
 fn broker_config(word: &Word) -> Result<(String, String), Error> {
-    let (key, value) = flags::pair(word)?;
+    let (key, value) = flags::key_value(word)?;
     let checked =
-        zookeeper_config(&key).map_or_else(|| check_broker_config(&key, &value.text), |it| it.check(&value.text));
+        zookeeper_config(&key).map_or_else(|| check_broker_config(&key, &value.text), |definition| definition.check(&value.text));
     checked.map_err(|message| word.error(message))?;
     Ok((key, value.text))
 }
 
 impl ClusterFlags {
-    fn take(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn apply_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         match name.text.as_str() {
             "--brokers" => {
                 let word = flag.value(cursor, "a number of brokers")?;
                 let count = flags::number(&word, 0, MAX_BROKERS)? as u16;
-                flags::once(&mut self.brokers, (word, count), &name)
+                flags::set_once(&mut self.brokers, (word, count), &name)
             }
-            "--controllers" => flags::once(
+            "--controllers" => flags::set_once(
                 &mut self.controllers,
                 controllers(&flag.value(cursor, "`combined` or a number of controllers")?)?,
                 &name,
             ),
             "--zookeeper" => {
-                let count = ensemble(&flag.value(cursor, "a number of ZooKeeper servers")?)?;
-                flags::once(&mut self.zookeeper, (name.clone(), count), &name)
+                let count = ensemble_size(&flag.value(cursor, "a number of ZooKeeper servers")?)?;
+                flags::set_once(&mut self.zookeeper, (name.clone(), count), &name)
             }
             "--racks" => {
                 let racks = flag.value(cursor, "racks such as `a,b,c`")?;
                 let names = racks.text.split(',').map(Arc::from).collect();
-                flags::once(&mut self.racks, (racks, names), &name)
+                flags::set_once(&mut self.racks, (racks, names), &name)
             }
             "--name" => {
-                flags::once(&mut self.name, clusters::cluster_name(flag.value(cursor, "a name such as `B`")?)?, &name)
+                flags::set_once(&mut self.name, clusters::cluster_name(flag.value(cursor, "a name such as `B`")?)?, &name)
             }
             "--network" | "--link" => {
-                flags::once(&mut self.network, network(&flag.value(cursor, "a network profile")?)?, &name)
+                flags::set_once(&mut self.network, network(&flag.value(cursor, "a network profile")?)?, &name)
             }
             "--quorum" => {
                 let kind = flag.value(cursor, "`static` or `dynamic`")?;
@@ -304,12 +304,12 @@ impl ClusterFlags {
                         );
                     }
                 };
-                flags::once(&mut self.has_dynamic_quorum, is_dynamic, &name)
+                flags::set_once(&mut self.has_dynamic_quorum, is_dynamic, &name)
             }
-            "--date" => flags::once(&mut self.start_ms, start(&flag.value(cursor, "a date")?)?, &name),
+            "--date" => flags::set_once(&mut self.start_ms, start_date(&flag.value(cursor, "a date")?)?, &name),
             "--first-id" => {
                 let id = flags::number(&flag.value(cursor, "the first broker ID")?, 0, 1_000_000)?;
-                flags::once(&mut self.first_id, id as i32, &name)
+                flags::set_once(&mut self.first_id, id as i32, &name)
             }
             _ => {
                 let word = flag.value(cursor, "KEY=VALUE")?;
@@ -317,9 +317,9 @@ impl ClusterFlags {
                 if config.0 == "authorizer.class.name" {
                     self.authorizer = Some(word);
                 } else if zookeeper_config(&config.0).is_some() {
-                    self.needs_zookeeper = Some((word, config.0.clone()));
+                    self.zookeeper_only_config = Some((word, config.0.clone()));
                 }
-                self.set.push(config);
+                self.configs.push(config);
                 Ok(())
             }
         }
@@ -329,14 +329,14 @@ impl ClusterFlags {
         self.racks.as_ref().map_or_else(Vec::new, |(_, names)| names.clone())
     }
 
-    fn spec(self) -> Result<ClusterSpec, Error> {
+    fn into_spec(self) -> Result<ClusterSpec, Error> {
         let mut spec = ClusterSpec::new(self.brokers.as_ref().map_or(DEFAULT_BROKERS, |(_, count)| *count));
         spec.controllers = self.controllers.unwrap_or(spec.controllers);
         if let Some((flag, count)) = &self.zookeeper {
             if self.controllers.is_some() || self.has_dynamic_quorum.is_some() {
                 let other = if self.controllers.is_some() { "--controllers" } else { "--quorum" };
-                let why = "ZooKeeper mode has no controller quorum, because a broker acts as the controller";
-                return Err(flag.error(format!("cannot combine `--zookeeper` and `{other}`: {why}")));
+                let reason = "ZooKeeper mode has no controller quorum, because a broker acts as the controller";
+                return Err(flag.error(format!("cannot combine `--zookeeper` and `{other}`: {reason}")));
             }
             if let Some(word) = &self.authorizer {
                 return Err(
@@ -344,7 +344,7 @@ impl ClusterFlags {
                 );
             }
             spec.controllers = Controllers::ZooKeeper(*count);
-        } else if let Some((word, name)) = &self.needs_zookeeper {
+        } else if let Some((word, name)) = &self.zookeeper_only_config {
             return Err(word.error(format!("cannot set {name} in KRaft mode: add `--zookeeper 1` to use this config")));
         }
         if let (Some((word, 0)), Controllers::Combined) = (&self.brokers, spec.controllers) {
@@ -366,9 +366,9 @@ impl ClusterFlags {
         spec.start_ms = self.start_ms.unwrap_or(ClusterSpec::DEFAULT_START_MS);
         spec.has_dynamic_quorum = self.has_dynamic_quorum.unwrap_or_default();
         spec.name = self.name.map_or(spec.name, Arc::from);
-        spec.configs = self.set;
+        spec.configs = self.configs;
         if let Some(word) = &self.authorizer {
-            check_members_may_talk(word, &spec)?;
+            check_nodes_authorized(word, &spec)?;
         }
         for (index, broker) in spec.brokers.iter_mut().enumerate() {
             broker.id = self.first_id.unwrap_or(1) + index as i32;
@@ -383,16 +383,16 @@ impl ClusterFlags {
 ///
 /// On a PLAINTEXT listener, every node is `User:ANONYMOUS`. Until a controller has loaded the ACLs, it only lets super
 /// users vote, so a quorum with several voters would never elect a leader.
-fn check_members_may_talk(word: &Word, spec: &ClusterSpec) -> Result<(), Error> {
-    let set = |name: &str| spec.configs.iter().rfind(|(key, _)| key == name).map_or("", |(_, value)| value.as_str());
-    let is_super = set("super.users").split(';').any(|user| user.trim() == "User:ANONYMOUS");
-    let is_open = set("allow.everyone.if.no.acl.found").trim().eq_ignore_ascii_case("true");
+fn check_nodes_authorized(word: &Word, spec: &ClusterSpec) -> Result<(), Error> {
+    let config = |name: &str| spec.configs.iter().rfind(|(key, _)| key == name).map_or("", |(_, value)| value.as_str());
+    let is_super_user = config("super.users").split(';').any(|user| user.trim() == "User:ANONYMOUS");
+    let allows_everyone = config("allow.everyone.if.no.acl.found").trim().eq_ignore_ascii_case("true");
     let voters = match spec.controllers {
         Controllers::Separate(count) => usize::from(count),
         Controllers::Combined => spec.brokers.len(),
         Controllers::ZooKeeper(_) => 1,
     };
-    if is_super || set("authorizer.class.name").trim().is_empty() || (is_open && voters == 1) {
+    if is_super_user || config("authorizer.class.name").trim().is_empty() || (allows_everyone && voters == 1) {
         return Ok(());
     }
     Err(word.error(
@@ -414,7 +414,7 @@ fn controllers(word: &Word) -> Result<Controllers, Error> {
 }
 
 /// Parses the size of a ZooKeeper ensemble.
-fn ensemble(word: &Word) -> Result<u16, Error> {
+fn ensemble_size(word: &Word) -> Result<u16, Error> {
     match word.text.parse::<u16>() {
         Ok(count @ (1 | 3 | 5)) => Ok(count),
         Ok(count) => Err(word.error(format!("invalid ZooKeeper server count {count}: expected 1, 3, or 5"))),
@@ -423,7 +423,7 @@ fn ensemble(word: &Word) -> Result<u16, Error> {
 }
 
 /// Checks that the two clusters don't share a node ID or an address.
-fn check_apart(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
+fn check_no_overlap(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
     let Some(second) = &first.second else { return Ok(()) };
     if second.has_listeners() {
         return Err(verb.error("cannot use named listeners in the second cluster: only the first one supports them"));
@@ -434,7 +434,7 @@ fn check_apart(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
     };
     let others = nodes(first);
     for (id, address) in nodes(second) {
-        if let Some((other, _)) = others.iter().find(|(other, at)| *other == id || *at == address) {
+        if let Some((other, _)) = others.iter().find(|(other, other_address)| *other == id || *other_address == address) {
             let shared = if *other == id { format!("node ID {id}") } else { format!("address {address}") };
             return Err(verb.error(format!(
                 "cannot use {shared} in both clusters: change it with `--first-id` or `broker N --port`"
@@ -445,7 +445,7 @@ fn check_apart(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
 }
 
 /// Checks that a broker's ID doesn't belong to a dedicated controller.
-fn check_not_a_controllers(word: &Word, id: i32, spec: &ClusterSpec) -> Result<(), Error> {
+fn check_not_controller_id(word: &Word, id: i32, spec: &ClusterSpec) -> Result<(), Error> {
     let Controllers::Separate(count) = spec.controllers else { return Ok(()) };
     match (spec.first_controller_id..spec.first_controller_id + i32::from(count)).contains(&id) {
         true => Err(word.error(format!("cannot use {id} as a broker ID: it belongs to a controller"))),
@@ -458,30 +458,30 @@ fn network(word: &Word) -> Result<NetworkProfile, Error> {
     if let Some(profile) = NetworkProfile::named(&word.text) {
         return Ok(profile);
     }
-    let wanted = "`teaching`, `datacenter`, `wan`, or `latency=5ms,jitter=1ms,bandwidth=1Gbit`";
+    let expected = "`teaching`, `datacenter`, `wan`, or `latency=5ms,jitter=1ms,bandwidth=1Gbit`";
     if !word.text.contains('=') {
-        return Err(word.error(format!("unknown network `{}`: expected {wanted}", word.text)));
+        return Err(word.error(format!("unknown network `{}`: expected {expected}", word.text)));
     }
     let (mut latency, mut jitter, mut bandwidth) = (None, None, None);
     let mut skip = 0;
     for part in word.text.split(',') {
-        let part_word = Word { text: part.to_owned(), at: word.behind(skip).at };
+        let part_word = Word { text: part.to_owned(), at: word.skip_chars(skip).at };
         skip += part.chars().count() + 1;
-        let (key, value) = flags::pair(&part_word)?;
+        let (key, value) = flags::key_value(&part_word)?;
         let key_word = Word { text: key, at: part_word.at };
         match key_word.text.as_str() {
-            "latency" => flags::once(&mut latency, parse_duration(&value)?, &key_word)?,
-            "jitter" => flags::once(&mut jitter, parse_duration(&value)?, &key_word)?,
-            "bandwidth" => flags::once(&mut bandwidth, bandwidth_of(&value)?, &key_word)?,
-            other => return Err(key_word.error(format!("unknown network setting `{other}`: expected {wanted}"))),
+            "latency" => flags::set_once(&mut latency, parse_duration(&value)?, &key_word)?,
+            "jitter" => flags::set_once(&mut jitter, parse_duration(&value)?, &key_word)?,
+            "bandwidth" => flags::set_once(&mut bandwidth, parse_bandwidth(&value)?, &key_word)?,
+            other => return Err(key_word.error(format!("unknown network setting `{other}`: expected {expected}"))),
         }
     }
-    let latency = latency.ok_or_else(|| word.error(format!("missing `latency` for the network: expected {wanted}")))?;
+    let latency = latency.ok_or_else(|| word.error(format!("missing `latency` for the network: expected {expected}")))?;
     Ok(NetworkProfile { latency, jitter: jitter.unwrap_or(SimDuration::ZERO), bandwidth_bytes_per_s: bandwidth })
 }
 
 /// Parses a bandwidth in bits per second, such as `100Mbit`, and returns bytes per second.
-pub(super) fn bandwidth_of(word: &Word) -> Result<u64, Error> {
+pub(super) fn parse_bandwidth(word: &Word) -> Result<u64, Error> {
     let digits = word.text.chars().take_while(char::is_ascii_digit).count();
     let (number, unit) = word.text.split_at(digits);
     let bits: Option<u64> = match unit {
@@ -501,7 +501,7 @@ pub(super) fn bandwidth_of(word: &Word) -> Result<u64, Error> {
     }
 }
 
-fn start(word: &Word) -> Result<i64, Error> {
+fn start_date(word: &Word) -> Result<i64, Error> {
     date::parse_utc(&word.text).ok_or_else(|| {
         word.error(format!("invalid date `{}`: expected a date such as `2026-01-01T00:00:00Z`", word.text))
     })

@@ -30,7 +30,7 @@ const FLAGS: [&str; 16] = [
 
 const MAX_INSTANCES: i64 = 20;
 
-const FIELD: &str = "`key`, `value`, or a field such as `value.amount`";
+const EXPECTED_FIELD: &str = "`key`, `value`, or a field such as `value.amount`";
 
 /// The parsed flags of a `streams` command.
 #[derive(Default)]
@@ -38,7 +38,7 @@ struct StreamsFlags {
     from: Option<String>,
     operators: Vec<Operator>,
     /// A `--group-by` that still needs its `--count` or `--sum`: the flag, its field, and its window.
-    grouped: Option<(Word, Field, Option<Window>)>,
+    pending_group_by: Option<(Word, Field, Option<Window>)>,
     to: Option<String>,
     instances: Option<u32>,
     properties: Vec<(String, String)>,
@@ -48,12 +48,12 @@ struct StreamsFlags {
 /// changes a running application.
 pub(super) fn streams(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let application = flags::name(cursor.expect_word("an application name")?, "application name")?;
-    let mut given = StreamsFlags::default();
+    let mut parsed = StreamsFlags::default();
     while let Some(flag) = flags::next(cursor, "streams", &FLAGS)? {
-        given.take(flag, cursor)?;
+        parsed.apply_flag(flag, cursor)?;
     }
-    given.check_not_grouped()?;
-    let StreamsFlags { from, operators, to, instances, properties, .. } = given;
+    parsed.check_no_pending_group_by()?;
+    let StreamsFlags { from, operators, to, instances, properties, .. } = parsed;
     let command = match from {
         Some(from) => {
             let topology = Topology::new(&application, &from, &operators, to.as_deref());
@@ -73,33 +73,33 @@ pub(super) fn streams(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement,
 }
 
 impl StreamsFlags {
-    fn take(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn apply_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         match name.text.as_str() {
-            "--from" => flags::once(&mut self.from, flag.value(cursor, "a topic name")?.text, &name)?,
-            "--to" => flags::once(&mut self.to, flag.value(cursor, "a topic name")?.text, &name)?,
+            "--from" => flags::set_once(&mut self.from, flag.value(cursor, "a topic name")?.text, &name)?,
+            "--to" => flags::set_once(&mut self.to, flag.value(cursor, "a topic name")?.text, &name)?,
             "--instances" => {
                 let count = flags::number(&flag.value(cursor, "a number")?, 0, MAX_INSTANCES)?;
-                flags::once(&mut self.instances, count as u32, &name)?;
+                flags::set_once(&mut self.instances, count as u32, &name)?;
             }
             "--exactly-once" => {
-                flag.no_value()?;
+                flag.expect_no_value()?;
                 self.properties.push(("processing.guarantee".into(), "exactly_once_v2".into()));
             }
             "--property" => {
-                let (key, value) = flags::pair(&flag.value(cursor, "KEY=VALUE")?)?;
+                let (key, value) = flags::key_value(&flag.value(cursor, "KEY=VALUE")?)?;
                 self.properties.push((key, value.text));
             }
-            "--window" | "--grace" | "--count" | "--sum" | "--store" => self.take_of_aggregation(flag, cursor)?,
+            "--window" | "--grace" | "--count" | "--sum" | "--store" => self.apply_aggregation_flag(flag, cursor)?,
             _ => {
-                self.check_not_grouped()?;
-                self.take_operator(flag, cursor)?;
+                self.check_no_pending_group_by()?;
+                self.apply_operator_flag(flag, cursor)?;
             }
         }
         Ok(())
     }
 
-    fn take_operator(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn apply_operator_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         self.operators.push(match name.text.as_str() {
             "--filter" => {
@@ -108,7 +108,7 @@ impl StreamsFlags {
             }
             "--map" => {
                 let word = flag.value(cursor, "`key=…` or `value=…`")?;
-                match flags::pair(&word) {
+                match flags::key_value(&word) {
                     Ok((part, value)) if part == "key" => Operator::MapKey(field(&value)?),
                     Ok((part, value)) if part == "value" => Operator::MapValue(field(&value)?),
                     _ => {
@@ -119,23 +119,23 @@ impl StreamsFlags {
                     }
                 }
             }
-            "--split-words" => flag.no_value().map(|()| Operator::SplitWords)?,
+            "--split-words" => flag.expect_no_value().map(|()| Operator::SplitWords)?,
             "--repartition" => Operator::Repartition(flags::name(flag.value(cursor, "a name")?, "name")?),
             "--join" => Operator::Join(flag.value(cursor, "the table's topic")?.text),
             _ => {
-                self.grouped = Some((name, field(&flag.value(cursor, FIELD)?)?, None));
+                self.pending_group_by = Some((name, field(&flag.value(cursor, EXPECTED_FIELD)?)?, None));
                 return Ok(());
             }
         });
         Ok(())
     }
 
-    fn take_of_aggregation(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn apply_aggregation_flag(&mut self, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let name = flag.name.clone();
         let misplaced = |before: &str| Err(name.error(format!("`{}` must come after {before}", name.text)));
-        match (name.text.as_str(), &mut self.grouped, self.operators.last_mut()) {
+        match (name.text.as_str(), &mut self.pending_group_by, self.operators.last_mut()) {
             ("--store", None, Some(Operator::Aggregate { store, .. })) => {
-                flags::once(store, flags::name(flag.value(cursor, "a store name")?, "store name")?, &name)
+                flags::set_once(store, flags::name(flag.value(cursor, "a store name")?, "store name")?, &name)
             }
             ("--store", ..) => misplaced("`--count` or `--sum`"),
             ("--grace", Some((.., Some(window))), _) => {
@@ -150,22 +150,22 @@ impl StreamsFlags {
                 if size.as_millis() == 0 {
                     return Err(word.error("invalid window: expected at least 1ms"));
                 }
-                flags::once(window, Window { size, grace: SimDuration::ZERO }, &name)
+                flags::set_once(window, Window { size, grace: SimDuration::ZERO }, &name)
             }
-            (what, Some((_, by, window)), _) => {
-                let sum = match what {
-                    "--sum" => Some(field(&flag.value(cursor, FIELD)?)?),
-                    _ => flag.no_value().map(|()| None)?,
+            (aggregation, Some((_, by, window)), _) => {
+                let sum = match aggregation {
+                    "--sum" => Some(field(&flag.value(cursor, EXPECTED_FIELD)?)?),
+                    _ => flag.expect_no_value().map(|()| None)?,
                 };
                 self.operators.push(Operator::Aggregate { by: by.clone(), window: *window, sum, store: None });
-                self.grouped = None;
+                self.pending_group_by = None;
                 Ok(())
             }
         }
     }
 
-    fn check_not_grouped(&self) -> Result<(), Error> {
-        match &self.grouped {
+    fn check_no_pending_group_by(&self) -> Result<(), Error> {
+        match &self.pending_group_by {
             Some((flag, ..)) => Err(flag.error("missing `--count` or `--sum` after `--group-by`")),
             None => Ok(()),
         }

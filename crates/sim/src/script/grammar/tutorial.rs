@@ -11,13 +11,13 @@ use crate::script::shell::Part;
 use crate::script::source::{self, Continuation, Item, MAX_SCRIPT_BYTES};
 use crate::script::{Line, VERBS, pasted};
 
-const SAMPLE_OUTPUT: &str = "Skipped the tutorial's sample output that starts here.";
-const OTHER_BLOCK: &str = "Skipped the code block that starts here, because it doesn't contain shell commands.";
-const CLEANUP: &str = "Skipped this cleanup step, so the cluster keeps running.";
-const EXIT: &str = "Nothing to do: the tools run without a container's shell.";
+const SAMPLE_OUTPUT_NOTICE: &str = "Skipped the tutorial's sample output that starts here.";
+const OTHER_BLOCK_NOTICE: &str = "Skipped the code block that starts here, because it doesn't contain shell commands.";
+const CLEANUP_NOTICE: &str = "Skipped this cleanup step, so the cluster keeps running.";
+const EXIT_NOTICE: &str = "Nothing to do: the tools run without a container's shell.";
 
 /// The languages of the Markdown code blocks that contain commands.
-const SHELLS: [&str; 8] = ["sh", "shell", "bash", "zsh", "console", "shell-session", "terminal", "terra"];
+const SHELL_LANGUAGES: [&str; 8] = ["sh", "shell", "bash", "zsh", "console", "shell-session", "terminal", "terra"];
 
 pub(super) enum Step {
     Item(Item),
@@ -49,13 +49,13 @@ enum Region {
 }
 
 #[derive(Default)]
-struct Sorter {
+struct LineClassifier {
     region: Region,
     continuation: Continuation,
     /// The first line's number and the text of the command that continues on the next line.
-    open: Option<(u32, String)>,
+    unfinished_command: Option<(u32, String)>,
     /// The line number of the console producer that's waiting for records.
-    producer: Option<u32>,
+    producer_line: Option<u32>,
     /// Each console producer's records, by its line number.
     records: SortedMap<u32, String>,
     /// Whether the last command was a shell command.
@@ -69,17 +69,17 @@ struct Sorter {
 }
 
 /// Splits a script into its notes, its commands, and notices about the lines that are skipped.
-pub(super) fn read(text: &str) -> Result<Vec<Step>, Error> {
+pub(super) fn parse(text: &str) -> Result<Vec<Step>, Error> {
     if text.len() > MAX_SCRIPT_BYTES {
         return Ok(source::read(text)?.into_iter().map(Step::Item).collect());
     }
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let lines: Vec<&str> = text.split(['\n', '\r']).collect();
-    let mut sorter = Sorter { is_script: lines.iter().any(|line| is_script_command(line.trim())), ..Sorter::default() };
-    let mut roles = sorter.roles(&lines);
-    if lines.iter().zip(&roles).any(|(line, role)| *role == Role::Dropped && fence(line).is_some()) {
-        sorter = Sorter { region: Region::Prose, ..Sorter::default() };
-        roles = sorter.roles(&lines);
+    let mut classifier = LineClassifier { is_script: lines.iter().any(|line| is_script_command(line.trim())), ..LineClassifier::default() };
+    let mut roles = classifier.classify_lines(&lines);
+    if lines.iter().zip(&roles).any(|(line, role)| *role == Role::Dropped && fence_language(line).is_some()) {
+        classifier = LineClassifier { region: Region::Prose, ..LineClassifier::default() };
+        roles = classifier.classify_lines(&lines);
     }
     skip_cleanup(&lines, &mut roles);
     let (mut kept, mut notices) = (Vec::new(), Vec::new());
@@ -96,7 +96,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Step>, Error> {
             Item::Note { at, .. } => at.line,
             Item::Command(source) => {
                 let line = source.chars.first().map_or(source.end, |first| first.at).line;
-                if let Some(records) = sorter.records.get(&line) {
+                if let Some(records) = classifier.records.get(&line) {
                     source.stdin = Some((source.end, records.clone()));
                 }
                 line
@@ -109,19 +109,19 @@ pub(super) fn read(text: &str) -> Result<Vec<Step>, Error> {
     Ok(steps)
 }
 
-impl Sorter {
-    fn roles(&mut self, lines: &[&str]) -> Vec<Role> {
-        (1..).zip(lines).map(|(number, line)| self.role(number, line)).collect()
+impl LineClassifier {
+    fn classify_lines(&mut self, lines: &[&str]) -> Vec<Role> {
+        (1..).zip(lines).map(|(number, line)| self.classify_line(number, line)).collect()
     }
 
-    fn role(&mut self, number: u32, line: &str) -> Role {
-        if let Some((start, command)) = self.open.take() {
+    fn classify_line(&mut self, number: u32, line: &str) -> Role {
+        if let Some((start, command)) = self.unfinished_command.take() {
             self.continue_command(start, command + "\n", line);
             return Role::Unchanged;
         }
         let text = line.trim();
-        if text.is_empty() || fence(text).is_some() {
-            self.producer.take_if(|producer| self.records.contains_key(producer));
+        if text.is_empty() || fence_language(text).is_some() {
+            self.producer_line.take_if(|producer| self.records.contains_key(producer));
         }
         if let Some(role) = self.markdown_role(text) {
             return role;
@@ -130,16 +130,16 @@ impl Sorter {
             return Role::Unchanged;
         }
         if self.in_shell && is_control_key(text) {
-            self.producer = None;
+            self.producer_line = None;
             return Role::Dropped;
         }
         if self.in_shell && pasted::without_prompt(text) == "exit" {
-            self.producer = None;
-            return Role::Skipped(EXIT);
+            self.producer_line = None;
+            return Role::Skipped(EXIT_NOTICE);
         }
         // In a script, `> text` is a note even after a console producer.
         let is_note = self.is_script && !self.has_prompt && text.starts_with("> ");
-        if let Some(producer) = self.producer.filter(|_| !is_note && !is_command(text)) {
+        if let Some(producer) = self.producer_line.filter(|_| !is_note && !is_command(text)) {
             // The console producer's own prompt is `>`.
             let record = text.strip_prefix('>').map_or(text, str::trim_start);
             if !record.is_empty() {
@@ -152,7 +152,7 @@ impl Sorter {
         }
         if self.has_prompt && !is_command(text) {
             let is_first = !std::mem::replace(&mut self.in_output, true);
-            return if is_first { Role::Skipped(SAMPLE_OUTPUT) } else { Role::Dropped };
+            return if is_first { Role::Skipped(SAMPLE_OUTPUT_NOTICE) } else { Role::Dropped };
         }
         self.in_shell = pasted::is_for_shell(text) || is_cleanup(text);
         self.has_prompt = self.in_shell && pasted::without_prompt(text) != text;
@@ -163,10 +163,10 @@ impl Sorter {
 
     /// Returns the role of a line that's part of a Markdown document's structure or prose.
     fn markdown_role(&mut self, text: &str) -> Option<Role> {
-        if let Some(language) = fence(text) {
+        if let Some(language) = fence_language(text) {
             self.has_prompt = false;
             self.region = match self.region {
-                Region::Prose if SHELLS.contains(&language) => Region::Commands,
+                Region::Prose if SHELL_LANGUAGES.contains(&language) => Region::Commands,
                 Region::Prose => Region::Undecided,
                 _ => Region::Prose,
             };
@@ -177,31 +177,31 @@ impl Sorter {
             Region::Prose if pasted::calls_tool(text) && text.contains(" --") || is_script_command(text) => None,
             Region::Prose | Region::OtherBlock => Some(Role::Dropped),
             Region::Undecided if text.is_empty() || text.starts_with('#') => Some(Role::Unchanged),
-            Region::Undecided if self.producer.is_some() || text.starts_with("> ") || is_command(text) => {
+            Region::Undecided if self.producer_line.is_some() || text.starts_with("> ") || is_command(text) => {
                 self.region = Region::Commands;
                 None
             }
             Region::Undecided => {
                 self.region = Region::OtherBlock;
-                Some(Role::Skipped(OTHER_BLOCK))
+                Some(Role::Skipped(OTHER_BLOCK_NOTICE))
             }
         }
     }
 
     fn continue_command(&mut self, start: u32, mut command: String, line: &str) {
         command += line;
-        if self.continuation.goes_on(line) {
-            self.open = Some((start, command));
+        if self.continuation.continues_after(line) {
+            self.unfinished_command = Some((start, command));
         } else {
-            let waits = command.contains("console-producer")
+            let waits_for_records = command.contains("console-producer")
                 && Line::parse(&command).is_ok_and(|line| line.kind.waits_for_records());
-            self.producer = waits.then_some(start);
+            self.producer_line = waits_for_records.then_some(start);
         }
     }
 }
 
 /// Returns the language of a Markdown code fence.
-fn fence(line: &str) -> Option<&str> {
+fn fence_language(line: &str) -> Option<&str> {
     let language = line.trim().strip_prefix("```")?.trim_start_matches('`');
     (!language.contains('`')).then(|| language.split_whitespace().next().unwrap_or_default())
 }
@@ -265,12 +265,12 @@ fn is_cleanup(text: &str) -> bool {
 fn skip_cleanup(lines: &[&str], roles: &mut [Role]) {
     let commands = lines.iter().zip(roles).rev().filter(|(_, role)| **role == Role::Command);
     for (_, role) in commands.take_while(|(line, _)| is_cleanup(line)) {
-        *role = Role::Skipped(CLEANUP);
+        *role = Role::Skipped(CLEANUP_NOTICE);
     }
 }
 
 /// Replaces a syntax error with its real cause, if the line came from a terminal and isn't meant as a command.
-pub(super) fn explain(text: &str, error: Error) -> Error {
+pub(super) fn explain_error(text: &str, error: Error) -> Error {
     let text = text.replace("\r\n", "\n");
     let line = text.split(['\n', '\r']).nth((error.line as usize).saturating_sub(1)).unwrap_or_default();
     let message = if is_tool_error(&bare_line(line)) {

@@ -24,16 +24,16 @@ pub(super) fn rate(word: &Word) -> Result<SimDuration, Error> {
 
 /// Like [`rate`], but for one in every `factor` records.
 pub(super) fn scaled_rate(word: &Word, factor: u64) -> Result<SimDuration, Error> {
-    let wrong =
+    let invalid =
         || word.error(format!("invalid rate `{}`: expected a number and a unit, such as `5/s` or `30/m`", word.text));
-    let (number, unit) = word.text.split_once('/').ok_or_else(wrong)?;
+    let (number, unit) = word.text.split_once('/').ok_or_else(invalid)?;
     let unit_us = match unit {
         "s" => MICROS_PER_SECOND,
         "m" => 60 * MICROS_PER_SECOND,
         "h" => 3_600 * MICROS_PER_SECOND,
-        _ => return Err(wrong()),
+        _ => return Err(invalid()),
     };
-    let (count, scale) = decimal(number, 6).ok_or_else(wrong)?;
+    let (count, scale) = decimal(number, 6).ok_or_else(invalid)?;
     match unit_us.checked_mul(scale * factor).and_then(|unit| unit.checked_div(count)) {
         Some(interval @ 1..) => Ok(SimDuration(interval)),
         Some(0) => Err(word.error(format!("invalid rate `{}`: the maximum is 1000000/s", word.text))),
@@ -62,17 +62,17 @@ pub(super) fn burst(word: &Word) -> Result<Burst, Error> {
 pub(super) fn keys(word: &Word) -> Result<Keys, Error> {
     let parsed = match word.text.split_once(':') {
         None if word.text == "none" => Some(Keys::None),
-        Some(("uniform", keys)) => count_of_keys(keys).map(Keys::Uniform),
+        Some(("uniform", keys)) => key_count(keys).map(Keys::Uniform),
         Some(("zipf", rest)) => {
             let (keys, exponent) = rest.split_once(',').unwrap_or((rest, "1"));
             let exponent_thousandths = thousandths(exponent).filter(|exponent| (1..=10_000).contains(exponent));
-            count_of_keys(keys)
+            key_count(keys)
                 .zip(exponent_thousandths)
                 .map(|(keys, exponent_thousandths)| Keys::Zipf { keys, exponent_thousandths })
         }
         Some(("hot", rest)) => rest.split_once(',').and_then(|(keys, share)| {
             let share_thousandths = thousandths(share).filter(|share| *share <= 1_000)?;
-            Some(Keys::Hot { keys: count_of_keys(keys)?, share_thousandths })
+            Some(Keys::Hot { keys: key_count(keys)?, share_thousandths })
         }),
         _ => None,
     };
@@ -91,7 +91,7 @@ pub(super) fn value_size(word: &Word) -> Result<(usize, usize), Error> {
     let number = |text: &str| text.parse::<usize>().ok().filter(|size| *size <= MAX_VALUE_SIZE);
     let parsed = match word.text.split_once('-') {
         None => number(&word.text).map(|size| (size, size)),
-        Some((least, most)) => number(least).zip(number(most)).filter(|(least, most)| least <= most),
+        Some((min, max)) => number(min).zip(number(max)).filter(|(min, max)| min <= max),
     };
     let message = || {
         let text = &word.text;
@@ -100,7 +100,7 @@ pub(super) fn value_size(word: &Word) -> Result<(usize, usize), Error> {
     parsed.ok_or_else(|| word.error(message()))
 }
 
-fn count_of_keys(text: &str) -> Option<u32> {
+fn key_count(text: &str) -> Option<u32> {
     text.parse().ok().filter(|keys| (1..=MAX_KEYS).contains(keys))
 }
 
@@ -131,14 +131,14 @@ pub(super) fn backlog(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         }
         ref counts => Backlog::PerPartition(counts.into()),
     };
-    cursor.end("the `backlog` command").map(|()| ScriptCommand::Backlog(topic, backlog).into_statement())
+    cursor.expect_end("the `backlog` command").map(|()| ScriptCommand::Backlog(topic, backlog).into_statement())
 }
 
 /// Parses a decimal number into a numerator and a power-of-ten denominator.
-pub(super) fn decimal(text: &str, most_decimals: usize) -> Option<(u64, u64)> {
+pub(super) fn decimal(text: &str, max_decimals: usize) -> Option<(u64, u64)> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let all_digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-    if whole.is_empty() || text.ends_with('.') || fraction.len() > most_decimals {
+    if whole.is_empty() || text.ends_with('.') || fraction.len() > max_decimals {
         return None;
     }
     let digits = (all_digits(whole) && all_digits(fraction)).then(|| format!("{whole}{fraction}"))?;

@@ -20,17 +20,17 @@ pub(super) struct Shutdown {
     /// Whether to start them again.
     restarts: bool,
     /// Whether only the deadline ends the wait.
-    sleeps: bool,
+    is_sleep: bool,
     output: ToolOutput,
 }
 
 impl Shutdown {
     pub(super) fn sleep(deadline: SimTime) -> Self {
-        Self { deadline, sleeps: true, ..Self::default() }
+        Self { deadline, is_sleep: true, ..Self::default() }
     }
 
-    pub(super) fn is_over(&self, world: &World) -> bool {
-        world.now() >= self.deadline || !(self.sleeps || self.hosts.iter().any(|host| world.is_running(*host)))
+    pub(super) fn is_done(&self, world: &World) -> bool {
+        world.now() >= self.deadline || !(self.is_sleep || self.hosts.iter().any(|host| world.is_running(*host)))
     }
 }
 
@@ -48,7 +48,7 @@ impl Runner {
     ///
     /// # Errors
     /// Fails, without changing anything, if a name doesn't match a node.
-    pub(super) fn manage(&mut self, command: &Lifecycle) -> Result<Shutdown, String> {
+    pub(super) fn start_lifecycle_command(&mut self, command: &Lifecycle) -> Result<Shutdown, String> {
         let Lifecycle { action, ref names, is_compose, timeout } = *command;
         let deadline = self.world.now() + timeout;
         let mut shutdown = Shutdown { deadline, restarts: action == Action::Restart, ..Shutdown::default() };
@@ -71,7 +71,7 @@ impl Runner {
         }
         for (host, name) in targets {
             let (is_up, is_paused) = (self.world.is_running(host), self.world.is_paused(host));
-            let (steps, done): (&[Step], _) = match action {
+            let (steps, status): (&[Step], _) = match action {
                 Action::Stop | Action::Down | Action::Restart if is_paused => (&[RESUME, STOP], ""),
                 Action::Stop | Action::Down | Action::Restart if is_up => (&[STOP], ""),
                 Action::Stop | Action::Down => (&[], "is already down"),
@@ -85,7 +85,7 @@ impl Runner {
                 Action::Unpause if is_paused => (&[RESUME], "resumed"),
                 Action::Unpause => (&[], "is not paused"),
             };
-            steps.iter().for_each(|step| self.inflict(*step, host));
+            steps.iter().for_each(|step| self.apply_fault(*step, host));
             // Docker accepts a redundant `stop` or `start`. Compose also skips the services that it can't kill.
             let may_skip = match action {
                 Action::Kill => is_compose,
@@ -97,17 +97,17 @@ impl Runner {
             } else if !is_compose {
                 shutdown.output.stdout += &format!("{name}\n");
             }
-            if done.is_empty() {
+            if status.is_empty() {
                 shutdown.hosts.push(host);
             } else if action != Action::Up || !is_up || is_paused {
-                shutdown.output.stderr += &self.sentence(host, done);
+                shutdown.output.stderr += &self.status_line(host, status);
             }
         }
         if action == Action::Down {
             shutdown.output.stderr += "Unlike removed containers, the simulated nodes keep their data.\n";
         }
         if action == Action::Up && shutdown.output.stderr.is_empty() {
-            shutdown.output.stdout += pasted::nothing_to_do("");
+            shutdown.output.stdout += pasted::setup_command_reply("");
         }
         Ok(shutdown)
     }
@@ -118,45 +118,45 @@ impl Runner {
         for host in hosts {
             let is_late = self.world.is_running(host);
             if is_late {
-                self.inflict(CRASH, host);
-                output.stderr += &self.sentence(host, "didn't shut down in time, so it was killed");
+                self.apply_fault(CRASH, host);
+                output.stderr += &self.status_line(host, "didn't shut down in time, so it was killed");
             }
             if restarts {
-                self.inflict(START, host);
+                self.apply_fault(START, host);
             }
             if restarts || !is_late {
-                output.stderr += &self.sentence(host, if restarts { "restarted" } else { "stopped" });
+                output.stderr += &self.status_line(host, if restarts { "restarted" } else { "stopped" });
             }
         }
         output
     }
 
     /// Resumes a shell line whose Docker command is over. Returns `false` if there is none.
-    pub(super) fn look_at_shutdowns(&mut self) -> bool {
-        let is_over = |shutdown: &Shutdown| shutdown.is_over(&self.world);
-        let found = self.tools.iter().position(|tool| tool.job.shutdown.as_ref().is_some_and(is_over));
+    pub(super) fn check_shutdowns(&mut self) -> bool {
+        let is_done = |shutdown: &Shutdown| shutdown.is_done(&self.world);
+        let found = self.tools.iter().position(|tool| tool.job.shutdown.as_ref().is_some_and(is_done));
         let Some(index) = found else { return false };
         let mut tool = self.tools.remove(index);
         let output = self.end_shutdown(tool.job.shutdown.take().expect("the job was waiting for a shutdown"));
-        self.tool_ended(tool, output);
+        self.handle_tool_exit(tool, output);
         true
     }
 
     /// Returns the error for a line that starts Kafka while a node is down, since it's probably meant to start that node.
-    pub(super) fn cannot_launch(&self) -> Option<String> {
+    pub(super) fn launch_error(&self) -> Option<String> {
         let name = self.world.host_name(nodes(&self.world).find(|host| !self.world.is_running(*host))?);
         Some(format!("cannot identify the node this line starts: {name} is down, so try `start {name}`"))
     }
 
-    fn inflict(&mut self, (verb, fault): Step, host: HostId) {
+    fn apply_fault(&mut self, (verb, fault): Step, host: HostId) {
         let line = format!("{verb} {}", self.world.host_name(host));
         // This only fails if a node exits the moment it resumes, and then there's nothing left to stop.
         let _ = self.world.apply(&line, &Command::Fault(fault(host)));
     }
 
-    fn sentence(&self, host: HostId, predicate: &str) -> String {
+    fn status_line(&self, host: HostId, status: &str) -> String {
         let name = self.world.host_name(host).replace("zookeeper", "ZooKeeper");
-        format!("{}{} {predicate}.\n", name[..1].to_uppercase(), &name[1..])
+        format!("{}{} {status}.\n", name[..1].to_uppercase(), &name[1..])
     }
 }
 
@@ -172,13 +172,13 @@ fn nodes(world: &World) -> impl Iterator<Item = HostId> {
 pub(super) fn node_named(world: &World, name: &str) -> Option<HostId> {
     let specs = || world.clusters().flat_map(|cluster| &world.spec_of(cluster).brokers);
     let host = |broker: &BrokerSpec| world.host_named(&format!("broker {}", broker.id));
-    let called = |is_it: &dyn Fn(&str) -> bool| {
-        specs().find(|broker| broker.container.iter().flat_map(|it| &it.names).any(|own| is_it(own)))
+    let find_by_container = |is_match: &dyn Fn(&str) -> bool| {
+        specs().find(|broker| broker.container.iter().flat_map(|container| &container.names).any(|container_name| is_match(container_name)))
     };
     // Compose names a container PROJECT-SERVICE-1.
     let service = name.strip_suffix("-1").or_else(|| name.strip_suffix("_1")).unwrap_or_default();
-    let is_service = |own: &str| service.strip_suffix(own).is_some_and(|project| project.ends_with(['-', '_']));
-    if let Some(broker) = called(&|own| own == name).or_else(|| called(&is_service)) {
+    let is_service = |container_name: &str| service.strip_suffix(container_name).is_some_and(|project| project.ends_with(['-', '_']));
+    if let Some(broker) = find_by_container(&|container_name| container_name == name).or_else(|| find_by_container(&is_service)) {
         return host(broker);
     }
     let roles = ["kafka", "broker", "controller", "zookeeper", "zoo", "zk"];
@@ -190,13 +190,13 @@ pub(super) fn node_named(world: &World, name: &str) -> Option<HostId> {
         _ => "zookeeper ",
     };
     let has_container = |node: HostId| specs().any(|it| it.container.is_some() && host(it) == Some(node));
-    let all: Vec<HostId> = nodes(world).filter(|node| world.host_name(*node).starts_with(role)).collect();
+    let candidates: Vec<HostId> = nodes(world).filter(|node| world.host_name(*node).starts_with(role)).collect();
     let found = match number.map(str::parse::<usize>) {
-        None => all.first().filter(|_| all.len() == 1),
+        None => candidates.first().filter(|_| candidates.len() == 1),
         Some(Err(_)) => None,
         // Controller IDs start at 101, but their containers are usually numbered from 1.
-        Some(Ok(n)) => (all.iter().find(|node| world.host_name(**node) == format!("{role}{n}")))
-            .or_else(|| all.get(n.checked_sub(1)?).filter(|_| role == "controller ")),
+        Some(Ok(n)) => (candidates.iter().find(|node| world.host_name(**node) == format!("{role}{n}")))
+            .or_else(|| candidates.get(n.checked_sub(1)?).filter(|_| role == "controller ")),
     };
     found.copied().filter(|node| !has_container(*node))
 }

@@ -4,7 +4,7 @@ use super::containers::node_named;
 use crate::base::HostId;
 use crate::script::format_utc;
 use crate::script::logs::{LogsCommand, LogsRequest};
-use crate::script::programs::MAX_TEXT;
+use crate::script::shell_utilities::MAX_TEXT_BYTES;
 use crate::sim::{World, logs};
 use crate::tools::ToolOutput;
 
@@ -21,8 +21,8 @@ impl LogsRequest {
         });
         let mut output = ToolOutput::default();
         for entry in entries {
-            if output.stdout.len() > MAX_TEXT {
-                return Err(format!("cannot print more than {} MiB of logs: use `--tail 100`", MAX_TEXT >> 20));
+            if output.stdout.len() > MAX_TEXT_BYTES {
+                return Err(format!("cannot print more than {} MiB of logs: use `--tail 100`", MAX_TEXT_BYTES >> 20));
             }
             for line in entry.text().lines() {
                 if has_names {
@@ -42,7 +42,7 @@ impl LogsRequest {
             output.stderr += "`--follow` isn't simulated. Run the command again to see new lines.\n";
         }
         output.stderr += match is_shown {
-            _ if logs::is_off(world) => "Logging is off in experiments.\n",
+            _ if logs::is_disabled(world) => "Logging is off in experiments.\n",
             true if output.stdout.is_empty() => "No lines to show. The simulation logs a selection of Kafka's lines.\n",
             true => "The simulation logs a selection of Kafka's lines.\n",
             false => "",
@@ -51,7 +51,7 @@ impl LogsRequest {
     }
 
     fn hosts(&self, world: &World) -> Result<Vec<HostId>, String> {
-        let mut all = logs::hosts(world);
+        let mut hosts = logs::hosts(world);
         if self.names.is_empty() && self.command == LogsCommand::Docker {
             return Err("missing container name, such as `kafka-1`".into());
         }
@@ -61,7 +61,7 @@ impl LogsRequest {
             // A name can be two words, such as `broker 2`.
             let pair = words.get(..2).and_then(|pair| logs::find(world, &pair.join(" ")));
             match pair.or_else(|| logs::find(world, first)).or_else(|| self.container(world, first)) {
-                Some(host) if all.contains(&host) => named.push(host),
+                Some(host) if hosts.contains(&host) => named.push(host),
                 Some(host) => {
                     return Err(format!(
                         "{} has no simulated log: only brokers, controllers, producers, consumers, and copiers do",
@@ -79,8 +79,8 @@ impl LogsRequest {
             }
             words = &words[1 + usize::from(pair.is_some())..];
         }
-        all.retain(|host| self.names.is_empty() || named.contains(host));
-        Ok(all)
+        hosts.retain(|host| self.names.is_empty() || named.contains(host));
+        Ok(hosts)
     }
 
     fn container(&self, world: &World, name: &str) -> Option<HostId> {

@@ -9,11 +9,11 @@
 //! When several are due at the same time, simulation events go first. The next turn must depend only on the simulation
 //! and the script, never on how far the caller advances in one call, so that a run is identical however it's split up.
 
-mod act;
-mod again;
-mod breaks;
+mod execute;
+mod replay;
+mod breakpoints;
 mod containers;
-mod limits;
+mod memory_limit;
 mod logs;
 mod partitions;
 mod roll;
@@ -21,10 +21,10 @@ mod rollout;
 mod settle;
 mod shell;
 mod status;
-mod verdict;
+mod expectations;
 
-pub use act::Reply;
-pub use again::NodeChoice;
+pub use execute::Reply;
+pub use replay::NodeChoice;
 pub use shell::ReadOffsets;
 
 pub(crate) use rollout::{Pods, RolloutPlan};
@@ -37,7 +37,7 @@ use super::output::{Origin, Output, Summary};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, Vector};
 use crate::sim::World;
 use crate::tools::ToolOutput;
-use again::{Place, Stopped};
+use replay::{ExpressionKey, Stopped};
 use shell::Job;
 use std::sync::Arc;
 
@@ -53,21 +53,21 @@ pub struct Runner {
     next_scheduled: u32,
     tools: Vector<RunningTool>,
     /// The foreground tool, if `fg` has chosen one.
-    front: Option<HostId>,
+    foreground: Option<HostId>,
     overrides: Vector<Arc<super::overrides::Override>>,
     outputs: Vector<Output>,
-    befores: OrdMap<Strand, PreviousResults>,
+    previous_results: OrdMap<CommandSequence, PreviousResults>,
     met: u32,
     failed: u32,
-    typed: u32,
+    typed_count: u32,
     stopped: Option<Box<Stopped>>,
     /// The nodes that expressions have resolved to.
     chosen: Vector<NodeChoice>,
     /// Choices pinned by an earlier run.
-    choices: OrdMap<Place, i32>,
+    pinned_choices: OrdMap<ExpressionKey, i32>,
     /// Breakpoints set by the script.
     breakpoints: Breakpoints,
-    rolling: Option<Box<roll::Rolling>>,
+    rolling: Option<Box<roll::ActiveRoll>>,
 }
 
 /// What the script is waiting for.
@@ -78,7 +78,7 @@ enum Wait {
     /// Nothing, so the next line is due.
     Nothing,
     /// The end of `run 10s`.
-    Moment(SimTime),
+    Time(SimTime),
     /// The predicate of the `run until …` at index `line`.
     Predicate { line: usize, expression: Arc<Expression>, moments: Arc<[SimTime]>, deadline: SimTime },
     /// A tool to exit.
@@ -88,7 +88,7 @@ enum Wait {
 }
 
 /// The longest that a script waits for its cluster to come up.
-const BOOT_LIMIT: SimDuration = SimDuration::from_secs(60);
+const BOOT_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 
 /// A command scheduled with `at`.
 #[derive(Clone, Debug)]
@@ -101,7 +101,7 @@ struct Scheduled {
 #[derive(Clone, Debug)]
 struct RunningTool {
     host: HostId,
-    by: CommandSource,
+    source: CommandSource,
     job: Job,
 }
 
@@ -118,7 +118,7 @@ struct CommandSource {
 /// An independent sequence of commands. `expect output` and `expect error` refer to the previous command in the same
 /// strand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Strand {
+enum CommandSequence {
     Script,
     At,
     Typed,
@@ -162,7 +162,7 @@ impl Runner {
     /// Creates a runner at the start of `script`. `world` must have been built from the script's spec.
     pub fn in_world(script: Script, world: World) -> Self {
         // A lone ZooKeeper server with no brokers is up before any event occurs.
-        let wait = if world.next_at().is_none() { Wait::Nothing } else { Wait::Cluster(SimTime::ZERO + BOOT_LIMIT) };
+        let wait = if world.next_at().is_none() { Wait::Nothing } else { Wait::Cluster(SimTime::ZERO + BOOT_TIMEOUT) };
         Self {
             script: Arc::new(script),
             world,
@@ -171,16 +171,16 @@ impl Runner {
             scheduled: OrdMap::new(),
             next_scheduled: 0,
             tools: Vector::new(),
-            front: None,
+            foreground: None,
             overrides: Vector::new(),
             outputs: Vector::new(),
-            befores: OrdMap::new(),
+            previous_results: OrdMap::new(),
             met: 0,
             failed: 0,
-            typed: 0,
+            typed_count: 0,
             stopped: None,
             chosen: Vector::new(),
-            choices: OrdMap::new(),
+            pinned_choices: OrdMap::new(),
             breakpoints: Breakpoints::default(),
             rolling: None,
         }
@@ -239,7 +239,7 @@ impl Runner {
     fn cancel_script(&mut self) {
         self.end_lines();
         let is_scripted = |command: &Scheduled| !matches!(command.origin, Origin::Typed(_));
-        let keys: Vec<_> = self.scheduled.iter().filter(|(_, it)| is_scripted(it)).map(|(key, _)| *key).collect();
+        let keys: Vec<_> = self.scheduled.iter().filter(|(_, command)| is_scripted(command)).map(|(key, _)| *key).collect();
         for key in keys {
             self.scheduled.remove(&key);
         }
@@ -253,7 +253,7 @@ impl Runner {
             messages: self.world.message_count(),
             met: self.met,
             failed: self.failed,
-            laws_broken: self.world.laws().into_iter().filter(|law| law.breach.is_some()).map(|law| law.name).collect(),
+            laws_broken: self.world.guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee.name).collect(),
             trace_hash: self.world.trace_hash(),
         }
     }
@@ -280,7 +280,7 @@ impl Runner {
             Next::World(at) if at <= limit => {
                 let stepped = self.world.step();
                 assert!(stepped, "expected a pending event at {at}");
-                self.look_around();
+                self.check_progress();
                 Turn::Stepped
             }
             Next::Due(at) if at <= limit => {
@@ -329,17 +329,17 @@ impl Runner {
         }
     }
 
-    /// Advances the clock to `moment`.
+    /// Advances the clock to `time`.
     ///
     /// # Errors
-    /// Fails, leaving the clock unchanged, if a simulation event is due earlier or `moment` is in the past.
-    pub fn rest_at(&mut self, moment: SimTime) -> Result<(), SimTime> {
+    /// Fails, leaving the clock unchanged, if a simulation event is due earlier or `time` is in the past.
+    pub fn rest_at(&mut self, time: SimTime) -> Result<(), SimTime> {
         let now = self.world.now();
         match self.next() {
-            Next::World(at) if at < moment => Err(at),
-            _ if now > moment => Err(now),
+            Next::World(at) if at < time => Err(at),
+            _ if now > time => Err(now),
             _ => {
-                self.move_clock(moment);
+                self.move_clock(time);
                 Ok(())
             }
         }
@@ -367,17 +367,17 @@ impl Runner {
     fn next_due(&self) -> Option<SimTime> {
         let now = self.world.now();
         let waiting = match &self.wait {
-            Wait::Moment(moment) | Wait::Cluster(moment) => Some(*moment),
+            Wait::Time(time) | Wait::Cluster(time) => Some(*time),
             Wait::Predicate { moments, deadline, .. } => {
-                moments.iter().copied().filter(|moment| *moment > now).chain([*deadline]).min()
+                moments.iter().copied().filter(|time| *time > now).chain([*deadline]).min()
             }
             Wait::Nothing | Wait::Tool(_) | Wait::Roll => None,
         };
-        let scheduled = self.scheduled.get_min().map(|((moment, _), _)| *moment);
-        let kills = self.tools.iter().filter_map(|tool| Some(tool.job.shutdown.as_ref()?.deadline)).min();
-        let rolls = self.rolling.as_ref().and_then(|it| it.until);
-        let due = [waiting, scheduled, kills, rolls].into_iter().flatten().min();
+        let scheduled = self.scheduled.get_min().map(|((time, _), _)| *time);
+        let next_kill = self.tools.iter().filter_map(|tool| Some(tool.job.shutdown.as_ref()?.deadline)).min();
+        let next_roll_step = self.rolling.as_ref().and_then(|it| it.until);
+        let due = [waiting, scheduled, next_kill, next_roll_step].into_iter().flatten().min();
         // Anything overdue is due now.
-        due.map(|moment| moment.max(now))
+        due.map(|time| time.max(now))
     }
 }

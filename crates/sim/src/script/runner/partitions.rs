@@ -12,9 +12,9 @@ impl Runner {
         &mut self,
         tp: &TopicPartition,
         state: &PartitionState,
-        by: &CommandSource,
+        source: &CommandSource,
     ) -> Result<(), Error> {
-        let result = self.world.set_partition_state(&by.text, tp, state).map(|stalled| {
+        let result = self.world.set_partition_state(&source.text, tp, state).map(|stalled| {
             let ids = stalled.iter().map(i32::to_string).collect::<Vec<_>>().join(", ");
             match stalled.len() {
                 0 => format!("Set the state of {tp}.\n"),
@@ -22,36 +22,36 @@ impl Runner {
                 _ => format!("The replicas of {tp} on brokers {ids} are stalled until you run `heal`.\n"),
             }
         });
-        self.confirm(result, by)
+        self.report_result(result, source)
     }
 
-    pub(super) fn heal_partition(&mut self, tp: &TopicPartition, by: &CommandSource) -> Result<(), Error> {
-        let result = self.world.heal_partition(&by.text, tp);
-        self.confirm(result.map(|()| format!("Healed the stalled replicas of {tp}.\n")), by)
+    pub(super) fn heal_partition(&mut self, tp: &TopicPartition, source: &CommandSource) -> Result<(), Error> {
+        let result = self.world.heal_partition(&source.text, tp);
+        self.report_result(result.map(|()| format!("Healed the stalled replicas of {tp}.\n")), source)
     }
 
     /// Runs `heal` without arguments.
-    pub(super) fn heal_all(&mut self, by: &CommandSource) -> Result<(), Error> {
+    pub(super) fn heal_all(&mut self, source: &CommandSource) -> Result<(), Error> {
         let stalled = self.world.stalled_partitions();
         let text = match stalled.iter().all(|tp| self.world.can_heal(tp)) {
             true => "Healed all links and stalled replicas.\n",
             false => "Healed all links. To heal the stalled replicas, run `heal` again once a controller is active.\n",
         };
-        self.change(&Command::Fault(Fault::Heal(None)), by.clone())?;
+        self.apply_command(&Command::Fault(Fault::Heal(None)), source.clone())?;
         if !stalled.is_empty() {
-            self.say(by, CommandResult::Status(text.into()));
+            self.push_output(source, CommandResult::Status(text.into()));
         }
         Ok(())
     }
 
-    fn confirm(&mut self, result: Result<String, CommandError>, by: &CommandSource) -> Result<(), Error> {
+    fn report_result(&mut self, result: Result<String, CommandError>, source: &CommandSource) -> Result<(), Error> {
         match result {
             Ok(text) => {
-                self.before(by.origin).failure = None;
-                self.say(by, CommandResult::Status(text));
+                self.previous_results(source.origin).failure = None;
+                self.push_output(source, CommandResult::Status(text));
                 Ok(())
             }
-            Err(error) => self.refused(error.0, by),
+            Err(error) => self.reject(error.0, source),
         }
     }
 }

@@ -15,17 +15,16 @@ use crate::sim::Backlog;
 use crate::sim::deployments::{group_instances, instances};
 
 /// The longest that a roll waits for a process to exit or for the replicas to catch up.
-const PATIENCE: SimDuration = SimDuration::from_secs(1_800);
+const ROLL_STEP_TIMEOUT: SimDuration = SimDuration::from_secs(1_800);
 
-const IN_PROGRESS: &str = "cannot start a roll while another one is in progress, or while the script waits in `settle`";
+const ROLL_IN_PROGRESS: &str = "cannot start a roll while another one is in progress, or while the script waits in `settle`";
 
-/// A roll in progress.
 #[derive(Clone, Debug)]
-pub(super) struct Rolling {
+pub(super) struct ActiveRoll {
     steps: Vector<Step>,
     /// When the current step ends or times out.
     pub(super) until: Option<SimTime>,
-    by: CommandSource,
+    source: CommandSource,
 }
 
 #[derive(Clone, Debug)]
@@ -45,29 +44,29 @@ impl Runner {
         self.rolling.is_some()
     }
 
-    /// Runs a command on behalf of the line that `by` refers to.
-    fn act_as(&mut self, text: &str, by: &CommandSource) -> Result<(), Error> {
-        let line = Line::parse(text).map_err(|error| Error::new(by.at, error.message))?;
-        let acted = self.act(&line.kind, CommandSource { text: line.text, line: None, ..by.clone() });
-        acted.map_err(|error| Error::new(by.at, error.message))
+    /// Runs a command on behalf of the line that `source` refers to.
+    fn execute_text(&mut self, text: &str, source: &CommandSource) -> Result<(), Error> {
+        let line = Line::parse(text).map_err(|error| Error::new(source.at, error.message))?;
+        let result = self.execute(&line.kind, CommandSource { text: line.text, line: None, ..source.clone() });
+        result.map_err(|error| Error::new(source.at, error.message))
     }
 
-    pub(super) fn restart_group(&mut self, group: &str, flags: &str, by: &CommandSource) -> Result<(), Error> {
+    pub(super) fn restart_group(&mut self, group: &str, flags: &str, source: &CommandSource) -> Result<(), Error> {
         match self.world.check_group_restart(group, flags) {
-            Ok(lines) => lines.iter().try_for_each(|line| self.act_as(line, by)),
-            Err(message) => self.refused(message, by),
+            Ok(lines) => lines.iter().try_for_each(|line| self.execute_text(line, source)),
+            Err(message) => self.reject(message, source),
         }
     }
 
-    pub(super) fn scale_group(&mut self, group: &str, size: usize, by: &CommandSource) -> Result<(), Error> {
+    pub(super) fn scale_group(&mut self, group: &str, size: usize, source: &CommandSource) -> Result<(), Error> {
         let commands = match self.world.scaling_commands(group, size) {
             Ok(commands) => commands,
-            Err(message) => return self.refused(message, by),
+            Err(message) => return self.reject(message, source),
         };
         let is_shrinking = commands.iter().any(|(_, command)| command.starts_with("close "));
         for (name, command) in &commands {
             if !(is_shrinking && self.world.stop_if_exited(name)) {
-                self.act_as(command, by)?;
+                self.execute_text(command, source)?;
             }
         }
         let names = commands.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
@@ -76,29 +75,29 @@ impl Runner {
             true => format!("Stopping {names}.\n"),
             false => format!("Starting {names}.\n"),
         };
-        self.say(by, CommandResult::Status(text));
+        self.push_output(source, CommandResult::Status(text));
         Ok(())
     }
 
-    pub(super) fn roll_back(&mut self, kind: &str, name: &str, by: &CommandSource) -> Result<(), Error> {
+    pub(super) fn roll_back(&mut self, kind: &str, name: &str, source: &CommandSource) -> Result<(), Error> {
         let client = instances(&self.world).find(|it| it.name == name && it.is_producer == (kind == "producer"));
         let clients = match kind {
             "group" => group_instances(&self.world, name),
             _ => client.map(|it| vec![it]).ok_or_else(|| format!("unknown {kind} `{name}`")),
         };
-        let result = clients.and_then(|clients| self.world.roll_back(&by.text, &clients).map_err(|error| error.0));
-        result.or_else(|message| self.refused(message, by))
+        let result = clients.and_then(|clients| self.world.roll_back(&source.text, &clients).map_err(|error| error.0));
+        result.or_else(|message| self.reject(message, source))
     }
 
-    pub(super) fn start_roll(&mut self, roll: &Roll, by: CommandSource) -> Result<(), Error> {
+    pub(super) fn start_roll(&mut self, roll: &Roll, source: CommandSource) -> Result<(), Error> {
         let members = match &roll.group {
-            _ if self.rolling.is_some() => Err(IN_PROGRESS.into()),
+            _ if self.rolling.is_some() => Err(ROLL_IN_PROGRESS.into()),
             Some(group) => self.world.group_members(group),
             None => Ok(self.world.brokers().map(|(host, server)| (host, server.id().to_string())).collect()),
         };
         let members = match members {
             Ok(members) => members,
-            Err(message) => return self.refused(message, &by),
+            Err(message) => return self.reject(message, &source),
         };
         let (stop, start) = match (&roll.group, roll.kills) {
             (Some(_), false) => ("close", "restart consumer"),
@@ -117,27 +116,27 @@ impl Runner {
             }
             steps.push_back(Step::Sleep(roll.gap));
         }
-        self.start_steps(steps, by);
+        self.start_steps(steps, source);
         Ok(())
     }
 
-    pub(super) fn start_rollout(&mut self, plan: &RolloutPlan, by: CommandSource) -> Result<(), Error> {
+    pub(super) fn start_rollout(&mut self, plan: &RolloutPlan, source: CommandSource) -> Result<(), Error> {
         match self.world.group_members(&plan.group) {
-            _ if self.rolling.is_some() => self.refused(IN_PROGRESS.into(), &by),
-            Err(message) => self.refused(message, &by),
+            _ if self.rolling.is_some() => self.reject(ROLL_IN_PROGRESS.into(), &source),
+            Err(message) => self.reject(message, &source),
             Ok(members) => {
-                self.start_steps([Step::Rollout(Rollout::new(plan.clone(), members))].into_iter().collect(), by);
+                self.start_steps([Step::Rollout(Rollout::new(plan.clone(), members))].into_iter().collect(), source);
                 Ok(())
             }
         }
     }
 
     /// Starts writing a backlog. A script waits until it's written.
-    pub(super) fn start_backlog(&mut self, topic: &str, backlog: &Backlog, by: CommandSource) -> Result<(), Error> {
-        match self.world.start_backlog(&by.text, topic, backlog) {
-            Err(error) => return self.refused(error.0, &by),
-            Ok(Some(host)) if by.origin == Origin::Script && self.rolling.is_none() => {
-                self.start_steps([Step::AwaitExit(host)].into_iter().collect(), by);
+    pub(super) fn start_backlog(&mut self, topic: &str, backlog: &Backlog, source: CommandSource) -> Result<(), Error> {
+        match self.world.start_backlog(&source.text, topic, backlog) {
+            Err(error) => return self.reject(error.0, &source),
+            Ok(Some(host)) if source.origin == Origin::Script && self.rolling.is_none() => {
+                self.start_steps([Step::AwaitExit(host)].into_iter().collect(), source);
             }
             Ok(_) => {}
         }
@@ -148,27 +147,27 @@ impl Runner {
         &mut self,
         within: SimDuration,
         jitter: SimDuration,
-        by: CommandSource,
+        source: CommandSource,
     ) -> Result<(), Error> {
-        if by.origin != Origin::Script {
-            return self.refused(
+        if source.origin != Origin::Script {
+            return self.reject(
                 "cannot use `settle` here: it must be on its own line in a script. Use `run` instead".into(),
-                &by,
+                &source,
             );
         }
         if self.rolling.is_some() {
-            return self.refused("cannot settle while a roll is in progress".into(), &by);
+            return self.reject("cannot settle while a roll is in progress".into(), &source);
         }
         let settling = Step::Settle(Settling::until(self.world.now() + within));
-        self.start_steps([settling, Step::Sleep(settle::jitter(jitter, self.world.seed()))].into_iter().collect(), by);
+        self.start_steps([settling, Step::Sleep(settle::jitter(jitter, self.world.seed()))].into_iter().collect(), source);
         Ok(())
     }
 
-    fn start_steps(&mut self, steps: Vector<Step>, by: CommandSource) {
-        if by.origin == Origin::Script {
+    fn start_steps(&mut self, steps: Vector<Step>, source: CommandSource) {
+        if source.origin == Origin::Script {
             self.wait = Wait::Roll;
         }
-        self.rolling = Some(Box::new(Rolling { steps, until: None, by }));
+        self.rolling = Some(Box::new(ActiveRoll { steps, until: None, source }));
         self.continue_roll();
     }
 
@@ -178,26 +177,26 @@ impl Runner {
         let (now, mut result) = (self.world.now(), Ok(()));
         while let (Some(step), Ok(())) = (rolling.steps.front_mut(), &result) {
             let is_done = match step {
-                Step::Command(text, host, runs) => {
-                    if self.world.is_running(*host) != *runs {
-                        result = self.act_as(text, &rolling.by);
+                Step::Command(text, host, should_run) => {
+                    if self.world.is_running(*host) != *should_run {
+                        result = self.execute_text(text, &rolling.source);
                     }
                     true
                 }
-                Step::Sleep(span) => now >= *rolling.until.get_or_insert(now + *span),
+                Step::Sleep(duration) => now >= *rolling.until.get_or_insert(now + *duration),
                 Step::Settle(_) if rolling.until.is_some_and(|next_check| now < next_check) => false,
                 Step::Settle(settling) => {
-                    rolling.until = Some(now + settle::INTERVAL);
+                    rolling.until = Some(now + settle::CHECK_INTERVAL);
                     let outcome = settling.check(&self.world);
                     if outcome == Some(false) {
                         let text = "The cluster didn't settle in time. The script continues anyway.\n";
-                        self.say(&rolling.by, CommandResult::Status(text.into()));
+                        self.push_output(&rolling.source, CommandResult::Status(text.into()));
                     }
                     outcome.is_some()
                 }
                 Step::Rollout(rollout) => {
                     while let (Ok(()), Some(command)) = (&result, rollout.next_command(&self.world)) {
-                        result = self.act_as(&command, &rolling.by);
+                        result = self.execute_text(&command, &rolling.source);
                     }
                     rolling.until = rollout.deadline();
                     if rolling.until.is_none() {
@@ -214,7 +213,7 @@ impl Runner {
             if is_done {
                 rolling.steps.pop_front();
                 rolling.until = None;
-            } else if now < *rolling.until.get_or_insert(now + PATIENCE) {
+            } else if now < *rolling.until.get_or_insert(now + ROLL_STEP_TIMEOUT) {
                 self.rolling = Some(rolling);
                 return;
             } else {
@@ -222,15 +221,15 @@ impl Runner {
                     Step::AwaitExit(host) => format!("{} is still shutting down", self.world.host_name(*host)),
                     _ => "some partitions are still under-replicated".into(),
                 };
-                let message = format!("cannot finish the roll: {problem} after {}", PATIENCE.rounded());
-                result = Err(Error::new(rolling.by.at, message));
+                let message = format!("cannot finish the roll: {problem} after {}", ROLL_STEP_TIMEOUT.rounded());
+                result = Err(Error::new(rolling.source.at, message));
             }
         }
         if matches!(self.wait, Wait::Roll) {
             self.wait = Wait::Nothing;
         }
         if let Err(error) = result {
-            self.cannot_go_on(error, rolling.by);
+            self.handle_deferred_failure(error, rolling.source);
         }
     }
 }
@@ -238,7 +237,7 @@ impl Runner {
 impl crate::sim::World {
     /// Returns the hosts and names of a group's running consumers, in the order they were first started.
     fn group_members(&self, group: &str) -> Result<Vec<(HostId, String)>, String> {
-        let members = self.group_consumers(group).map(|(host, it)| (host, it.name().to_owned()));
+        let members = self.group_consumers(group).map(|(host, consumer)| (host, consumer.name().to_owned()));
         let members: Vec<_> = members.collect();
         if members.is_empty() { Err(format!("group {group} has no running consumers")) } else { Ok(members) }
     }
@@ -252,7 +251,7 @@ impl crate::sim::World {
         let mut lines = Vec::new();
         for (_, name) in self.group_members(group)? {
             let text = format!("restart consumer {name} {flags}");
-            if let Change(crate::sim::Command::Restart(restart)) = Line::parse(&text).map_err(|it| it.message)?.kind {
+            if let Change(crate::sim::Command::Restart(restart)) = Line::parse(&text).map_err(|error| error.message)?.kind {
                 self.check_restart(&restart).map_err(|error| error.0)?;
             }
             lines.push(text);

@@ -11,7 +11,7 @@ pub(crate) enum Pods {
 }
 
 impl Pods {
-    fn of(self, replicas: usize, rounds_up: bool) -> usize {
+    fn resolve(self, replicas: usize, rounds_up: bool) -> usize {
         match self {
             Self::Count(count) => count,
             Self::Percent(percent) if rounds_up => (replicas * percent).div_ceil(100),
@@ -38,8 +38,8 @@ pub(crate) struct RolloutPlan {
 impl RolloutPlan {
     /// Returns the number of extra pods and of unavailable pods that are allowed.
     fn limits(&self, replicas: usize) -> (usize, usize) {
-        let surge = self.surge.map_or(0, |surge| surge.of(replicas, true));
-        let unavailable = self.unavailable.of(replicas, self.surge.is_none());
+        let surge = self.surge.map_or(0, |surge| surge.resolve(replicas, true));
+        let unavailable = self.unavailable.resolve(replicas, self.surge.is_none());
         (surge, unavailable.max(usize::from(surge == 0)))
     }
 
@@ -139,9 +139,9 @@ impl Rollout {
                 }
                 (OldPod::Running, _) if may_delete => {
                     *old = OldPod::Terminating { kill_at: now + plan.grace };
-                    let is_open = world.consumer_on(*host).is_some_and(|it| !it.is_closing());
-                    let reacts = !plan.ignores_sigterm && is_open && world.is_running(*host) && !world.is_paused(*host);
-                    command = reacts.then(|| format!("close {name}"));
+                    let is_open = world.consumer_on(*host).is_some_and(|consumer| !consumer.is_closing());
+                    let handles_sigterm = !plan.ignores_sigterm && is_open && world.is_running(*host) && !world.is_paused(*host);
+                    command = handles_sigterm.then(|| format!("close {name}"));
                 }
                 _ => continue,
             }
@@ -156,6 +156,6 @@ fn next_name(world: &World, name: &str) -> String {
     let stem = name.rsplit_once("-v").filter(|(_, version)| version.parse::<u32>().is_ok()).map_or(name, |it| it.0);
     (2..)
         .map(|n| format!("{stem}-v{n}"))
-        .find(|name| world.consumer_to_be(name).is_none())
+        .find(|name| world.upcoming_consumer(name).is_none())
         .expect("some number is unused")
 }

@@ -5,14 +5,13 @@ use crate::base::{SimDuration, SimTime};
 use crate::sim::World;
 use std::collections::VecDeque;
 
-/// The time between two checks.
-pub(super) const INTERVAL: SimDuration = SimDuration::from_secs(1);
+pub(super) const CHECK_INTERVAL: SimDuration = SimDuration::from_secs(1);
 
 /// How many checks in a row must find the cluster healthy. That spans a group heartbeat, which can start a rebalance.
-const QUIET: usize = 7;
+const MIN_HEALTHY_CHECKS: usize = 7;
 
 /// Lag that hasn't shrunk over this many checks is as low as it will get.
-const STEADY: usize = 20;
+const STEADY_LAG_CHECKS: usize = 20;
 
 /// A `settle` command in progress.
 #[derive(Clone, Debug)]
@@ -38,17 +37,17 @@ impl Settling {
         } else {
             self.lags.clear();
         }
-        let is_steady = self.lags.len() > STEADY && self.lags.pop_front() <= Some(lag);
+        let is_steady = self.lags.len() > STEADY_LAG_CHECKS && self.lags.pop_front() <= Some(lag);
         // The meter samples the lag, so it can be a moment late in seeing that the group has caught up.
         let has_caught_up = !world.is_behind(1) && world.measure(Measure::CatchUp) != NEVER;
-        let is_settled = is_steady || (self.lags.len() >= QUIET && has_caught_up);
+        let is_settled = is_steady || (self.lags.len() >= MIN_HEALTHY_CHECKS && has_caught_up);
         (is_settled || world.now() >= self.deadline).then_some(is_settled)
     }
 }
 
-/// Returns a seed's share of `most`. Steps of the golden ratio spread even a few consecutive seeds over the whole
+/// Returns a seed's share of `max`. Steps of the golden ratio spread even a few consecutive seeds over the whole
 /// range, which random draws wouldn't.
-pub(super) fn jitter(most: SimDuration, seed: u64) -> SimDuration {
+pub(super) fn jitter(max: SimDuration, seed: u64) -> SimDuration {
     let fraction = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
-    SimDuration(((u128::from(most.0) * u128::from(fraction)) >> 64) as u64)
+    SimDuration(((u128::from(max.0) * u128::from(fraction)) >> 64) as u64)
 }

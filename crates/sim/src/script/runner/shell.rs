@@ -3,11 +3,11 @@
 use super::containers::Shutdown;
 use super::{CommandSource, Runner, RunningTool, Wait};
 use crate::base::{Files, HostId};
-use crate::script::built::{kept_only, missing_features, not_yet};
+use crate::script::unsimulated::{no_effect_notice, missing_features_notice, not_simulated_error};
 use crate::script::error::Error;
 use crate::script::logs::LogsCommand;
 use crate::script::output::{CommandResult, Origin};
-use crate::script::programs::MAX_TEXT;
+use crate::script::shell_utilities::MAX_TEXT_BYTES;
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::sim::{Applied, Command};
 use crate::tools::{Invocation, Reading, ToolOutput};
@@ -22,7 +22,7 @@ pub(super) struct Job {
     /// The index of the current or next program in that pipeline.
     part: usize,
     /// The previous program's output, to pipe into the next one.
-    handed_on: Option<String>,
+    piped_output: Option<String>,
     /// The line's output so far. The exit status is that of the current or most recent pipeline.
     printed: ToolOutput,
     /// The running tool's configs that have no effect. The shell prints a notice about them when it exits.
@@ -30,7 +30,7 @@ pub(super) struct Job {
     /// The Docker command that the line is waiting for, instead of a tool.
     pub(super) shutdown: Option<Shutdown>,
     /// For a subshell, the line that started it.
-    outer: Option<Box<Job>>,
+    parent: Option<Box<Job>>,
     /// For a subshell, the standard input that hasn't been read yet.
     stdin: Option<String>,
 }
@@ -43,7 +43,7 @@ impl Job {
     /// Returns the next program to run, or `None` if the line is done.
     fn next(&mut self) -> Option<Part> {
         while let Some(pipeline) = self.line.get(self.pipeline) {
-            if self.part == 0 && pipeline.if_good && self.printed.exit != 0 {
+            if self.part == 0 && pipeline.requires_success && self.printed.exit != 0 {
                 self.pipeline += 1;
                 continue;
             }
@@ -65,11 +65,11 @@ impl Job {
     fn input(&mut self, part: &Part, files: &Files) -> Result<Option<String>, String> {
         let consumes = match part {
             Part::Tool(tool, _) => tool.reads_input(),
-            Part::Small(program) => program.reads_input(),
+            Part::Utility(program) => program.reads_input(),
             _ => matches!(part, Part::Subshell(_)),
         };
         match &self.line[self.pipeline].input {
-            _ if self.part > 0 => Ok(self.handed_on.take()),
+            _ if self.part > 0 => Ok(self.piped_output.take()),
             None if consumes => Ok(self.stdin.as_mut().map(std::mem::take)),
             None => Ok(self.stdin.clone()),
             Some(Source::Text(text)) => Ok(Some(text.clone())),
@@ -83,43 +83,43 @@ impl Job {
     /// Returns `true` if the current program's output is displayed rather than piped or redirected.
     pub(super) fn is_shown(&self) -> bool {
         let pipeline = &self.line[self.pipeline];
-        pipeline.output.is_none() && self.part + 1 == pipeline.parts.len() && self.outer.iter().all(|it| it.is_shown())
+        pipeline.output.is_none() && self.part + 1 == pipeline.parts.len() && self.parent.iter().all(|it| it.is_shown())
     }
 
     /// Returns `true` if the current program's errors are displayed rather than redirected.
     fn shows_errors(&self) -> bool {
-        self.line[self.pipeline].errors.is_none() && self.outer.iter().all(|outer| outer.shows_errors())
+        self.line[self.pipeline].errors.is_none() && self.parent.iter().all(|parent| parent.shows_errors())
     }
 
     fn printed_bytes(&self) -> usize {
         self.printed.stdout.len()
             + self.printed.stderr.len()
-            + self.outer.as_ref().map_or(0, |outer| outer.printed_bytes())
+            + self.parent.as_ref().map_or(0, |parent| parent.printed_bytes())
     }
 
     /// Returns what the programs before the current one have displayed.
     fn shown_so_far(&self) -> ToolOutput {
-        let Some(outer) = &self.outer else { return self.printed.clone() };
-        let mut shown = outer.shown_so_far();
-        shown.stdout.extend(outer.is_shown().then_some(&*self.printed.stdout));
-        shown.stderr.extend(outer.shows_errors().then_some(&*self.printed.stderr));
+        let Some(parent) = &self.parent else { return self.printed.clone() };
+        let mut shown = parent.shown_so_far();
+        shown.stdout.extend(parent.is_shown().then_some(&*self.printed.stdout));
+        shown.stderr.extend(parent.shows_errors().then_some(&*self.printed.stderr));
         shown
     }
 
     /// Returns the line's stdout and stderr after `seen`, including the running tool's output so far.
     fn printed_since(&self, running: &ToolOutput, seen: ReadOffsets) -> (String, String) {
         let shown = self.shown_so_far();
-        let behind = |before: &str, now: &str, read: usize| match read.checked_sub(before.len()) {
-            Some(read) => now.get(read..).unwrap_or_default().to_owned(),
-            None => format!("{}{now}", &before[read..]),
+        let text_after = |earlier: &str, running_text: &str, read: usize| match read.checked_sub(earlier.len()) {
+            Some(read) => running_text.get(read..).unwrap_or_default().to_owned(),
+            None => format!("{}{running_text}", &earlier[read..]),
         };
         let stdout = if self.is_shown() { running.stdout.as_str() } else { "" };
         let stderr = if self.shows_errors() { running.stderr.as_str() } else { "" };
-        (behind(&shown.stdout, stdout, seen.0), behind(&shown.stderr, stderr, seen.1))
+        (text_after(&shown.stdout, stdout, seen.0), text_after(&shown.stderr, stderr, seen.1))
     }
 
     /// Routes the output of a program that has exited.
-    fn ended(&mut self, output: ToolOutput, files: &mut Files) {
+    fn route_output(&mut self, output: ToolOutput, files: &mut Files) {
         let pipeline = &self.line[self.pipeline];
         let mut write = |target: &Option<Target>, text: String| match target {
             None => Ok(text),
@@ -137,7 +137,7 @@ impl Job {
         self.printed.exit = self.printed.exit.max(exit).max(i32::from(!failure.is_empty()));
         match is_last {
             true => self.printed.stdout += &text,
-            false => self.handed_on = Some(text),
+            false => self.piped_output = Some(text),
         }
         self.part += 1;
     }
@@ -149,22 +149,22 @@ pub type ReadOffsets = (usize, usize);
 /// The result of starting a tool.
 enum ToolStart {
     /// The tool is running as `host` and sets these configs, which have no effect.
-    Runs { host: HostId, ignored: Vec<String> },
+    Running { host: HostId, ignored: Vec<String> },
     /// The tool exited immediately, because of invalid arguments or a request for help.
-    Ended(ToolOutput),
+    Exited(ToolOutput),
     /// The command was rejected, as the script expected.
-    Refused,
+    Rejected,
 }
 
 impl Runner {
     /// Runs a shell line.
-    pub(super) fn run_shell(&mut self, line: Arc<[Pipeline]>, by: CommandSource) -> Result<(), Error> {
-        self.go_on_with(Job::new(line), by)
+    pub(super) fn run_shell(&mut self, line: Arc<[Pipeline]>, source: CommandSource) -> Result<(), Error> {
+        self.run_job(Job::new(line), source)
     }
 
     /// Returns the tool that a command is waiting for.
     pub fn running(&self, origin: Origin) -> Option<&Invocation> {
-        let RunningTool { job, .. } = self.tools.iter().find(|tool| tool.by.origin == origin)?;
+        let RunningTool { job, .. } = self.tools.iter().find(|tool| tool.source.origin == origin)?;
         match &job.line[job.pipeline].parts[job.part] {
             Part::Tool(invocation, _) => Some(invocation),
             _ => None,
@@ -173,149 +173,149 @@ impl Runner {
 
     /// Returns `true` if a command hasn't finished yet.
     pub fn is_waiting(&self, origin: Origin) -> bool {
-        self.tools.iter().any(|tool| tool.by.origin == origin)
+        self.tools.iter().any(|tool| tool.source.origin == origin)
     }
 
     /// Returns `true` if the tool that a command is waiting for reads typed lines as its standard input.
     pub fn reads_input(&self, origin: Origin) -> bool {
-        let is_open = |RunningTool { by, job, .. }: &RunningTool| {
-            by.origin == origin && job.part == 0 && job.line[job.pipeline].input.is_none() && job.stdin.is_none()
+        let is_open = |RunningTool { source, job, .. }: &RunningTool| {
+            source.origin == origin && job.part == 0 && job.line[job.pipeline].input.is_none() && job.stdin.is_none()
         };
         self.tools.iter().any(is_open) && self.running(origin).is_some_and(Invocation::reads_input)
     }
 
     /// Returns the stdout and stderr that a running command has printed after `seen`.
     pub fn printed_since(&self, origin: Origin, seen: ReadOffsets) -> Option<(String, String)> {
-        let RunningTool { job, host, .. } = self.tools.iter().find(|tool| tool.by.origin == origin)?;
+        let RunningTool { job, host, .. } = self.tools.iter().find(|tool| tool.source.origin == origin)?;
         Some(job.printed_since(self.world.tool_printed(*host).unwrap_or(&ToolOutput::default()), seen))
     }
 
     /// Continues a shell line after its tool exits.
-    pub(super) fn tool_ended(&mut self, tool: RunningTool, mut output: ToolOutput) {
-        let RunningTool { host, by, mut job } = tool;
-        if by.origin == Origin::Script && matches!(self.wait, Wait::Tool(awaited) if awaited == host) {
+    pub(super) fn handle_tool_exit(&mut self, tool: RunningTool, mut output: ToolOutput) {
+        let RunningTool { host, source, mut job } = tool;
+        if source.origin == Origin::Script && matches!(self.wait, Wait::Tool(awaited) if awaited == host) {
             self.wait = Wait::Nothing;
         }
         let ignored = std::mem::take(&mut job.ignored);
-        output.stderr.extend(if output.exit == 0 { kept_only(&ignored) } else { missing_features(&ignored) });
-        job.ended(output, self.world.files());
-        if let Err(error) = self.go_on_with(job, by.clone()) {
-            self.cannot_go_on(error, by);
+        output.stderr.extend(if output.exit == 0 { no_effect_notice(&ignored) } else { missing_features_notice(&ignored) });
+        job.route_output(output, self.world.files());
+        if let Err(error) = self.run_job(job, source.clone()) {
+            self.handle_deferred_failure(error, source);
         }
     }
 
     /// Runs a line's programs until one has to wait for the simulation.
-    fn go_on_with(&mut self, mut job: Job, by: CommandSource) -> Result<(), Error> {
+    fn run_job(&mut self, mut job: Job, source: CommandSource) -> Result<(), Error> {
         let reply = |stdout: String| ToolOutput { stdout, ..ToolOutput::default() };
         loop {
             let Some(part) = job.next() else {
-                let Some(mut outer) = job.outer.take() else { break };
-                outer.ended(job.printed, self.world.files());
-                job = *outer;
+                let Some(mut parent) = job.parent.take() else { break };
+                parent.route_output(job.printed, self.world.files());
+                job = *parent;
                 continue;
             };
-            if job.printed_bytes() > MAX_TEXT {
+            if job.printed_bytes() > MAX_TEXT_BYTES {
                 return self
-                    .refused(format!("cannot continue a line that has printed more than {} MiB", MAX_TEXT >> 20), &by);
+                    .reject(format!("cannot continue a line that has printed more than {} MiB", MAX_TEXT_BYTES >> 20), &source);
             }
             let output = match (job.input(&part, self.world.files()), part) {
                 (Err(stderr), _) => ToolOutput { stderr, exit: 1, ..ToolOutput::default() },
-                (Ok(input), Part::Small(program)) => program.run(&input.unwrap_or_default(), self.world.files()),
+                (Ok(input), Part::Utility(program)) => program.run(&input.unwrap_or_default(), self.world.files()),
                 (Ok(_), Part::Skipped(text)) => reply(text),
                 (Ok(_), Part::Logs(request)) => match request.print(&self.world, job.is_shown()) {
                     Ok(output) => output,
-                    Err(message) if request.command == LogsCommand::Script => return self.refused(message, &by),
+                    Err(message) if request.command == LogsCommand::Script => return self.reject(message, &source),
                     // A tutorial can name containers that aren't simulated, so skip the pipeline and continue.
                     Err(message) => {
                         job.part = job.line[job.pipeline].parts.len() - 1;
                         ToolOutput { stderr: message + "\n", ..ToolOutput::default() }
                     }
                 },
-                (Ok(_), Part::Command(command)) => return self.run_script_command(&command, by),
+                (Ok(_), Part::Command(command)) => return self.run_script_command(&command, source),
                 (Ok(_), Part::Omitted(notice)) => {
-                    self.say(&by, CommandResult::Status(format!("{notice}\n")));
+                    self.push_output(&source, CommandResult::Status(format!("{notice}\n")));
                     return Ok(());
                 }
-                (Ok(_), Part::Sleep(span)) => {
-                    self.wait_for(Shutdown::sleep(self.world.now() + span), job, by);
+                (Ok(_), Part::Sleep(duration)) => {
+                    self.suspend_job(Shutdown::sleep(self.world.now() + duration), job, source);
                     return Ok(());
                 }
-                (Ok(_), Part::Launch(text)) => match self.cannot_launch() {
-                    Some(message) => return self.refused(message, &by),
+                (Ok(_), Part::Launch(text)) => match self.launch_error() {
+                    Some(message) => return self.reject(message, &source),
                     None => reply(text.into()),
                 },
                 (Ok(stdin), Part::Subshell(line)) => {
-                    job = Job { stdin, outer: Some(Box::new(job)), ..Job::new(line) };
+                    job = Job { stdin, parent: Some(Box::new(job)), ..Job::new(line) };
                     continue;
                 }
-                (Ok(_), Part::Containers(command)) => match self.manage(&command) {
-                    Err(message) => return self.refused(message, &by),
-                    Ok(shutdown) if shutdown.is_over(&self.world) => self.end_shutdown(shutdown),
+                (Ok(_), Part::Containers(command)) => match self.start_lifecycle_command(&command) {
+                    Err(message) => return self.reject(message, &source),
+                    Ok(shutdown) if shutdown.is_done(&self.world) => self.end_shutdown(shutdown),
                     Ok(shutdown) => {
-                        self.wait_for(shutdown, job, by);
+                        self.suspend_job(shutdown, job, source);
                         return Ok(());
                     }
                 },
                 (Ok(input), Part::Tool(invocation, text)) => {
                     let Some(files) = named_files(self.world.files(), &invocation.args) else {
                         return self
-                            .refused(format!("cannot pass more than {} MiB of files to a tool", MAX_TEXT >> 20), &by);
+                            .reject(format!("cannot pass more than {} MiB of files to a tool", MAX_TEXT_BYTES >> 20), &source);
                     };
-                    let typed = matches!(by.origin, Origin::Typed(_)) && input.is_none();
+                    let typed = matches!(source.origin, Origin::Typed(_)) && input.is_none();
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
-                    match self.start_tool(invocation, CommandSource { text, ..by.clone() })? {
-                        ToolStart::Runs { host, ignored } => {
+                    match self.start_tool(invocation, CommandSource { text, ..source.clone() })? {
+                        ToolStart::Running { host, ignored } => {
                             job.ignored = ignored;
-                            self.tools.push_back(RunningTool { host, by, job });
+                            self.tools.push_back(RunningTool { host, source, job });
                             return Ok(());
                         }
-                        ToolStart::Ended(output) => output,
-                        ToolStart::Refused => return Ok(()),
+                        ToolStart::Exited(output) => output,
+                        ToolStart::Rejected => return Ok(()),
                     }
                 }
             };
-            job.ended(output, self.world.files());
+            job.route_output(output, self.world.files());
         }
-        self.end_tool(job.printed, &by);
+        self.record_tool_output(job.printed, &source);
         Ok(())
     }
 
     /// Suspends a line until a Docker command or a `sleep` is over.
-    fn wait_for(&mut self, shutdown: Shutdown, mut job: Job, by: CommandSource) {
+    fn suspend_job(&mut self, shutdown: Shutdown, mut job: Job, source: CommandSource) {
         // A `sleep` has no host, so it's filed under the first node, which is never a tool.
         let host = shutdown.hosts.first().copied().unwrap_or(HostId(0));
-        if by.origin == Origin::Script {
+        if source.origin == Origin::Script {
             self.wait = Wait::Tool(host);
         }
         job.shutdown = Some(shutdown);
-        self.tools.push_back(RunningTool { host, by, job });
+        self.tools.push_back(RunningTool { host, source, job });
     }
 
-    fn start_tool(&mut self, invocation: Invocation, by: CommandSource) -> Result<ToolStart, Error> {
+    fn start_tool(&mut self, invocation: Invocation, source: CommandSource) -> Result<ToolStart, Error> {
         match invocation.read() {
-            Ok(Reading::Ends(output)) => return Ok(ToolStart::Ended(output)),
+            Ok(Reading::Ends(output)) => return Ok(ToolStart::Exited(output)),
             Ok(Reading::Runs) => {}
-            Err(missing) => return self.refused(not_yet(&missing.what), &by).map(|()| ToolStart::Refused),
+            Err(missing) => return self.reject(not_simulated_error(&missing.what), &source).map(|()| ToolStart::Rejected),
         }
-        let (origin, ignored) = (by.origin, invocation.ignored_configs());
-        let Some(applied) = self.change(&Command::Tool(invocation), by)? else { return Ok(ToolStart::Refused) };
+        let (origin, ignored) = (source.origin, invocation.ignored_configs());
+        let Some(applied) = self.apply_command(&Command::Tool(invocation), source)? else { return Ok(ToolStart::Rejected) };
         let Applied::Tool(host) = applied else { panic!("expected the tool to start as a host") };
         match origin {
             Origin::Script => self.wait = Wait::Tool(host),
-            Origin::Typed(_) => self.front = None,
+            Origin::Typed(_) => self.foreground = None,
             Origin::At => {}
         }
-        Ok(ToolStart::Runs { host, ignored })
+        Ok(ToolStart::Running { host, ignored })
     }
 }
 
 /// Copies the files that a tool's arguments name, or returns `None` if that's too much text.
 fn named_files(files: &Files, arguments: &[String]) -> Option<Vec<(String, String)>> {
-    let mut room = MAX_TEXT;
+    let mut remaining_bytes = MAX_TEXT_BYTES;
     let named = arguments.chunks(1).flat_map(|argument| files.named_by(argument));
     named
         .map(|file| {
-            room = room.checked_sub(file.1.len())?;
+            remaining_bytes = remaining_bytes.checked_sub(file.1.len())?;
             Some(file)
         })
         .collect()

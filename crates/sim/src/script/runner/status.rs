@@ -5,7 +5,7 @@ use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
 use crate::client::{Consumer, ProcessReport, TaskHealth};
 use crate::connect::Worker;
 use crate::machine::qualified;
-use crate::script::coverage::{coverage_notes, why_unchecked};
+use crate::script::coverage::{coverage_notes, unchecked_reason};
 use crate::sim::World;
 use std::fmt::Write as _;
 
@@ -20,77 +20,77 @@ impl Runner {
             let (id, role) = (controller.id, controller.role.as_deref().unwrap_or("down"));
             let active = if controller.is_active { " · active" } else { "" };
             let (epoch, end) = (controller.epoch, controller.log_end_offset);
-            push(&mut text, format_args!("controller {id} · {role} · epoch {epoch} · leo {end}{active}"));
+            push_line(&mut text, format_args!("controller {id} · {role} · epoch {epoch} · leo {end}{active}"));
         }
         for (host, server) in world.brokers() {
             let listener = server.broker_listener().expect("a broker has a broker listener");
             let state = world.host_state(host);
-            push(&mut text, format_args!("broker {} · {listener} · {state}", server.id()));
+            push_line(&mut text, format_args!("broker {} · {listener} · {state}", server.id()));
             for dir in world.log_dirs(host) {
-                if let Some(trouble) = dir.trouble() {
-                    push(&mut text, format_args!("broker {} · {} · {trouble}", server.id(), dir.path));
+                if let Some(problem) = dir.trouble() {
+                    push_line(&mut text, format_args!("broker {} · {} · {problem}", server.id(), dir.path));
                 }
             }
         }
-        for topic in by_name(world.topics(), |topic| &topic.name) {
+        for topic in sorted_by_name(world.topics(), |topic| &topic.name) {
             for partition in 0..topic.partitions {
                 self.partition_status(&mut text, &TopicPartition::new(topic.name.clone(), partition));
             }
         }
-        for (_, producer) in by_name(world.producers(), |(_, producer)| producer.name()) {
+        for (_, producer) in sorted_by_name(world.producers(), |(_, producer)| producer.name()) {
             let (acked, failed, pending) = (producer.acked(), producer.failed(), producer.pending());
             let name = producer.name();
-            push(&mut text, format_args!("producer {name} · {acked} acked · {failed} failed · {pending} pending"));
+            push_line(&mut text, format_args!("producer {name} · {acked} acked · {failed} failed · {pending} pending"));
         }
-        for (_, consumer) in by_name(world.consumers(), |(_, consumer)| consumer.name()) {
-            push(&mut text, format_args!("consumer {} · {} delivered", consumer.name(), consumer.delivered()));
+        for (_, consumer) in sorted_by_name(world.consumers(), |(_, consumer)| consumer.name()) {
+            push_line(&mut text, format_args!("consumer {} · {} delivered", consumer.name(), consumer.delivered()));
         }
         for (host, program) in world.programs() {
-            push(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));
+            push_line(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));
         }
         self.real_producers_status(&mut text);
         self.applications_status(&mut text);
         let group = |(host, c): (_, &Consumer)| Some(qualified(world.prefix(world.cluster_of(host)), c.group()?));
         let groups: SortedSet<_> =
             world.consumers().filter_map(group).chain(world.real_clients.groups().cloned()).collect();
-        for group in by_name(&groups, |group| group) {
+        for group in sorted_by_name(&groups, |group| group) {
             let is_real = world.real_clients.has_group(group);
             if is_real {
                 let refetched = world.refetched(group).map(|count| format!(" · {count} refetched")).unwrap_or_default();
-                push(&mut text, format_args!("group {group} · real consumers{refetched} · processing unknown"));
+                push_line(&mut text, format_args!("group {group} · real consumers{refetched} · processing unknown"));
             } else {
-                let (again, never) = (world.duplicates(group), world.unprocessed(group));
-                push(&mut text, format_args!("group {group} · {again} reprocessed · {never} never processed"));
+                let (duplicates, unprocessed) = (world.duplicates(group), world.unprocessed(group));
+                push_line(&mut text, format_args!("group {group} · {duplicates} reprocessed · {unprocessed} never processed"));
             }
             for member in world.group(group).into_iter().flat_map(|info| info.members) {
                 if let Some((epoch, target)) = &member.target {
-                    let (client, has, shall) = (&member.client, join(&member.assigned), join(target));
-                    push(
+                    let (client, assigned_list, target_list) = (&member.client, join(&member.assigned), join(target));
+                    push_line(
                         &mut text,
-                        format_args!("group {group} · {client} · epoch {epoch} · assigned {has} · target {shall}"),
+                        format_args!("group {group} · {client} · epoch {epoch} · assigned {assigned_list} · target {target_list}"),
                     );
                 }
             }
             for cause in world.duplicate_causes(group).into_iter().filter(|_| !is_real) {
-                push(&mut text, format_args!("group {group} · {cause}"));
+                push_line(&mut text, format_args!("group {group} · {cause}"));
             }
         }
-        for law in world.laws() {
-            let verdict = match law.breach {
+        for guarantee in world.guarantees() {
+            let verdict = match guarantee.breach {
                 Some(_) => "is broken",
-                None if why_unchecked(&law.name, world).is_some() => "isn't checked for real consumers",
+                None if unchecked_reason(&guarantee.name, world).is_some() => "isn't checked for real consumers",
                 None => "holds",
             };
-            push(&mut text, format_args!("guarantee {} {verdict}", law.name));
+            push_line(&mut text, format_args!("guarantee {} {verdict}", guarantee.name));
         }
         if let Some(loss) = world.first_loss() {
-            push(&mut text, format_args!("loss · {}", loss.what));
+            push_line(&mut text, format_args!("loss · {}", loss.what));
         }
         for fault in world.pending_faults() {
-            push(&mut text, format_args!("pending fault · {fault}"));
+            push_line(&mut text, format_args!("pending fault · {fault}"));
         }
         for note in coverage_notes(world) {
-            push(&mut text, format_args!("note · {note}"));
+            push_line(&mut text, format_args!("note · {note}"));
         }
         text
     }
@@ -99,11 +99,11 @@ impl Runner {
         let (world, real) = (&self.world, &self.world.real_clients);
         if real.has_producers() {
             let (acked, lost) = (real.acknowledged(), world.lost_by_real_producers());
-            push(text, format_args!("real producers · {acked} acked · {lost} lost"));
+            push_line(text, format_args!("real producers · {acked} acked · {lost} lost"));
         }
         for topic in real.written_topics() {
-            if let Ok(count @ 1..) = world.law_state().duplicate_writes(topic, world) {
-                push(text, format_args!("topic {topic} · {count} written again"));
+            if let Ok(count @ 1..) = world.guarantee_state().duplicate_writes(topic, world) {
+                push_line(text, format_args!("topic {topic} · {count} written again"));
             }
         }
     }
@@ -118,14 +118,14 @@ impl Runner {
             let error = world.process_error(host).filter(|_| tasks.iter().all(|it| it.health != TaskHealth::Failed));
             let has_failed = health == TaskHealth::Failed || error.is_some() && !world.is_running(host);
             let state = if has_failed { "failed" } else { world.host_state(host) };
-            push(text, format_args!("{name} · {state}{}", error.map(|why| format!(" · {why}")).unwrap_or_default()));
+            push_line(text, format_args!("{name} · {state}{}", error.map(|why| format!(" · {why}")).unwrap_or_default()));
             for task in tasks {
-                push(text, format_args!("{name} · {} · {} · {}", task.label, task.state, task.detail));
+                push_line(text, format_args!("{name} · {} · {} · {}", task.label, task.state, task.detail));
             }
         }
         for (_, worker) in world.processes::<Worker>().filter(|(host, _)| world.is_running(*host)) {
             for (connector, note) in worker.notes() {
-                push(text, format_args!("connector {connector} · {note}"));
+                push_line(text, format_args!("connector {connector} · {note}"));
             }
         }
     }
@@ -137,11 +137,11 @@ impl Runner {
             let (id, address, role) = (server.id(), server.address(), server.role());
             let paused = if world.is_paused(host) { " · paused" } else { "" };
             let (epoch, zxid) = (server.epoch(), server.last_zxid());
-            push(text, format_args!("zookeeper {id} · {address} · {role} · epoch {epoch} · zxid {zxid:#x}{paused}"));
+            push_line(text, format_args!("zookeeper {id} · {address} · {role} · epoch {epoch} · zxid {zxid:#x}{paused}"));
         }
         if world.spec().has_zookeeper() {
             let controller = world.active_controller().map_or("none".into(), |id| format!("broker {id}"));
-            push(text, format_args!("controller · {controller}"));
+            push_line(text, format_args!("controller · {controller}"));
         }
     }
 
@@ -152,9 +152,9 @@ impl Runner {
         for cluster in world.clusters() {
             let nodes: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
             let (name, nodes, servers) = (&world.spec_of(cluster).name, join(&nodes), join(&world.addresses(cluster)));
-            push(text, format_args!("cluster {name} · nodes {nodes} · {servers}"));
+            push_line(text, format_args!("cluster {name} · nodes {nodes} · {servers}"));
         }
-        push(text, format_args!("link · {} ms{}", latency.as_millis(), if is_cut { " · cut" } else { "" }));
+        push_line(text, format_args!("link · {} ms{}", latency.as_millis(), if is_cut { " · cut" } else { "" }));
     }
 
     fn partition_status(&self, text: &mut String, partition: &TopicPartition) {
@@ -162,12 +162,12 @@ impl Runner {
         let log = info.leader.and_then(|id| Some((id, self.world.replica(id, partition)?)));
         let leader = info.leader.map_or("none".into(), |id| id.to_string());
         match log {
-            None => push(text, format_args!("{partition} · leader {leader}")),
+            None => push_line(text, format_args!("{partition} · leader {leader}")),
             Some((id, log)) => {
                 let hw = self.world.shown_high_watermark(id, partition, log);
                 let (start, end) = (log.log_start_offset(), log.log_end_offset());
                 let (epoch, isr) = (info.leader_epoch, join(&info.isr));
-                push(
+                push_line(
                     text,
                     format_args!(
                         "{partition} · leader {leader} · epoch {epoch} · isr {isr} · start {start} · hw {hw} · leo {end}"
@@ -177,34 +177,34 @@ impl Runner {
         }
         let stalled = self.world.stalled_replicas(partition);
         if !stalled.is_empty() {
-            push(text, format_args!("{partition} · stalled {} · run `heal partition {partition}`", join(&stalled)));
+            push_line(text, format_args!("{partition} · stalled {} · run `heal partition {partition}`", join(&stalled)));
         }
     }
 }
 
-fn by_name<T>(items: impl IntoIterator<Item = T>, name: impl Fn(&T) -> &str) -> Vec<T> {
+fn sorted_by_name<T>(items: impl IntoIterator<Item = T>, name: impl Fn(&T) -> &str) -> Vec<T> {
     let mut items: Vec<T> = items.into_iter().collect();
     items.order_by(|a, b| natural_order(name(a), name(b)));
     items
 }
 
-fn join(all: &[impl ToString]) -> String {
-    all.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+fn join(items: &[impl ToString]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-fn push(text: &mut String, line: std::fmt::Arguments<'_>) {
+fn push_line(text: &mut String, line: std::fmt::Arguments<'_>) {
     writeln!(text, "{line}").expect("writing to a `String` never fails");
 }
 
 /// Returns the output of `metrics`: each source's current and highest value.
 pub(super) fn metrics(world: &World) -> String {
     /// The default of `metrics.sample.window.ms`, in microseconds.
-    const WINDOW: u64 = 30_000_000;
-    let (mut text, all) = (String::new(), crate::sim::operator_metrics(world));
-    for metric in all.metrics {
-        push(&mut text, format_args!("{} · {}", metric.label, metric.kafka_name));
+    const SAMPLE_WINDOW_MICROS: u64 = 30_000_000;
+    let (mut text, report) = (String::new(), crate::sim::operator_metrics(world));
+    for metric in report.metrics {
+        push_line(&mut text, format_args!("{} · {}", metric.label, metric.kafka_name));
         for (source, values) in &metric.sources {
-            let recent = || values.iter().rev().take(WINDOW.div_ceil(all.step.0) as usize).flatten().copied();
+            let recent = || values.iter().rev().take(SAMPLE_WINDOW_MICROS.div_ceil(report.step.0) as usize).flatten().copied();
             let current = match values.last().copied().flatten() {
                 _ if metric.is_time => recent().max(),
                 Some(_) if metric.kafka_name.ends_with("PerSec") => {
@@ -213,7 +213,7 @@ pub(super) fn metrics(world: &World) -> String {
                 latest => latest,
             };
             let [now, peak] = [current, values.iter().flatten().max().copied()].map(|value| metric.format(value));
-            push(&mut text, format_args!("  {source} · now {now} · peak {peak}"));
+            push_line(&mut text, format_args!("  {source} · now {now} · peak {peak}"));
         }
     }
     text

@@ -5,15 +5,15 @@ use super::*;
 use crate::base::{Rng, SimDuration};
 use crate::machine::Mutant;
 use crate::script::{CommandResult, Runner, Script, Value};
-use crate::session::save::sealed;
+use crate::session::save::with_header;
 use crate::session::{TypedCommand, describe, retitled};
 use crate::sim::World;
 use bytes::Bytes;
 
-const LOAD: &str = "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 100/s\n";
+const LOAD_SCRIPT: &str = "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 100/s\n";
 
 /// Three brokers, and a topic with a replica on each.
-const CLUSTER: &str = "\
+const CLUSTER_SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network datacenter
 kafka-topics.sh --create --topic t --partitions 1 --replication-factor 3
 producer p --topic t --rate 20/s
@@ -24,7 +24,7 @@ fn at(seconds: f64) -> SimTime {
 }
 
 fn save() -> Save {
-    let mut session = Session::start(LOAD, 1).expect("a script");
+    let mut session = Session::start(LOAD_SCRIPT, 1).expect("a script");
     session.advance_to(at(20.0));
     let save = Save::from_bytes(&session.to_save()).expect("a save");
     assert!(save.checkpoints.len() > 3);
@@ -35,10 +35,10 @@ fn loaded(save: &Save) -> Result<Session, LoadError> {
     Session::from_save(&save.to_bytes())
 }
 
-const SLOW: SimDuration = SimDuration::from_millis(40);
+const SLOW_LATENCY: SimDuration = SimDuration::from_millis(40);
 
 /// Starts a session on the modified engine, without running any lines.
-fn start_elsewhere(script: &str, seed: u64, latency: SimDuration) -> Session {
+fn start_on_modified_engine(script: &str, seed: u64, latency: SimDuration) -> Session {
     let mut session = Session::start(script, seed).expect("a script");
     let script = Script::parse(script).expect("a script");
     let mut spec = script.spec.clone();
@@ -47,28 +47,27 @@ fn start_elsewhere(script: &str, seed: u64, latency: SimDuration) -> Session {
     session
 }
 
-/// Loads a save on the modified engine.
-fn loaded_elsewhere(save: Save) -> Session {
-    loaded_with(save, SLOW)
+fn load_on_modified_engine(save: Save) -> Session {
+    load_with_latency(save, SLOW_LATENCY)
 }
 
-fn loaded_with(save: Save, latency: SimDuration) -> Session {
-    let session = start_elsewhere(&save.script, save.seed, latency);
-    let mut loader = SessionLoader::of(save, session, Vec::new());
+fn load_with_latency(save: Save, latency: SimDuration) -> Session {
+    let session = start_on_modified_engine(&save.script, save.seed, latency);
+    let mut loader = SessionLoader::from_parts(save, session, Vec::new());
     let mut last = 0.0;
     loop {
         match loader.poll(100).expect("it opens") {
             Loading::Ready(session) => return *session,
-            Loading::Fraction(now) => {
-                assert!((last..=1.0).contains(&now), "{now} after {last}");
-                last = now;
+            Loading::Fraction(fraction) => {
+                assert!((last..=1.0).contains(&fraction), "{fraction} after {last}");
+                last = fraction;
             }
         }
     }
 }
 
 /// Returns the save as format 2 would have stored it, without the data that a different engine needs.
-fn older(save: &Save) -> Save {
+fn as_format_2(save: &Save) -> Save {
     let log = save.log.iter().map(|typed| TypedCommand { script: 0, refused: None, ..typed.clone() }).collect();
     Save { known: None, failed: None, log, ..save.clone() }
 }
@@ -89,7 +88,7 @@ fn lines(session: &Session) -> Vec<(SimTime, &str)> {
 }
 
 fn nodes(session: &Session) -> Vec<i32> {
-    session.runner.chosen().iter().map(|chosen| chosen.node).collect()
+    session.runner.chosen().iter().map(|choice| choice.node).collect()
 }
 
 #[test]
@@ -148,7 +147,7 @@ fn out_of_order_positions_count_as_corruption() {
     let mut save = save();
     save.checkpoints.swap(0, 1);
     assert_eq!(loaded(&save).err(), Some(LoadError::Corrupted));
-    assert_eq!(Session::from_save(&sealed(&[], 0)).err(), Some(LoadError::Corrupted));
+    assert_eq!(Session::from_save(&with_header(&[], 0)).err(), Some(LoadError::Corrupted));
 }
 
 #[test]
@@ -170,15 +169,15 @@ fn unparsable_commands_are_skipped() {
     assert!(session.source().ends_with("# left out: sing <<END\n# left out: status\n# left out: END\n"));
     let refused: Vec<bool> = session.log().iter().map(|typed| typed.refused.is_some()).collect();
     assert_eq!(refused, [true, true, false]);
-    let said = session.outputs().last().map(|output| output.said.clone());
-    assert!(matches!(said, Some(CommandResult::Value(Value::Number(1_000..)))), "{said:?}");
+    let result = session.outputs().last().map(|output| output.said.clone());
+    assert!(matches!(result, Some(CommandResult::Value(Value::Number(1_000..)))), "{result:?}");
     assert!(loaded(&saved(&session)).expect("it loads").difference().is_none(), "the difference is only reported once");
 }
 
 /// Builds a session whose commands refer to the leader only by an expression. A different engine elects different
 /// leaders.
-fn faulty() -> Session {
-    let mut session = Session::start(CLUSTER, 4).expect("a script");
+fn session_with_leader_crashes() -> Session {
+    let mut session = Session::start(CLUSTER_SCRIPT, 4).expect("a script");
     session.advance_to(at(9.0));
     for line in ["at 16s crash leader(t-0)", "crash leader(t-0)", "crash leader(t-0)", "run 12s", "start broker 1"] {
         // The second crash comes too early: there is no leader yet, or it's still the same broker.
@@ -190,25 +189,25 @@ fn faulty() -> Session {
 
 #[test]
 fn commands_hit_the_same_nodes_at_the_same_times() {
-    let session = faulty();
+    let session = session_with_leader_crashes();
     let save = saved(&session);
-    let elsewhere = loaded_elsewhere(save.clone());
-    let difference = elsewhere.difference().expect("the history differs");
+    let replayed = load_on_modified_engine(save.clone());
+    let difference = replayed.difference().expect("the history differs");
     assert_eq!((difference.from, difference.chosen_again.len()), (Some(SimTime::ZERO), 0));
-    assert_ne!(elsewhere.world().trace_hash(), session.world().trace_hash());
-    assert_eq!(elsewhere.world().now(), session.world().now());
-    assert_eq!((lines(&elsewhere), nodes(&elsewhere)), (lines(&session), nodes(&session)));
-    let refusals = |session: &Session| session.log().iter().map(|typed| typed.refused.clone()).collect::<Vec<_>>();
-    assert_eq!(refusals(&elsewhere), refusals(&session));
+    assert_ne!(replayed.world().trace_hash(), session.world().trace_hash());
+    assert_eq!(replayed.world().now(), session.world().now());
+    assert_eq!((lines(&replayed), nodes(&replayed)), (lines(&session), nodes(&session)));
+    let rejections = |session: &Session| session.log().iter().map(|typed| typed.refused.clone()).collect::<Vec<_>>();
+    assert_eq!(rejections(&replayed), rejections(&session));
 
-    let before = loaded_elsewhere(older(&save));
-    let difference = before.difference().expect("the history differs");
+    let from_format_2 = load_on_modified_engine(as_format_2(&save));
+    let difference = from_format_2.difference().expect("the history differs");
     assert!(difference.chosen_again.contains(&"crash leader(t-0)".to_owned()), "{difference}");
-    assert_eq!(lines(&before), lines(&session));
+    assert_eq!(lines(&from_format_2), lines(&session));
 }
 
 /// Builds a session with commands and external frames at arbitrary times, including while the script is running.
-fn busy(seed: u64) -> Session {
+fn session_with_random_inputs(seed: u64) -> Session {
     let script = "\
 cluster --brokers 3 --controllers 1 --network datacenter
 kafka-topics.sh --create --topic t --partitions 3 --replication-factor 3
@@ -259,15 +258,15 @@ producer q --topic u --rate 2/s
 
 #[test]
 fn a_session_from_another_engine_can_be_saved_followed_and_continued() {
-    let busy = (1..5).map(busy).flat_map(|session| [saved(&session), older(&saved(&session))]);
-    for save in [saved(&faulty()), older(&saved(&faulty())), saved(&hasty())].into_iter().chain(busy) {
-        let stood = save.position.at;
-        let session = loaded_elsewhere(save);
-        let again = loaded_elsewhere(saved(&session));
-        let late = session.world().now().since(stood);
-        assert!(late < SimDuration::from_secs(5), "{late} later than the saved one");
-        assert_eq!((again.summary(), again.difference()), (session.summary(), None));
-        let mut followed = start_elsewhere(session.source(), session.seed(), SLOW);
+    let random_saves = (1..5).map(session_with_random_inputs).flat_map(|session| [saved(&session), as_format_2(&saved(&session))]);
+    for save in [saved(&session_with_leader_crashes()), as_format_2(&saved(&session_with_leader_crashes())), saved(&session_with_early_commands())].into_iter().chain(random_saves) {
+        let saved_at = save.position.at;
+        let session = load_on_modified_engine(save);
+        let reloaded = load_on_modified_engine(saved(&session));
+        let delay = session.world().now().since(saved_at);
+        assert!(delay < SimDuration::from_secs(5), "{delay} later than the saved one");
+        assert_eq!((reloaded.summary(), reloaded.difference()), (session.summary(), None));
+        let mut followed = start_on_modified_engine(session.source(), session.seed(), SLOW_LATENCY);
         followed.follow(&session);
         while followed.is_before(&session) {
             followed.advance_within(session.world().now(), 1);
@@ -277,8 +276,8 @@ fn a_session_from_another_engine_can_be_saved_followed_and_continued() {
 }
 
 /// Builds a session with commands typed right after the script ends. The script takes longer on the modified engine.
-fn hasty() -> Session {
-    let script = format!("{CLUSTER}run until acked(p) > 3 within 5s\nkafka-topics.sh --create --topic u\nrun 300ms\n");
+fn session_with_early_commands() -> Session {
+    let script = format!("{CLUSTER_SCRIPT}run until acked(p) > 3 within 5s\nkafka-topics.sh --create --topic u\nrun 300ms\n");
     let mut session = Session::start(&script, 4).expect("a script");
     while !session.lines_are_over() {
         session.step();
@@ -291,56 +290,56 @@ fn hasty() -> Session {
 
 #[test]
 fn commands_typed_after_the_script_replay_after_it() {
-    let session = hasty();
-    for save in [saved(&session), older(&saved(&session))] {
-        let elsewhere = loaded_elsewhere(save);
-        assert!(elsewhere.lines_are_over());
-        assert!(elsewhere.log().iter().all(|typed| typed.refused.is_none()), "{:?}", elsewhere.log());
-        assert!(elsewhere.log()[0].at.since(session.log()[0].at) < SimDuration::from_secs(2));
-        assert_eq!(elsewhere.world().now(), session.world().now());
+    let session = session_with_early_commands();
+    for save in [saved(&session), as_format_2(&saved(&session))] {
+        let replayed = load_on_modified_engine(save);
+        assert!(replayed.lines_are_over());
+        assert!(replayed.log().iter().all(|typed| typed.refused.is_none()), "{:?}", replayed.log());
+        assert!(replayed.log()[0].at.since(session.log()[0].at) < SimDuration::from_secs(2));
+        assert_eq!(replayed.world().now(), session.world().now());
     }
 }
 
 #[test]
 fn a_script_that_did_not_stop_continues_past_a_rejected_line() {
     // The two engines elect different leaders, so one of them rejects the line after the crash.
-    let leader = show(&faulty_start(), "leader(t-0)");
+    let leader = show(&running_cluster(), "leader(t-0)");
     let script =
-        format!("{CLUSTER}run 2s\ncrash leader(t-0)\nrun 15s\nstart broker {leader}\nrun 3s\nsend p value=last\n");
+        format!("{CLUSTER_SCRIPT}run 2s\ncrash leader(t-0)\nrun 15s\nstart broker {leader}\nrun 3s\nsend p value=last\n");
     let mut session = Session::start(&script, 4).expect("a script");
     session.advance_to(at(40.0));
     assert_eq!((session.stopped(), session.summary().failed), (None, 0));
-    for (save, same) in [(saved(&session), true), (older(&saved(&session)), false)] {
-        let elsewhere = loaded_elsewhere(save);
-        assert!(elsewhere.stopped().is_none() && elsewhere.lines_are_over());
-        assert!(!same || nodes(&elsewhere) == nodes(&session));
+    for (save, expects_same_nodes) in [(saved(&session), true), (as_format_2(&saved(&session)), false)] {
+        let replayed = load_on_modified_engine(save);
+        assert!(replayed.stopped().is_none() && replayed.lines_are_over());
+        assert!(!expects_same_nodes || nodes(&replayed) == nodes(&session));
     }
 }
 
-fn faulty_start() -> Session {
-    let mut session = Session::start(CLUSTER, 4).expect("a script");
+fn running_cluster() -> Session {
+    let mut session = Session::start(CLUSTER_SCRIPT, 4).expect("a script");
     session.advance_to(at(6.0));
     session
 }
 
 #[test]
 fn a_stopped_script_stays_stopped() {
-    let script = format!("{CLUSTER}send nobody value=x\nproducer late --topic t\n");
+    let script = format!("{CLUSTER_SCRIPT}send nobody value=x\nproducer late --topic t\n");
     let mut session = Session::start(&script, 4).expect("a script");
     session.advance_to(at(20.0));
     assert!(session.stopped().is_some());
-    for save in [saved(&session), older(&saved(&session))] {
-        let again = loaded(&save).expect("it loads");
-        assert_eq!((again.summary(), again.stopped()), (session.summary(), session.stopped()));
-        assert_eq!(again.difference(), None);
+    for save in [saved(&session), as_format_2(&saved(&session))] {
+        let reloaded = loaded(&save).expect("it loads");
+        assert_eq!((reloaded.summary(), reloaded.stopped()), (session.summary(), session.stopped()));
+        assert_eq!(reloaded.difference(), None);
     }
-    let elsewhere = loaded_elsewhere(saved(&session));
-    assert_eq!((elsewhere.stopped(), elsewhere.world().producer("late").is_some()), (session.stopped(), false));
+    let replayed = load_on_modified_engine(saved(&session));
+    assert_eq!((replayed.stopped(), replayed.world().producer("late").is_some()), (session.stopped(), false));
 }
 
 #[test]
 fn external_frames_keep_their_connections() {
-    let mut session = Session::start(CLUSTER, 4).expect("a script");
+    let mut session = Session::start(CLUSTER_SCRIPT, 4).expect("a script");
     while !session.lines_are_over() {
         session.step();
     }
@@ -357,16 +356,16 @@ fn external_frames_keep_their_connections() {
     session.advance_to(at(9.5));
     session.external_close(first);
     session.advance_to(at(12.0));
-    for save in [saved(&session), older(&saved(&session))] {
-        let elsewhere = loaded_elsewhere(save);
+    for save in [saved(&session), as_format_2(&saved(&session))] {
+        let replayed = load_on_modified_engine(save);
         // Skip the first input, which is the gateway opening after the script ends.
-        let came = |session: &Session| session.outside().skip(1).map(|came| (came.at, came.typed)).collect::<Vec<_>>();
-        assert_eq!(came(&elsewhere), came(&session));
-        assert_eq!(elsewhere.difference().and_then(|difference| difference.outside), None);
+        let input = |session: &Session| session.outside().skip(1).map(|input| (input.at, input.typed)).collect::<Vec<_>>();
+        assert_eq!(input(&replayed), input(&session));
+        assert_eq!(replayed.difference().and_then(|difference| difference.outside), None);
     }
     // A frame on a connection that was never opened.
     let mut damaged = saved(&session);
-    let send = damaged.outside.iter_mut().find(|came| matches!(came.what, External::Send { .. }));
+    let send = damaged.outside.iter_mut().find(|input| matches!(input.what, External::Send { .. }));
     send.expect("a frame was sent").what = External::Send { conn: ConnId(1), frame: frame(1) };
     let difference = loaded(&damaged).expect("it loads").difference().cloned().expect("it differs");
     assert_eq!(difference.outside, Some(at(9.1)));
@@ -378,9 +377,9 @@ const RECORDED: &[u8] = include_bytes!("../../../../../tests/released/clients-ou
 #[test]
 fn a_recording_of_real_clients_replays_on_another_engine() {
     let session = Session::from_save(RECORDED).expect("it loads");
-    let elsewhere = loaded_elsewhere(Save::from_bytes(RECORDED).expect("a save"));
-    assert_eq!((lines(&elsewhere), nodes(&elsewhere)), (lines(&session), nodes(&session)));
-    let difference = elsewhere.difference().expect("the history differs");
+    let replayed = load_on_modified_engine(Save::from_bytes(RECORDED).expect("a save"));
+    assert_eq!((lines(&replayed), nodes(&replayed)), (lines(&session), nodes(&session)));
+    let difference = replayed.difference().expect("the history differs");
     assert_eq!(difference.refused, [""; 0]);
     // The clients connected after four seconds, and the modified engine's leaders aren't the brokers they wrote to.
     assert!(difference.outside.is_some_and(|outside| outside > at(4.0)), "{difference}");
@@ -398,8 +397,8 @@ fn corruption_with_a_valid_checksum_does_not_panic() {
         let _ = session.command(line);
         session.advance_to(session.world().now() + SimDuration::from_millis(300));
     }
-    let whole = session.to_save();
-    let body = &whole[26..];
+    let bytes = session.to_save();
+    let body = &bytes[26..];
     let mut rng = Rng::stream(1, "damage");
     let mut opened = 0;
     for _ in 0..150 {
@@ -411,8 +410,8 @@ fn corruption_with_a_valid_checksum_does_not_panic() {
                 changed[index] ^= 1 << rng.below(8);
             }
         }
-        opened += u32::from(Session::from_save(&sealed(&changed, 3)).is_ok());
-        opened += u32::from(Session::from_save(&sealed(&changed, 2)).is_ok());
+        opened += u32::from(Session::from_save(&with_header(&changed, 3)).is_ok());
+        opened += u32::from(Session::from_save(&with_header(&changed, 2)).is_ok());
     }
     assert!((20..200).contains(&opened), "{opened} opened");
 }

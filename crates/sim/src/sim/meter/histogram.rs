@@ -1,7 +1,7 @@
 //! A histogram whose size grows with the logarithm of its largest value.
 
 /// Each doubling of the value has this many buckets, so a percentile is within 1.6% of the exact one.
-const BUCKETS: u64 = 32;
+const BUCKETS_PER_DOUBLING: u64 = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Histogram {
@@ -12,8 +12,8 @@ pub(super) struct Histogram {
 
 impl Histogram {
     pub(super) fn add(&mut self, value: u64, times: u32) {
-        let shift = (value / BUCKETS).max(1).ilog2();
-        let bucket = (u64::from(shift) * BUCKETS + (value >> shift)) as usize;
+        let shift = (value / BUCKETS_PER_DOUBLING).max(1).ilog2();
+        let bucket = (u64::from(shift) * BUCKETS_PER_DOUBLING + (value >> shift)) as usize;
         if self.counts.len() <= bucket {
             self.counts.resize(bucket + 1, 0);
         }
@@ -36,10 +36,10 @@ impl Histogram {
         let mut above = self.total - (self.total * percent).div_ceil(100);
         for (bucket, count) in self.counts.iter().enumerate().rev() {
             match above.checked_sub((*count).into()) {
-                Some(left) => above = left,
+                Some(remaining) => above = remaining,
                 None => {
-                    let shift = (bucket as u64 / BUCKETS).saturating_sub(1);
-                    let middle = ((bucket as u64 - shift * BUCKETS) << shift) + (1 << shift) / 2;
+                    let shift = (bucket as u64 / BUCKETS_PER_DOUBLING).saturating_sub(1);
+                    let middle = ((bucket as u64 - shift * BUCKETS_PER_DOUBLING) << shift) + (1 << shift) / 2;
                     return middle.min(self.max);
                 }
             }

@@ -25,17 +25,17 @@ enum Condition {
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Markers {
     /// Each marker, and the conditions that keep it open.
-    all: Vector<(FaultMarker, Vec<Condition>)>,
+    entries: Vector<(FaultMarker, Vec<Condition>)>,
     /// The first words of the current command, unless it already has a marker.
     label: Option<String>,
 }
 
 impl Markers {
     pub(super) fn list(&self) -> Vec<FaultMarker> {
-        self.all.iter().map(|(marker, _)| marker.clone()).collect()
+        self.entries.iter().map(|(marker, _)| marker.clone()).collect()
     }
 
-    pub(super) fn commanded(&mut self, line: &str) {
+    pub(super) fn on_command(&mut self, line: &str) {
         let words: Vec<&str> = line.split_whitespace().take(3).take_while(|word| !word.starts_with("--")).collect();
         self.label = Some(words.join(" "));
     }
@@ -43,38 +43,38 @@ impl Markers {
     /// Gives the current command a marker, unless it has one.
     pub(in crate::sim) fn add(&mut self, at: SimTime, until: Option<SimTime>) {
         let Some(command) = self.label.take() else { return };
-        if self.all.len() == MAX_MARKERS {
-            self.all.pop_front();
+        if self.entries.len() == MAX_MARKERS {
+            self.entries.pop_front();
         }
-        self.all.push_back((FaultMarker { at, until, command }, Vec::new()));
+        self.entries.push_back((FaultMarker { at, until, command }, Vec::new()));
     }
 
     /// Adds one marker for all the consumers that start at the same time.
     pub(super) fn add_consumer(&mut self, now: SimTime) {
-        if self.all.last().is_none_or(|(last, _)| last.at < now) {
+        if self.entries.last().is_none_or(|(last, _)| last.at < now) {
             self.label = Some("add consumers".into());
             self.add(now, Some(now));
         }
     }
 
     /// Records that the current command caused a condition, or undid it. Either ends its earlier marker.
-    fn set(&mut self, now: SimTime, condition: Condition, is_active: bool) {
-        self.end(now, |other| other == condition);
+    fn set_condition(&mut self, now: SimTime, condition: Condition, is_active: bool) {
+        self.end_conditions(now, |other| other == condition);
         if is_active {
             self.add(now, None);
-            if let Some((marker, conditions)) = self.all.back_mut() {
+            if let Some((marker, conditions)) = self.entries.back_mut() {
                 marker.until = None;
                 conditions.push(condition);
             }
         }
     }
 
-    pub(super) fn started(&mut self, now: SimTime, host: HostId) {
-        self.end(now, |condition| condition == Condition::Down(host) || condition == Condition::Paused(host));
+    pub(super) fn on_started(&mut self, now: SimTime, host: HostId) {
+        self.end_conditions(now, |condition| condition == Condition::Down(host) || condition == Condition::Paused(host));
     }
 
-    fn end(&mut self, now: SimTime, is_over: impl Fn(Condition) -> bool) {
-        for (marker, conditions) in self.all.iter_mut().filter(|(marker, _)| marker.until.is_none()) {
+    fn end_conditions(&mut self, now: SimTime, is_over: impl Fn(Condition) -> bool) {
+        for (marker, conditions) in self.entries.iter_mut().filter(|(marker, _)| marker.until.is_none()) {
             conditions.retain(|condition| !is_over(*condition));
             if conditions.is_empty() {
                 marker.until = Some(now);
@@ -87,7 +87,7 @@ impl World {
     /// Ends the markers of a process that won't return, because another one has replaced it.
     pub(crate) fn mark_replaced(&mut self, host: HostId) {
         let now = self.now();
-        self.meter.markers.started(now, host);
+        self.meter.markers.on_started(now, host);
     }
 
     /// Updates the markers for a fault that is about to be applied.
@@ -116,7 +116,7 @@ impl World {
                 (Condition::BadDisk(host), !matches!(fault, DiskFault::Repair | DiskFault::Replace))
             }
             Fault::Heal(hosts) => {
-                return self.meter.markers.end(now, |condition| match condition {
+                return self.meter.markers.end_conditions(now, |condition| match condition {
                     Condition::Cut(link) | Condition::SlowLink(link) => hosts.is_none_or(|(a, b)| pair(a, b) == link),
                     _ => false,
                 });
@@ -125,6 +125,6 @@ impl World {
             // A process ends its marker when it starts, and `SlowLink` is applied as `LimitLink`.
             Fault::Start(_) | Fault::StartAll | Fault::SlowLink { .. } => return,
         };
-        self.meter.markers.set(now, condition, is_active);
+        self.meter.markers.set_condition(now, condition, is_active);
     }
 }

@@ -20,21 +20,21 @@ use histogram::Histogram;
 use markers::Markers;
 
 /// How often lag and the other gauges are read, in microseconds.
-const TICK: u64 = 250_000;
+const TICK_US: u64 = 250_000;
 
 const MAX_SAMPLES: usize = 320;
 
 /// A write that waits at least this long counts as downtime.
-const STALL: SimDuration = SimDuration::from_secs(1);
+const STALL_THRESHOLD: SimDuration = SimDuration::from_secs(1);
 
 /// How many separate periods of downtime can still be merged by one long write.
 const MAX_STALLS: usize = 64;
 
 /// A group has caught up when its lag is down to this percentage of the peak, or back to normal.
-const CAUGHT_UP: u64 = 5;
+const CAUGHT_UP_PERCENT: u64 = 5;
 
 /// A busy consumer can have this many records queued without being behind, because records arrive unevenly.
-const NORMAL_QUEUE: u64 = 5;
+const NORMAL_QUEUE_LEN: u64 = 5;
 
 /// The indexes of the two latencies.
 const PRODUCE: usize = 0;
@@ -55,7 +55,7 @@ pub(super) struct Meter {
     doublings: u32,
     samples: Vector<Sample>,
     /// The current interval. Rates are counts until it ends.
-    open: Sample,
+    current: Sample,
     /// The produce and end-to-end latencies in the current interval.
     latencies: [Histogram; 2],
     pub(super) markers: Markers,
@@ -68,7 +68,7 @@ pub(super) struct Meter {
 #[derive(Clone, Debug, Default)]
 struct Totals {
     /// The time of the last reset.
-    since: Option<SimTime>,
+    reset_at: Option<SimTime>,
     /// The measures that are plain counters. If a guarantee check keeps the count, this is its value at the last reset.
     counters: [u64; Measure::ALL.len()],
     latencies: [Histogram; 2],
@@ -82,12 +82,12 @@ struct Totals {
 }
 
 impl Totals {
-    fn count(&mut self, measure: Measure, more: u64) {
-        self.counters[measure as usize] += more;
+    fn count(&mut self, measure: Measure, amount: u64) {
+        self.counters[measure as usize] += amount;
     }
 
-    fn waited(&mut self, now: SimTime, waited: SimDuration) {
-        self.downtime.add(now, waited, self.since);
+    fn record_wait(&mut self, now: SimTime, waited: SimDuration) {
+        self.downtime.add(now, waited, self.reset_at);
     }
 }
 
@@ -103,7 +103,7 @@ struct Downtime {
 impl Downtime {
     /// Adds a write's wait, except for any part before the metrics were reset.
     fn add(&mut self, now: SimTime, waited: SimDuration, reset_at: Option<SimTime>) {
-        if waited < STALL {
+        if waited < STALL_THRESHOLD {
             return;
         }
         let mut from = SimTime(now.0.saturating_sub(waited.0)).max(reset_at.unwrap_or_default());
@@ -120,25 +120,25 @@ impl Downtime {
 }
 
 impl Meter {
-    fn step(&self) -> u64 {
-        TICK << self.doublings
+    fn interval_us(&self) -> u64 {
+        TICK_US << self.doublings
     }
 
-    fn latency(&mut self, which: usize, latency: SimDuration, records: u32) {
+    fn record_latency(&mut self, latency_kind: usize, latency: SimDuration, records: u32) {
         // In a sample, 0 means that there was no record.
         let latency = latency.0.max(1);
-        self.latencies[which].add(latency, records);
-        self.totals.latencies[which].add(latency, records);
+        self.latencies[latency_kind].add(latency, records);
+        self.totals.latencies[latency_kind].add(latency, records);
     }
 
-    fn write_error(&mut self, measure: Measure, kind: String, records: u32) {
+    fn record_write_error(&mut self, measure: Measure, kind: String, records: u32) {
         let records = u64::from(records) * self.scale.unwrap_or(1);
         self.totals.count(measure, records);
-        self.open[Series::Errors as usize] += records;
-        self.error(kind, records);
+        self.current[Series::Errors as usize] += records;
+        self.record_error(kind, records);
     }
 
-    fn error(&mut self, kind: String, count: u64) {
+    fn record_error(&mut self, kind: String, count: u64) {
         *self.totals.errors.entry(kind).or_default() += count;
     }
 
@@ -148,26 +148,26 @@ impl Meter {
             _ => self.unhealthy.insert(tp.clone(), health),
         };
         for (n, measure) in [Measure::UnderReplicatedTime, Measure::OfflineTime].into_iter().enumerate() {
-            let more = self.unhealthy_for(n, now);
-            self.totals.count(measure, more);
+            let amount = self.uncounted_unhealthy_time(n, now);
+            self.totals.count(measure, amount);
             self.health.0[n] = self.health.0[n] + u64::from(health[n]) - u64::from(before.unwrap_or_default()[n]);
         }
         self.health.1 = now;
     }
 
     /// Returns the time that hasn't been added to the totals yet.
-    fn unhealthy_for(&self, n: usize, now: SimTime) -> u64 {
+    fn uncounted_unhealthy_time(&self, n: usize, now: SimTime) -> u64 {
         if self.health.0[n] > 0 { now.since(self.health.1).0 } else { 0 }
     }
 
-    pub(super) fn commanded(&mut self, line: &str) {
+    pub(super) fn on_command(&mut self, line: &str) {
         self.gauges = None;
-        self.markers.commanded(line);
+        self.markers.on_command(line);
     }
 
-    pub(super) fn consumer_added(&mut self, now: SimTime) {
+    pub(super) fn on_consumer_added(&mut self, now: SimTime) {
         // After the warm-up, a new consumer disturbs its group too.
-        if self.totals.since.is_some() {
+        if self.totals.reset_at.is_some() {
             self.markers.add_consumer(now);
             if self.totals.caught_up_at.is_none() {
                 self.totals.scaled_at.get_or_insert(now);
@@ -179,7 +179,7 @@ impl Meter {
         let [under_replicated, offline] = self.health.0;
         let gauges = [Series::Lag, Series::Unowned, Series::UnderReplicated, Series::Offline];
         for (series, value) in gauges.into_iter().zip([lag, unowned, under_replicated, offline]) {
-            self.open[series as usize] = self.open[series as usize].max(value);
+            self.current[series as usize] = self.current[series as usize].max(value);
         }
         let (peak, totals) = (self.totals.lag.percentile(100), &mut self.totals);
         if lag > peak {
@@ -188,7 +188,7 @@ impl Meter {
                 totals.scaled_at = None;
             }
         }
-        if lag * 100 <= peak * CAUGHT_UP || lag <= normal_lag {
+        if lag * 100 <= peak * CAUGHT_UP_PERCENT || lag <= normal_lag {
             totals.caught_up_at.get_or_insert(at);
         }
         totals.lag.add(lag, ticks);
@@ -196,10 +196,10 @@ impl Meter {
 
     /// `waiting` is the longest wait of the unfinished records, for each latency.
     fn end_interval(&mut self, waiting: [SimDuration; 2]) {
-        let (mut sample, step) = (std::mem::take(&mut self.open), self.step());
-        for (which, series) in [(PRODUCE, Series::Produce), (END_TO_END, Series::EndToEnd)] {
-            sample[series as usize] = self.latencies[which].percentile(99).max(waiting[which].0);
-            self.latencies[which].clear();
+        let (mut sample, step) = (std::mem::take(&mut self.current), self.interval_us());
+        for (latency_kind, series) in [(PRODUCE, Series::Produce), (END_TO_END, Series::EndToEnd)] {
+            sample[series as usize] = self.latencies[latency_kind].percentile(99).max(waiting[latency_kind].0);
+            self.latencies[latency_kind].clear();
         }
         let is_rate = |series: Series| series.quantity().unit == Unit::Rate;
         for series in Series::ALL.into_iter().filter(|series| is_rate(*series)) {
@@ -207,13 +207,13 @@ impl Meter {
         }
         self.samples.push_back(sample);
         if self.samples.len() == MAX_SAMPLES {
-            let merged = |n: usize| {
+            let merge_pair = |n: usize| {
                 Series::ALL.map(|series| {
                     let (a, b) = (self.samples[2 * n][series as usize], self.samples[2 * n + 1][series as usize]);
                     if is_rate(series) { a.midpoint(b) } else { a.max(b) }
                 })
             };
-            self.samples = (0..MAX_SAMPLES / 2).map(merged).collect();
+            self.samples = (0..MAX_SAMPLES / 2).map(merge_pair).collect();
             self.doublings += 1;
         }
     }
@@ -230,26 +230,26 @@ impl World {
 
     fn sample(&mut self, to: SimTime) {
         let at = self.meter.next_tick;
-        let gauges = self.meter.gauges.unwrap_or_else(|| (self.total_lag(), self.law_state().unowned(at).partitions));
+        let gauges = self.meter.gauges.unwrap_or_else(|| (self.total_lag(), self.guarantee_state().unowned(at).partitions));
         let normal_lag = if gauges.0 > 0 { self.normal_lag() } else { 0 };
         // Nothing changes before `to`, so the ticks up to the end of the interval are usually identical.
-        let ends = at.0.checked_next_multiple_of(self.meter.step()).unwrap_or(u64::MAX);
-        let last = if self.count_unsent(at) { at.0 } else { ends.min((to.0 - 1) / TICK * TICK) };
+        let interval_end = at.0.checked_next_multiple_of(self.meter.interval_us()).unwrap_or(u64::MAX);
+        let last_tick = if self.count_unsent(at) { at.0 } else { interval_end.min((to.0 - 1) / TICK_US * TICK_US) };
         self.meter.gauges = Some(gauges);
-        self.meter.tick(at, gauges, normal_lag, u32::try_from((last - at.0) / TICK + 1).unwrap_or(u32::MAX));
-        if last == ends && last > 0 {
-            let waiting = [PRODUCE, END_TO_END].map(|which| self.longest_wait(which, SimTime(last)));
+        self.meter.tick(at, gauges, normal_lag, u32::try_from((last_tick - at.0) / TICK_US + 1).unwrap_or(u32::MAX));
+        if last_tick == interval_end && last_tick > 0 {
+            let waiting = [PRODUCE, END_TO_END].map(|latency_kind| self.longest_wait(latency_kind, SimTime(last_tick)));
             self.meter.end_interval(waiting);
         }
         if !self.is_lean {
-            self.sample_operator_metrics(SimTime(last));
+            self.sample_operator_metrics(SimTime(last_tick));
         }
-        self.meter.next_tick = SimTime(last) + SimDuration(TICK);
+        self.meter.next_tick = SimTime(last_tick) + SimDuration(TICK_US);
     }
 
     /// Returns the number of committed records that all groups have yet to process.
     pub(crate) fn total_lag(&self) -> u64 {
-        let records = self.law_state().backlog() + self.share_backlog();
+        let records = self.guarantee_state().backlog() + self.share_backlog();
         match self.traffic_scale() {
             1 => records,
             // Of the records that one in progress stands for, some are done and the others have only just arrived.
@@ -264,7 +264,7 @@ impl World {
     /// Returns the lag that groups can have while they keep up: a second's work, or a short queue per busy consumer.
     fn normal_lag(&self) -> u64 {
         let per_second = self.meter.samples.last().map_or(0, |sample| sample[Series::Processed as usize] / 1_000);
-        per_second.max(self.busy_consumers() * NORMAL_QUEUE)
+        per_second.max(self.busy_consumers() * NORMAL_QUEUE_LEN)
     }
 
     /// Returns how many records each simulated one stands for.
@@ -278,7 +278,7 @@ impl World {
 
     /// Returns whether the groups have more than `factor` times their normal lag, not just records in transit.
     pub(crate) fn is_behind(&self, factor: u64) -> bool {
-        self.total_lag() > factor * self.normal_lag() && self.longest_wait(END_TO_END, self.now()) >= STALL
+        self.total_lag() > factor * self.normal_lag() && self.longest_wait(END_TO_END, self.now()) >= STALL_THRESHOLD
     }
 
     pub(super) fn meter_measurement(&mut self, host: HostId, measurement: Measurement) {
@@ -286,24 +286,24 @@ impl World {
         let meter = &mut self.meter;
         match measurement {
             Measurement::Acknowledged(waited) => {
-                meter.open[Series::Acknowledged as usize] += scale;
+                meter.current[Series::Acknowledged as usize] += scale;
                 if !self.is_lean {
-                    meter.operators.acknowledged(host, waited);
+                    meter.operators.on_acknowledged(host, waited);
                 }
-                meter.latency(PRODUCE, waited, 1);
-                meter.totals.waited(now, waited);
+                meter.record_latency(PRODUCE, waited, 1);
+                meter.totals.record_wait(now, waited);
             }
             Measurement::Processed(age) => {
-                meter.open[Series::Processed as usize] += scale;
-                meter.latency(END_TO_END, age, 1);
+                meter.current[Series::Processed as usize] += scale;
+                meter.record_latency(END_TO_END, age, 1);
             }
             Measurement::Stalled(waited) => {
                 // Writes that fail quickly are an outage too.
-                meter.totals.waited(now, waited.max(STALL));
+                meter.totals.record_wait(now, waited.max(STALL_THRESHOLD));
                 self.count_undelivered(host, waited, 1);
             }
             Measurement::Retried(error, records) => {
-                meter.write_error(Measure::Retries, format!("Retried: {error}"), records)
+                meter.record_write_error(Measure::Retries, format!("Retried: {error}"), records)
             }
         }
     }
@@ -311,13 +311,13 @@ impl World {
     /// Records that a host's process started.
     pub(super) fn meter_start(&mut self, host: HostId) {
         let now = self.now();
-        self.meter.markers.started(now, host);
+        self.meter.markers.on_started(now, host);
         let Some(consumer) = self.consumer_on(host).filter(|consumer| !consumer.is_share()) else { return };
         if let (Some(group), Reads::Topics(topics)) = (consumer.group(), consumer.reads()) {
             let prefix = self.prefix(self.cluster_of(host));
             let group = qualified(prefix, group);
             for topic in topics.iter().map(|topic| qualified(prefix, topic)).collect::<Vec<_>>() {
-                self.law_state_mut().subscribe(&group, &topic, now);
+                self.guarantee_state_mut().subscribe(&group, &topic, now);
             }
         }
     }
@@ -333,17 +333,17 @@ impl World {
                 meter.set_health(now, partition, [isr.len() + adding.len() < replicas.len(), leader.is_none()]);
             }
             Fact::TopicDeleted { topic } => {
-                let gone: Vec<_> = meter.unhealthy.keys().filter(|tp| tp.topic == *topic).cloned().collect();
-                gone.iter().for_each(|tp| meter.set_health(now, tp, [false; 2]));
+                let deleted: Vec<_> = meter.unhealthy.keys().filter(|tp| tp.topic == *topic).cloned().collect();
+                deleted.iter().for_each(|tp| meter.set_health(now, tp, [false; 2]));
             }
             Fact::SendFailed { records, error, .. } => {
-                meter.write_error(Measure::Failed, format!("Failed: {error}"), *records)
+                meter.record_write_error(Measure::Failed, format!("Failed: {error}"), *records)
             }
             Fact::Registry(RegistryFact::NotSerialized { .. }) => {
-                meter.write_error(Measure::Failed, "Failed: SerializationException".into(), 1)
+                meter.record_write_error(Measure::Failed, "Failed: SerializationException".into(), 1)
             }
-            Fact::CommitFailed { .. } => meter.error("Failed offset commits".into(), 1),
-            Fact::ClientError { .. } => meter.error("Exceptions in applications".into(), 1),
+            Fact::CommitFailed { .. } => meter.record_error("Failed offset commits".into(), 1),
+            Fact::ClientError { .. } => meter.record_error("Exceptions in applications".into(), 1),
             Fact::SharePartition {
                 event:
                     SharePartitionEvent::Records {
@@ -353,7 +353,7 @@ impl World {
                         ..
                     },
                 ..
-            } => meter.error(EXPIRED_LOCKS.into(), (last_offset - first_offset + 1) as u64 * meter.scale.unwrap_or(1)),
+            } => meter.record_error(EXPIRED_LOCKS.into(), (last_offset - first_offset + 1) as u64 * meter.scale.unwrap_or(1)),
             Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. } => meter.totals.count(Measure::Rebalances, 1),
             _ if is_evicted => meter.totals.count(Measure::Evictions, 1),
             _ => {}
@@ -364,9 +364,9 @@ impl World {
     /// Resets the totals, so they leave out a warm-up. The time series continue.
     pub fn reset_metrics(&mut self) {
         let now = self.now();
-        self.meter.totals = Totals { since: Some(now), ..Totals::default() };
+        self.meter.totals = Totals { reset_at: Some(now), ..Totals::default() };
         self.meter.health.1 = now;
-        self.law_state_mut().reset_unowned(now);
+        self.guarantee_state_mut().reset_unowned(now);
         for measure in [Measure::Lost, Measure::Duplicates, Measure::Skipped] {
             let before = self.measure(measure);
             self.meter.totals.count(measure, before);
@@ -374,7 +374,7 @@ impl World {
     }
 
     pub(crate) fn metrics_reset_at(&self) -> Option<SimTime> {
-        self.meter.totals.since
+        self.meter.totals.reset_at
     }
 
     /// Returns the number of partitions that have fewer in-sync replicas than their replication factor.
@@ -389,9 +389,9 @@ impl World {
 
     /// Returns one of the run's totals, in the measure's unit. See [`World::metrics`] for what it leaves out.
     pub fn measure(&self, measure: Measure) -> u64 {
-        let (now, laws, totals) = (self.now(), self.law_state(), &self.meter.totals);
+        let (now, guarantees, totals) = (self.now(), self.guarantee_state(), &self.meter.totals);
         let (counter, scale) = (totals.counters[measure as usize], self.traffic_scale());
-        let longest = |which: usize| totals.latencies[which].percentile(100).max(self.longest_wait(which, now).0);
+        let longest = |latency_kind: usize| totals.latencies[latency_kind].percentile(100).max(self.longest_wait(latency_kind, now).0);
         match measure {
             Measure::PeakLag => totals.lag.percentile(100),
             Measure::LagP50 => totals.lag.percentile(50),
@@ -410,20 +410,20 @@ impl World {
             Measure::ProduceMax => longest(PRODUCE),
             Measure::Downtime => {
                 let mut downtime = totals.downtime.clone();
-                downtime.add(now, self.longest_wait(PRODUCE, now), totals.since);
+                downtime.add(now, self.longest_wait(PRODUCE, now), totals.reset_at);
                 downtime.total
             }
             Measure::Retries | Measure::Failed | Measure::Rebalances | Measure::Evictions => counter,
-            Measure::Lost => (laws.lost() * scale).saturating_sub(counter),
-            Measure::Duplicates => (laws.group_totals().0 * scale).saturating_sub(counter),
+            Measure::Lost => (guarantees.lost() * scale).saturating_sub(counter),
+            Measure::Duplicates => (guarantees.group_totals().0 * scale).saturating_sub(counter),
             Measure::Skipped => {
-                let of_shares: u64 = self.shares.iter().map(|(_, it)| it.unprocessed()).sum();
-                ((laws.group_totals().1 + of_shares) * scale).saturating_sub(counter)
+                let from_share_groups: u64 = self.shares.iter().map(|(_, it)| it.unprocessed()).sum();
+                ((guarantees.group_totals().1 + from_share_groups) * scale).saturating_sub(counter)
             }
-            Measure::UnownedMax => laws.unowned(now).longest.0,
-            Measure::UnownedTotal => laws.unowned(now).total.0,
-            Measure::UnderReplicatedTime => counter + self.meter.unhealthy_for(0, now),
-            Measure::OfflineTime => counter + self.meter.unhealthy_for(1, now),
+            Measure::UnownedMax => guarantees.unowned(now).longest.0,
+            Measure::UnownedTotal => guarantees.unowned(now).total.0,
+            Measure::UnderReplicatedTime => counter + self.meter.uncounted_unhealthy_time(0, now),
+            Measure::OfflineTime => counter + self.meter.uncounted_unhealthy_time(1, now),
         }
     }
 
@@ -436,7 +436,7 @@ impl World {
         RunMetrics {
             totals: Measure::ALL.into_iter().map(|measure| self.measure(measure)).collect(),
             errors: self.meter.totals.errors.iter().map(|(kind, count)| (kind.clone(), *count)).collect(),
-            step: SimDuration(self.meter.step()),
+            step: SimDuration(self.meter.interval_us()),
             samples: self.meter.samples.iter().copied().collect(),
             faults: self.meter.markers.list(),
             end: self.now(),

@@ -1,6 +1,6 @@
 //! What a dashboard reads. The counters continue across restarts, and don't need a broker to be up.
 
-use super::STALL;
+use super::STALL_THRESHOLD;
 use crate::base::{HostId, SimDuration, TopicPartition};
 use crate::client::WaitingWrites;
 use crate::sim::{LinkLimits, World};
@@ -27,7 +27,7 @@ pub fn writes(world: &World, host: HostId) -> Writes {
         return Writes { latency: None, ..writes };
     };
     for waited in WaitingWrites(producer).send_times().map(|since| world.now().since(since)) {
-        writes.delayed += u64::from(waited >= STALL);
+        writes.delayed += u64::from(waited >= STALL_THRESHOLD);
         writes.latency = writes.latency.max(Some(waited));
     }
     writes
@@ -40,25 +40,25 @@ pub fn lag(world: &World, group: &str) -> Option<u64> {
 
 /// Returns each partition that a group should read, with its high watermark.
 pub fn end_offsets(world: &World, group: &str) -> Vec<(TopicPartition, i64)> {
-    let laws = world.law_state();
-    let own = laws.positions().filter(|(name, ..)| ***name == *group);
-    own.filter_map(|(_, tp, _)| Some((tp.clone(), laws.committed_end(tp)?))).collect()
+    let guarantees = world.guarantee_state();
+    let positions = guarantees.positions().filter(|(name, ..)| ***name == *group);
+    positions.filter_map(|(_, tp, _)| Some((tp.clone(), guarantees.committed_end(tp)?))).collect()
 }
 
 /// Returns how many different records a group has processed in a range of offsets.
 pub fn processed(world: &World, group: &str, tp: &TopicPartition, offsets: std::ops::Range<i64>) -> u64 {
-    let spans = world.law_state().processed_spans(group, tp);
+    let spans = world.guarantee_state().processed_spans(group, tp);
     spans.iter().map(|(first, last)| (offsets.end.min(last + 1) - offsets.start.max(*first)).max(0) as u64).sum()
 }
 
 /// Returns how many records a group won't process, because it has moved past them or they were deleted.
 pub fn missing(world: &World, group: &str) -> u64 {
-    world.law_state().missing(group)
+    world.guarantee_state().missing_records(group)
 }
 
 /// Returns how long a host's disk takes for one access.
 pub fn disk_latency(world: &World, host: HostId) -> SimDuration {
-    crate::sim::slow_disk::ACCESS * u64::from(world.host_impairments(host).slow_disk)
+    crate::sim::slow_disk::ACCESS_TIME * u64::from(world.host_impairments(host).slow_disk)
 }
 
 /// Returns whether a link is noticeably worse than the rest of the network.

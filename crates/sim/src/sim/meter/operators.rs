@@ -10,7 +10,7 @@ use crate::sim::trace::Packet;
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::sync::Arc;
 
-const FIRST_STEP: u64 = 1_000_000;
+const INITIAL_INTERVAL_US: u64 = 1_000_000;
 
 const MAX_SAMPLES: usize = 240;
 
@@ -126,8 +126,8 @@ struct Sample(SortedMap<(Metric, Source), u64>);
 
 impl Sample {
     fn add(&mut self, metric: Metric, source: Source, value: u64) {
-        let known = self.0.entry((metric, source)).or_default();
-        *known = if Metric::RATES.contains(&metric) { *known + value } else { value.max(*known) };
+        let current = self.0.entry((metric, source)).or_default();
+        *current = if Metric::RATES.contains(&metric) { *current + value } else { value.max(*current) };
     }
 }
 
@@ -136,35 +136,35 @@ pub(super) struct OperatorMeter {
     /// When each unanswered Produce request arrived, by connection and correlation ID.
     pending: OrdMap<(ConnId, i32), SimTime>,
     pub(super) writes: OrdMap<HostId, Writes>,
-    open: Sample,
+    current: Sample,
     samples: Vector<Arc<Sample>>,
     doublings: u32,
 }
 
 impl OperatorMeter {
-    fn step(&self) -> u64 {
-        FIRST_STEP << self.doublings
+    fn interval_us(&self) -> u64 {
+        INITIAL_INTERVAL_US << self.doublings
     }
 
-    pub(super) fn acknowledged(&mut self, producer: HostId, waited: SimDuration) {
+    pub(super) fn on_acknowledged(&mut self, producer: HostId, waited: SimDuration) {
         let writes = self.writes.entry(producer).or_default();
         writes.acknowledged += 1;
-        writes.delayed += u64::from(waited >= super::STALL);
+        writes.delayed += u64::from(waited >= super::STALL_THRESHOLD);
         writes.latency = Some(waited);
-        self.open.add(Metric::SendTime, Source::Host(producer), waited.0);
+        self.current.add(Metric::SendTime, Source::Host(producer), waited.0);
     }
 
     fn end_interval(&mut self) {
-        self.samples.push_back(Arc::new(std::mem::take(&mut self.open)));
+        self.samples.push_back(Arc::new(std::mem::take(&mut self.current)));
         if self.samples.len() == MAX_SAMPLES {
-            let merged = |n: usize| {
-                let mut both = Sample::clone(&self.samples[2 * n]);
+            let merge_pair = |n: usize| {
+                let mut merged = Sample::clone(&self.samples[2 * n]);
                 for ((metric, source), value) in &self.samples[2 * n + 1].0 {
-                    both.add(*metric, source.clone(), *value);
+                    merged.add(*metric, source.clone(), *value);
                 }
-                Arc::new(both)
+                Arc::new(merged)
             };
-            self.samples = (0..MAX_SAMPLES / 2).map(merged).collect();
+            self.samples = (0..MAX_SAMPLES / 2).map(merge_pair).collect();
             self.doublings += 1;
         }
     }
@@ -175,22 +175,22 @@ impl World {
         let (now, &Packet { conn, from, to, correlation_id, .. }) = (self.now(), packet);
         let bytes = records_in(message).1 * self.traffic_scale();
         let is_replication = bytes > 0 && packet.response && self.broker_on(to).is_some();
-        let OperatorMeter { open, pending, .. } = &mut self.meter.operators;
+        let OperatorMeter { current, pending, .. } = &mut self.meter.operators;
         match (packet.api == ApiKey::Produce as i16, packet.response) {
             (true, false) => {
-                open.add(Metric::BytesIn, Source::Host(to), bytes);
+                current.add(Metric::BytesIn, Source::Host(to), bytes);
                 pending.remove(&(conn, correlation_id.wrapping_sub(MAX_PENDING)));
                 pending.insert((conn, correlation_id), packet.arrives);
             }
             (true, true) => {
                 let throttle = match message {
-                    Message::Response(it) if let ResponseKind::Produce(body) = &it.body => {
+                    Message::Response(response) if let ResponseKind::Produce(body) = &response.body => {
                         body.throttle_time_ms.max(0) as u64 * 1_000
                     }
                     _ => 0,
                 };
                 if throttle > 0 {
-                    open.add(Metric::ThrottleTime, Source::Host(to), throttle);
+                    current.add(Metric::ThrottleTime, Source::Host(to), throttle);
                 }
                 // Kafka starts timing a request when it reads it, and the connection is muted until then.
                 let next = pending.range((conn, correlation_id.saturating_add(1))..=(conn, i32::MAX)).next();
@@ -198,14 +198,14 @@ impl World {
                     pending.insert(request, arrived.max(now + SimDuration(throttle)));
                 }
                 if let Some(arrived) = pending.remove(&(conn, correlation_id)) {
-                    open.add(Metric::ProduceTime, Source::Host(from), now.0.saturating_sub(arrived.0));
+                    current.add(Metric::ProduceTime, Source::Host(from), now.0.saturating_sub(arrived.0));
                 }
             }
             _ if is_replication => {
-                open.add(Metric::ReplicationOut, Source::Host(from), bytes);
-                open.add(Metric::ReplicationIn, Source::Host(to), bytes);
+                current.add(Metric::ReplicationOut, Source::Host(from), bytes);
+                current.add(Metric::ReplicationIn, Source::Host(to), bytes);
             }
-            _ if bytes > 0 => open.add(Metric::BytesOut, Source::Host(from), bytes),
+            _ if bytes > 0 => current.add(Metric::BytesOut, Source::Host(from), bytes),
             _ => {}
         }
     }
@@ -213,50 +213,50 @@ impl World {
     /// Returns a metric's current value for each running broker.
     fn broker_metric(&self, metric: BrokerMetric) -> SortedMap<HostId, u64> {
         let running = self.brokers().filter(|(host, _)| self.is_running(*host));
-        let mut all: SortedMap<HostId, u64> = running.map(|(host, _)| (host, 0)).collect();
+        let mut values: SortedMap<HostId, u64> = running.map(|(host, _)| (host, 0)).collect();
         match metric {
             BrokerMetric::UnderMinIsr => {
                 let unhealthy = self.meter.unhealthy.keys().filter_map(|tp| self.partition(tp));
                 for partition in unhealthy.filter(|it| it.isr.len() < it.min_insync_replicas.min(it.replicas.len())) {
-                    if let Some(count) = partition.leader.and_then(|id| all.get_mut(&self.host_of_node(id)?)) {
+                    if let Some(count) = partition.leader.and_then(|id| values.get_mut(&self.host_of_node(id)?)) {
                         *count += 1;
                     }
                 }
             }
             BrokerMetric::FollowerLag => {
-                for (host, lag) in all.iter_mut() {
+                for (host, lag) in values.iter_mut() {
                     *lag = self.broker_on(*host).map_or(0, max_follower_lag) * self.traffic_scale();
                 }
             }
             BrokerMetric::IsrShrinks | BrokerMetric::IsrExpansions => {
-                for (host, count) in all.iter_mut() {
+                for (host, count) in values.iter_mut() {
                     let changes = self.broker_on(*host).map(isr_changes).unwrap_or_default();
                     *count = if metric == BrokerMetric::IsrShrinks { changes.shrinks } else { changes.expansions };
                 }
             }
         }
-        all
+        values
     }
 
     /// Ends the intervals up to `until`, before which nothing else happens.
     pub(super) fn sample_operator_metrics(&mut self, until: SimTime) {
         use BrokerMetric::{FollowerLag, IsrExpansions, IsrShrinks, UnderMinIsr};
         let is_due = |meter: &OperatorMeter| {
-            (meter.samples.len() as u64 + 1).checked_mul(meter.step()).is_some_and(|end| end <= until.0)
+            (meter.samples.len() as u64 + 1).checked_mul(meter.interval_us()).is_some_and(|end| end <= until.0)
         };
         while is_due(&self.meter.operators) {
             for metric in [UnderMinIsr, IsrShrinks, IsrExpansions, FollowerLag] {
                 for (host, value) in self.broker_metric(metric) {
-                    let open = &mut self.meter.operators.open;
-                    open.add(Metric::Gauge(metric), Source::Host(host), value);
+                    let current = &mut self.meter.operators.current;
+                    current.add(Metric::Gauge(metric), Source::Host(host), value);
                     for rate in Metric::RATES {
-                        open.add(rate, Source::Host(host), 0);
+                        current.add(rate, Source::Host(host), 0);
                     }
                 }
             }
             for (group, lag) in self.committed_lags() {
                 let lag = lag * self.traffic_scale();
-                self.meter.operators.open.add(Metric::GroupLag, Source::Group(group), lag);
+                self.meter.operators.current.add(Metric::GroupLag, Source::Group(group), lag);
             }
             let meter = &mut self.meter.operators;
             let closed: Vec<_> =
@@ -270,16 +270,16 @@ impl World {
 
     /// Returns each group's lag as Kafka's tools report it. A partition without a committed offset doesn't count.
     pub(super) fn committed_lags(&self) -> SortedMap<Arc<str>, u64> {
-        let laws = self.law_state();
-        let of_groups = laws
+        let guarantees = self.guarantee_state();
+        let consumer_lags = guarantees
             .commits()
-            .filter_map(|(group, tp, offset)| Some((group, (laws.committed_end(tp)? - offset).max(0) as u64)));
-        let of_shares = self.share_positions().filter_map(|(group, tp, _, it)| Some((group, self.share_lag(tp, it)?)));
-        let mut all = SortedMap::new();
-        for (group, lag) in of_groups.chain(of_shares) {
-            *all.entry(group.clone()).or_default() += lag;
+            .filter_map(|(group, tp, offset)| Some((group, (guarantees.committed_end(tp)? - offset).max(0) as u64)));
+        let share_lags = self.share_positions().filter_map(|(group, tp, _, progress)| Some((group, self.share_lag(tp, progress)?)));
+        let mut lags = SortedMap::new();
+        for (group, lag) in consumer_lags.chain(share_lags) {
+            *lags.entry(group.clone()).or_default() += lag;
         }
-        all
+        lags
     }
 }
 
@@ -296,7 +296,7 @@ pub fn operator_metrics(world: &World) -> OperatorMetrics {
         keys.insert(key);
     }
     let series = |key: &&(Metric, Source)| {
-        let seconds = if Metric::RATES.contains(&key.0) { meter.step() / FIRST_STEP } else { 1 };
+        let seconds = if Metric::RATES.contains(&key.0) { meter.interval_us() / INITIAL_INTERVAL_US } else { 1 };
         let source = match &key.1 {
             Source::Host(host) => world.host_name(*host).to_string(),
             Source::Group(id) => format!("group {id}"),
@@ -309,5 +309,5 @@ pub fn operator_metrics(world: &World) -> OperatorMetrics {
         OperatorMetric { name, label, kafka_name, is_time, sources: keys.iter().map(series).collect() }
     };
     let metrics = Vec::from_iter(keys).chunk_by(|a, b| a.0 == b.0).map(metric).collect();
-    OperatorMetrics { step: SimDuration(meter.step()), metrics }
+    OperatorMetrics { step: SimDuration(meter.interval_us()), metrics }
 }

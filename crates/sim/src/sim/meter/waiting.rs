@@ -1,7 +1,7 @@
 //! Finds the records that are still waiting to be written or processed, so that no latency improves when work stops.
 
 use super::histogram::Histogram;
-use super::{END_TO_END, PRODUCE, TICK};
+use super::{END_TO_END, PRODUCE, TICK_US};
 use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
 use crate::client::WaitingWrites;
 use crate::machine::qualified;
@@ -10,17 +10,17 @@ use crate::wire::records;
 
 impl World {
     /// Returns whether a group reads the topic that a host's producer writes to.
-    pub(super) fn has_readers(&self, host: HostId) -> bool {
+    pub(super) fn has_consuming_group(&self, host: HostId) -> bool {
         self.producer_on(host).is_some_and(|producer| {
             let topic = qualified(self.prefix(self.cluster_of(host)), producer.topic());
-            self.law_state().is_subscribed(&topic) || self.shares.keys().any(|(_, tp)| tp.topic == topic)
+            self.guarantee_state().is_subscribed(&topic) || self.shares.keys().any(|(_, tp)| tp.topic == topic)
         })
     }
 
     /// Returns the producers' unfinished records that count toward the produce or the end-to-end latency.
-    fn waiting_writes(&self, which: usize) -> impl Iterator<Item = WaitingWrites<'_>> {
+    fn waiting_writes(&self, latency_kind: usize) -> impl Iterator<Item = WaitingWrites<'_>> {
         let busy = self.producers().filter(|(_, producer)| producer.pending() > 0);
-        busy.filter(move |(host, _)| which == PRODUCE || self.has_readers(*host)).map(|(_, it)| WaitingWrites(it))
+        busy.filter(move |(host, _)| latency_kind == PRODUCE || self.has_consuming_group(*host)).map(|(_, it)| WaitingWrites(it))
     }
 
     /// Returns the offset and age of each record in a partition, starting at `from`. Records past the high watermark
@@ -32,10 +32,10 @@ impl World {
         now: SimTime,
     ) -> impl Iterator<Item = (i64, SimDuration)> {
         let now_ms = self.spec().start_ms + (now.0 / 1_000) as i64;
-        let log = self.known_partition(tp).and_then(|known| {
+        let log = self.partition_registration(tp).and_then(|registration| {
             let longest =
-                || known.replicas.iter().filter_map(|id| self.replica(*id, tp)).max_by_key(|log| log.log_end_offset());
-            self.replica(known.leader, tp).or_else(longest)
+                || registration.replicas.iter().filter_map(|id| self.replica(*id, tp)).max_by_key(|log| log.log_end_offset());
+            self.replica(registration.leader, tp).or_else(longest)
         });
         let from = log.map_or(from, |log| from.max(log.log_start_offset()));
         let batches =
@@ -46,39 +46,39 @@ impl World {
             let spread_ms = header.max_timestamp_ms.saturating_sub(header.base_timestamp_ms).max(0);
             // Compaction can leave a batch with fewer records than offsets.
             let first = (from - header.base_offset).max(last + 1 - i64::from(header.record_count));
-            (first..=last).map(move |nth| {
-                let earlier_ms = spread_ms.saturating_mul(last - nth) / last.max(1);
+            (first..=last).map(move |delta| {
+                let earlier_ms = spread_ms.saturating_mul(last - delta) / last.max(1);
                 let age_ms = now_ms.saturating_sub(header.max_timestamp_ms).saturating_add(earlier_ms).max(0);
-                (header.base_offset + nth, SimDuration((age_ms as u64).saturating_mul(1_000)))
+                (header.base_offset + delta, SimDuration((age_ms as u64).saturating_mul(1_000)))
             })
         })
     }
 
     /// Returns the ages of the first `limit` unprocessed records of each group and partition.
     fn unprocessed_ages(&self, now: SimTime, limit: usize) -> impl Iterator<Item = SimDuration> {
-        let positions = self.law_state().positions();
-        let of_groups = positions.flat_map(move |(_, tp, next)| self.record_ages(tp, next, now).take(limit));
-        let of_shares = self.share_positions().flat_map(move |(_, tp, start, progress)| {
+        let positions = self.guarantee_state().positions();
+        let consumer_ages = positions.flat_map(move |(_, tp, next)| self.record_ages(tp, next, now).take(limit));
+        let share_ages = self.share_positions().flat_map(move |(_, tp, start, progress)| {
             self.record_ages(tp, start, now).filter(|(offset, _)| progress.is_waiting(*offset)).take(limit)
         });
-        of_groups.chain(of_shares).map(|(_, age)| age)
+        consumer_ages.chain(share_ages).map(|(_, age)| age)
     }
 
     /// Returns how long the oldest unfinished record has waited, or zero if there is none.
-    pub(super) fn longest_wait(&self, which: usize, now: SimTime) -> SimDuration {
-        let writes = self.waiting_writes(which).filter_map(WaitingWrites::oldest).map(|(since, _)| now.since(since));
-        let reads = if which == END_TO_END { self.unprocessed_ages(now, 1).max() } else { None };
+    pub(super) fn longest_wait(&self, latency_kind: usize, now: SimTime) -> SimDuration {
+        let writes = self.waiting_writes(latency_kind).filter_map(WaitingWrites::oldest).map(|(since, _)| now.since(since));
+        let reads = if latency_kind == END_TO_END { self.unprocessed_ages(now, 1).max() } else { None };
         writes.chain(reads).max().unwrap_or(SimDuration::ZERO)
     }
 
     /// Returns the run's latencies, including each unfinished record's wait so far.
-    pub(super) fn latencies_so_far(&self, which: usize) -> Histogram {
+    pub(super) fn latencies_so_far(&self, latency_kind: usize) -> Histogram {
         let now = self.now();
-        let mut histogram = self.meter.totals.latencies[which].clone();
-        for since in self.waiting_writes(which).flat_map(WaitingWrites::send_times) {
+        let mut histogram = self.meter.totals.latencies[latency_kind].clone();
+        for since in self.waiting_writes(latency_kind).flat_map(WaitingWrites::send_times) {
             histogram.add(now.since(since).0, 1);
         }
-        if which == END_TO_END {
+        if latency_kind == END_TO_END {
             for age in self.unprocessed_ages(now, usize::MAX) {
                 histogram.add(age.0, 1);
             }
@@ -94,7 +94,7 @@ impl World {
             running.filter_map(|(host, producer)| Some((host, WaitingWrites(producer).blocked_workload()?))).collect();
         for &(host, (since, interval)) in &blocked {
             let (waited, interval) = (at.since(since), interval.0.max(1));
-            let unsent = waited.0 / interval - waited.0.saturating_sub(TICK) / interval;
+            let unsent = waited.0 / interval - waited.0.saturating_sub(TICK_US) / interval;
             if unsent > 0 {
                 self.count_undelivered(host, waited, unsent as u32);
             }
@@ -108,7 +108,7 @@ impl World {
         let now = self.now();
         for since in WaitingWrites(producer).send_times().collect::<Vec<_>>() {
             self.count_undelivered(host, now.since(since), 1);
-            self.meter.totals.waited(now, now.since(since));
+            self.meter.totals.record_wait(now, now.since(since));
         }
     }
 
@@ -117,9 +117,9 @@ impl World {
         let writes = self.meter.operators.writes.entry(host).or_default();
         writes.failed += u64::from(records);
         writes.delayed += u64::from(records);
-        self.meter.latency(PRODUCE, waited, records);
-        if self.has_readers(host) {
-            self.meter.latency(END_TO_END, waited, records);
+        self.meter.record_latency(PRODUCE, waited, records);
+        if self.has_consuming_group(host) {
+            self.meter.record_latency(END_TO_END, waited, records);
         }
     }
 }

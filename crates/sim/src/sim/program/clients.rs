@@ -18,7 +18,7 @@ pub struct Clients {
     /// Its first consumer, once it has created one.
     pub consumer: Option<ProgramConsumer>,
     /// Requests whose responses matter, by socket and correlation ID, with the record counts that each one sent.
-    waiting: SortedMap<(u32, i32), Vec<(TopicPartition, u64)>>,
+    in_flight: SortedMap<(u32, i32), Vec<(TopicPartition, u64)>>,
 }
 
 /// A program's producers, combined.
@@ -58,43 +58,43 @@ pub struct ProgramConsumer {
 impl Clients {
     /// Returns the number of records awaiting a response.
     pub fn pending(&self) -> u64 {
-        self.waiting.values().flatten().map(|(_, count)| count).sum()
+        self.in_flight.values().flatten().map(|(_, count)| count).sum()
     }
 
-    pub(super) fn sent(&mut self, socket: u32, request: &Request) {
+    pub(super) fn on_request(&mut self, socket: u32, request: &Request) {
         let awaited = match (&request.body, &mut self.producer, &mut self.consumer) {
-            (RequestKind::Produce(body), Some(producer), _) => producer.sent(body),
-            (body, _, Some(consumer)) => consumer.sent(body).then(Vec::new),
+            (RequestKind::Produce(body), Some(producer), _) => producer.on_request(body),
+            (body, _, Some(consumer)) => consumer.on_request(body).then(Vec::new),
             _ => None,
         };
         if let Some(records) = awaited {
-            self.waiting.insert((socket, request.correlation_id), records);
+            self.in_flight.insert((socket, request.correlation_id), records);
         }
     }
 
-    pub(super) fn received(&mut self, socket: u32, response: &Response) {
-        let Some(records) = self.waiting.remove(&(socket, response.correlation_id)) else { return };
+    pub(super) fn on_response(&mut self, socket: u32, response: &Response) {
+        let Some(records) = self.in_flight.remove(&(socket, response.correlation_id)) else { return };
         match (&response.body, &mut self.producer, &mut self.consumer) {
-            (ResponseKind::Produce(body), Some(producer), _) => producer.received(body, &records),
-            (body, _, Some(consumer)) => consumer.received(body),
+            (ResponseKind::Produce(body), Some(producer), _) => producer.on_response(body, &records),
+            (body, _, Some(consumer)) => consumer.on_response(body),
             _ => {}
         }
     }
 
-    pub(super) fn closed(&mut self, socket: u32) {
-        self.waiting.retain(|(of, _), _| *of != socket);
+    pub(super) fn on_closed(&mut self, socket: u32) {
+        self.in_flight.retain(|(request_socket, _), _| *request_socket != socket);
     }
 }
 
 impl ProgramProducer {
     /// Handles a produce request. Returns the record count per partition if a response is expected.
-    fn sent(&mut self, request: &ProduceRequest) -> Option<Vec<(TopicPartition, u64)>> {
+    fn on_request(&mut self, request: &ProduceRequest) -> Option<Vec<(TopicPartition, u64)>> {
         self.acks = request.acks;
         let mut sent = Vec::new();
         for topic in &request.topic_data {
             self.topic = topic.name.0.as_str().into();
             for data in &topic.partition_data {
-                sent.push((TopicPartition::new(self.topic.clone(), data.index), count(data.records.as_ref(), 0)));
+                sent.push((TopicPartition::new(self.topic.clone(), data.index), count_records(data.records.as_ref(), 0)));
             }
         }
         if request.acks == 0 {
@@ -103,7 +103,7 @@ impl ProgramProducer {
         (request.acks != 0).then_some(sent)
     }
 
-    fn received(&mut self, response: &ProduceResponse, sent: &[(TopicPartition, u64)]) {
+    fn on_response(&mut self, response: &ProduceResponse, sent: &[(TopicPartition, u64)]) {
         for topic in &response.responses {
             for data in topic.partition_responses.iter().filter(|data| data.error_code == ErrorCode::NONE.0) {
                 let partition = TopicPartition::new(topic.name.0.as_str(), data.index);
@@ -115,42 +115,42 @@ impl ProgramProducer {
 
 impl ProgramConsumer {
     /// Handles a request. Returns `true` if its response matters.
-    fn sent(&mut self, request: &RequestKind) -> bool {
+    fn on_request(&mut self, request: &RequestKind) -> bool {
         match request {
             RequestKind::JoinGroup(body) if body.group_id.0.as_str() == &*self.group => {
-                self.give_up_partitions();
+                self.revoke_partitions();
                 self.is_joining = true;
             }
             RequestKind::SyncGroup(body) if body.group_id.0.as_str() == &*self.group => {}
             RequestKind::LeaveGroup(body) if body.group_id.0.as_str() == &*self.group => {
-                self.give_up_partitions();
+                self.revoke_partitions();
                 (self.member, self.is_joining) = (None, false);
             }
-            RequestKind::Fetch(body) => self.asks_for(body),
+            RequestKind::Fetch(body) => self.on_fetch_request(body),
             _ => return false,
         }
         true
     }
 
-    fn give_up_partitions(&mut self) {
+    fn revoke_partitions(&mut self) {
         self.assigned.clear();
         self.fetches = SortedMap::new();
     }
 
-    fn asks_for(&mut self, request: &FetchRequest) {
+    fn on_fetch_request(&mut self, request: &FetchRequest) {
         self.read_committed = request.isolation_level == 1;
         for topic in &request.topics {
-            for wanted in &topic.partitions {
-                let partition = TopicPartition::new(topic.topic.0.as_str(), wanted.partition);
+            for requested in &topic.partitions {
+                let partition = TopicPartition::new(topic.topic.0.as_str(), requested.partition);
                 if self.assigned.contains(&partition) {
-                    let first = self.fetches.get(&partition).map_or(wanted.fetch_offset, |(first, _)| *first);
-                    self.fetches.insert(partition, (first.min(wanted.fetch_offset), wanted.fetch_offset));
+                    let first = self.fetches.get(&partition).map_or(requested.fetch_offset, |(first, _)| *first);
+                    self.fetches.insert(partition, (first.min(requested.fetch_offset), requested.fetch_offset));
                 }
             }
         }
     }
 
-    fn received(&mut self, response: &ResponseKind) {
+    fn on_response(&mut self, response: &ResponseKind) {
         match response {
             ResponseKind::JoinGroup(body) => {
                 let is_member = body.error_code == ErrorCode::NONE.0;
@@ -169,8 +169,8 @@ impl ProgramConsumer {
         let mut records = 0;
         for topic in &response.responses {
             for data in &topic.partitions {
-                let asked = self.fetches.get(&TopicPartition::new(topic.topic.0.as_str(), data.partition_index));
-                records += asked.map_or(0, |(_, from)| count(data.records.as_ref(), *from));
+                let offsets = self.fetches.get(&TopicPartition::new(topic.topic.0.as_str(), data.partition_index));
+                records += offsets.map_or(0, |(_, from)| count_records(data.records.as_ref(), *from));
             }
         }
         records
@@ -179,11 +179,11 @@ impl ProgramConsumer {
 
 /// Counts the records at or after `from`. Brokers send whole batches, even when the fetch offset is in the middle of
 /// one.
-fn count(batches: Option<&Bytes>, from: i64) -> u64 {
+fn count_records(batches: Option<&Bytes>, from: i64) -> u64 {
     let batches = batches.and_then(|bytes| records::split(bytes.clone()).ok()).unwrap_or_default();
-    let of_batch = |header: &records::BatchHeader| {
+    let count_in_batch = |header: &records::BatchHeader| {
         let skipped = from.saturating_sub(header.base_offset).max(0);
         i64::from(header.record_count).saturating_sub(skipped).max(0) as u64
     };
-    batches.iter().filter(|(header, _)| !header.is_control()).map(|(header, _)| of_batch(header)).sum()
+    batches.iter().filter(|(header, _)| !header.is_control()).map(|(header, _)| count_in_batch(header)).sum()
 }

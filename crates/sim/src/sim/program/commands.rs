@@ -49,31 +49,31 @@ impl World {
     /// that turn.
     pub fn due_program(&self) -> Option<(u32, Transcript)> {
         let is_due = |id: HostId, program: &Program| program.is_due() && self.is_running(id) && !self.is_paused(id);
-        let ((id, program), nth) = self.programs().zip(0..).find(|((id, program), _)| is_due(*id, program))?;
+        let ((id, program), index) = self.programs().zip(0..).find(|((id, program), _)| is_due(*id, program))?;
         let start_ms = self.spec().start_ms + self.host(id).skew_us / 1_000;
-        Some((nth, program.process.next_turn(self.now(), start_ms)))
+        Some((index, program.process.next_turn(self.now(), start_ms)))
     }
 
     /// Applies the result of a program's turn. With no reply, the program couldn't run and is paused.
     ///
     /// # Errors
     /// Fails if the program isn't running.
-    pub fn program_turn(&mut self, nth: u32, reply: Option<Reply>) -> Result<(), CommandError> {
-        let id = self.programs().nth(nth as usize).map(|(id, _)| id);
+    pub fn program_turn(&mut self, index: u32, reply: Option<Reply>) -> Result<(), CommandError> {
+        let id = self.programs().nth(index as usize).map(|(id, _)| id);
         let id = id.filter(|id| self.is_running(*id) && !self.is_paused(*id));
         let id = id.ok_or_else(|| CommandError("the program is not running".into()))?;
         match reply {
-            Some(reply) => self.carry_out_reply(id, reply),
-            None => drop(self.carry_out_fault(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?),
+            Some(reply) => self.apply_reply(id, reply),
+            None => drop(self.apply_fault_command(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?),
         }
         self.drop_stale_alarms();
         Ok(())
     }
 
-    fn carry_out_reply(&mut self, id: HostId, mut reply: Reply) {
+    fn apply_reply(&mut self, id: HostId, mut reply: Reply) {
         for act in &mut reply.acts {
             if let Act::Connect { host, port, http: false, .. } = act
-                && let Some(broker) = self.broker_meant_by(host, *port)
+                && let Some(broker) = self.resolve_broker_alias(host, *port)
             {
                 (*host, *port) = (broker.host.to_string(), broker.port);
             }
@@ -81,7 +81,7 @@ impl World {
         self.with_host(id, None, |host, ctx| {
             if let Node::Program(program) = &mut host.node {
                 program.take_turn(reply, ctx);
-                host.crashed = program.has_failed();
+                host.has_crashed = program.has_failed();
             }
         });
     }
@@ -89,7 +89,7 @@ impl World {
     /// Resolves the broker names that tutorials use, such as `kafka:9092`, `kafka2:9092`, or `127.0.0.1:9092`. If all
     /// brokers are on `localhost`, any name works: it reaches the broker whose ID it ends with, or else the broker on
     /// that port.
-    fn broker_meant_by(&self, host: &str, port: u16) -> Option<Endpoint> {
+    fn resolve_broker_alias(&self, host: &str, port: u16) -> Option<Endpoint> {
         let brokers: Vec<(i32, &Endpoint)> =
             self.brokers().filter_map(|(_, server)| Some((server.id(), server.broker_listener()?))).collect();
         if brokers.iter().any(|(_, listener)| &*listener.host != "localhost") {
@@ -97,29 +97,29 @@ impl World {
         }
         let by_port = brokers.iter().find(|(_, listener)| listener.port == port)?;
         let id = host.trim_start_matches(|c: char| c.is_ascii_alphabetic() || matches!(c, '-' | '_')).parse().ok();
-        Some(brokers.iter().find(|(of, _)| Some(*of) == id).unwrap_or(by_port).1.clone())
+        Some(brokers.iter().find(|(broker_id, _)| Some(*broker_id) == id).unwrap_or(by_port).1.clone())
     }
 
     pub(in crate::sim) fn deploy(&mut self, line: &str, deployment: &Deployment) -> Result<Applied, CommandError> {
         let mut names = deployment.instance_names();
         self.check_deployment(deployment, &names)?;
-        let cause = self.commanded(line);
-        let own = self.programs().filter(|(_, program)| program.of() == deployment.name);
-        for (id, name) in own.map(|(id, program)| (id, program.name.clone())).collect::<Vec<_>>() {
-            let stays = names.iter().position(|wanted| **wanted == *name).map(|at| names.remove(at)).is_some();
-            self.replace_instance(id, deployment, stays, cause);
+        let cause = self.record_command(line);
+        let existing = self.programs().filter(|(_, program)| program.program_name() == deployment.name);
+        for (id, name) in existing.map(|(id, program)| (id, program.name.clone())).collect::<Vec<_>>() {
+            let is_kept = names.iter().position(|wanted| **wanted == *name).map(|at| names.remove(at)).is_some();
+            self.replace_instance(id, deployment, is_kept, cause);
         }
         for name in names {
             let node = Node::Program(Box::new(Program::new(&name, &deployment.name, deployment.source.clone())));
             let host = Host::new(format!("program {name}"), node, self.seed(), self.now());
-            let id = self.add_host_because(host, Some(cause));
+            let id = self.add_host_with_cause(host, Some(cause));
             self.with_host(id, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
         }
         Ok(Applied::Done)
     }
 
     fn check_deployment(&self, deployment: &Deployment, names: &[String]) -> Result<(), CommandError> {
-        let others = || self.programs().filter(|(_, program)| program.of() != deployment.name);
+        let others = || self.programs().filter(|(_, program)| program.program_name() != deployment.name);
         for name in names {
             let is_program = others().any(|(_, program)| program.name() == name);
             if is_program || self.producer(name).is_some() || self.consumer(name).is_some() {
@@ -132,19 +132,19 @@ impl World {
         }
     }
 
-    /// Stops an instance's process. If the instance `stays`, it restarts with the new source.
-    fn replace_instance(&mut self, id: HostId, deployment: &Deployment, stays: bool, cause: EventId) {
+    /// Stops an instance's process. If the instance `is_kept`, it restarts with the new source.
+    fn replace_instance(&mut self, id: HostId, deployment: &Deployment, is_kept: bool, cause: EventId) {
         if let Node::Program(program) = &mut self.host_mut(id).node {
             program.source = deployment.source.clone();
         }
         // A frozen process can't handle SIGTERM.
         if self.is_running(id) && (deployment.kills || self.is_paused(id)) {
-            self.end(id, End::Crash, cause);
+            self.kill_process(id, End::Crash, cause);
         }
         if self.is_running(id) {
-            self.host_mut(id).restarts = stays;
-            self.stop(id, cause);
-        } else if stays {
+            self.host_mut(id).restarts_on_exit = is_kept;
+            self.stop_process(id, cause);
+        } else if is_kept {
             self.start(id, cause);
         }
     }

@@ -24,27 +24,26 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// How long a process has to exit after SIGTERM: Kubernetes' default `terminationGracePeriodSeconds`.
-const GRACE: SimDuration = SimDuration::from_secs(30);
+const TERMINATION_GRACE_PERIOD: SimDuration = SimDuration::from_secs(30);
 /// The maximum length of one [`Act::Busy`], even if a save asks for more.
-const LONGEST_BUSY: SimDuration = SimDuration::from_secs(86_400);
+const MAX_BUSY_TIME: SimDuration = SimDuration::from_secs(86_400);
 /// How many lines a console keeps.
-const CONSOLE_LINES: usize = 200;
+const MAX_CONSOLE_LINES: usize = 200;
 /// The exit codes that a shell reports for a process killed by a signal.
-const KILLED: u8 = 137;
-const TERMINATED: u8 = 143;
+const SIGKILL_EXIT_CODE: u8 = 137;
+const SIGTERM_EXIT_CODE: u8 = 143;
 
 /// One instance of a program.
 #[derive(Clone, Debug)]
 pub struct Program {
     name: Arc<str>,
     /// The name of the program that this is an instance of.
-    of: Arc<str>,
+    program_name: Arc<str>,
     /// The source that its next process will run.
     source: Arc<str>,
     process: Process,
     console: Vector<ConsoleLine>,
-    /// The total number of lines printed.
-    printed: u64,
+    lines_printed: u64,
 }
 
 /// State that is discarded when the process exits.
@@ -54,15 +53,15 @@ struct Process {
     /// Events to deliver in the next turn.
     events: Vec<Event>,
     timer: Option<SimTime>,
-    timer_is_due: bool,
+    is_timer_due: bool,
     /// Actions to perform when it finishes computing, at `busy_until`.
-    acts: VecDeque<Act>,
+    actions: VecDeque<Act>,
     busy_until: Option<SimTime>,
     /// When SIGKILL will follow SIGTERM.
     kill_at: Option<SimTime>,
     sockets: Sockets,
     clients: Clients,
-    exit: Option<u8>,
+    exit_code: Option<u8>,
 }
 
 /// A line in a program's console.
@@ -90,13 +89,13 @@ impl Process {
             transcript: Transcript::new(source),
             events: Vec::new(),
             timer: None,
-            timer_is_due: false,
-            acts: VecDeque::new(),
+            is_timer_due: false,
+            actions: VecDeque::new(),
             busy_until: None,
             kill_at: None,
             sockets: Sockets::default(),
             clients: Clients::default(),
-            exit: None,
+            exit_code: None,
         }
     }
 
@@ -108,9 +107,9 @@ impl Process {
 }
 
 impl Program {
-    fn new(name: &str, of: &str, source: Arc<str>) -> Self {
+    fn new(name: &str, program_name: &str, source: Arc<str>) -> Self {
         let process = Process::new(source.clone());
-        Self { name: name.into(), of: of.into(), source, process, console: Vector::new(), printed: 0 }
+        Self { name: name.into(), program_name: program_name.into(), source, process, console: Vector::new(), lines_printed: 0 }
     }
 
     pub fn name(&self) -> &str {
@@ -118,8 +117,8 @@ impl Program {
     }
 
     /// Returns the name of the program that this is an instance of.
-    pub fn of(&self) -> &str {
-        &self.of
+    pub fn program_name(&self) -> &str {
+        &self.program_name
     }
 
     /// Returns the most recently deployed source. A process that is shutting down may still be running an older
@@ -135,27 +134,27 @@ impl Program {
 
     /// Returns the number of console lines that were dropped, and the lines that remain.
     pub fn console(&self) -> (u64, &Vector<ConsoleLine>) {
-        (self.printed - self.console.len() as u64, &self.console)
+        (self.lines_printed - self.console.len() as u64, &self.console)
     }
 
     /// Returns `true` if the process has received SIGTERM but hasn't exited yet.
     pub fn is_stopping(&self) -> bool {
-        self.process.kill_at.is_some() && self.process.exit.is_none()
+        self.process.kill_at.is_some() && self.process.exit_code.is_none()
     }
 
     /// Returns the exit code, once the process has exited.
     pub fn exit_code(&self) -> Option<u8> {
-        self.process.exit
+        self.process.exit_code
     }
 
     /// Returns `true` if the process exited for any reason other than success or SIGTERM.
     pub(super) fn has_failed(&self) -> bool {
-        !matches!(self.process.exit, None | Some(0 | TERMINATED))
+        !matches!(self.process.exit_code, None | Some(0 | SIGTERM_EXIT_CODE))
     }
 
     fn is_due(&self) -> bool {
-        let Process { events, timer_is_due, busy_until, exit, .. } = &self.process;
-        exit.is_none() && busy_until.is_none() && (*timer_is_due || !events.is_empty())
+        let Process { events, is_timer_due, busy_until, exit_code, .. } = &self.process;
+        exit_code.is_none() && busy_until.is_none() && (*is_timer_due || !events.is_empty())
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -167,13 +166,13 @@ impl Program {
             Input::Started => {
                 self.process = Process::new(self.source.clone());
                 let seed = ctx.rng().below(1 << 32) as u32;
-                self.process.events.push(Event::Start { name: self.of.to_string(), seed });
+                self.process.events.push(Event::Start { name: self.program_name.to_string(), seed });
                 self.print(ctx.now(), Stream::System, "started");
             }
             Input::Woken => self.wake(ctx),
             _ => {
                 let Process { sockets, clients, events, .. } = &mut self.process;
-                events.extend(sockets.hear(input, clients));
+                events.extend(sockets.handle_input(input, clients));
             }
         }
     }
@@ -181,48 +180,48 @@ impl Program {
     fn wake(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         if self.process.kill_at.is_some_and(|at| at <= now) {
-            self.killed(now, "SIGKILL: still running 30 s after SIGTERM");
+            self.on_killed(now, "SIGKILL: still running 30 s after SIGTERM");
             return ctx.exit();
         }
         if self.process.busy_until.take_if(|until| *until <= now).is_some() {
-            self.act(ctx);
+            self.perform_actions(ctx);
         }
-        self.process.timer_is_due |= self.process.timer.take_if(|at| *at <= now).is_some();
+        self.process.is_timer_due |= self.process.timer.take_if(|at| *at <= now).is_some();
     }
 
     /// Sends SIGTERM.
     pub(super) fn terminate(&mut self, now: SimTime) {
         self.process.events.push(Event::Terminate);
-        self.process.kill_at.get_or_insert(now + GRACE);
+        self.process.kill_at.get_or_insert(now + TERMINATION_GRACE_PERIOD);
         self.print(now, Stream::System, "SIGTERM");
     }
 
     /// Records that the process was killed.
-    pub(super) fn killed(&mut self, now: SimTime, how: &str) {
-        self.process.exit = Some(KILLED);
-        self.print(now, Stream::System, how);
+    pub(super) fn on_killed(&mut self, now: SimTime, reason: &str) {
+        self.process.exit_code = Some(SIGKILL_EXIT_CODE);
+        self.print(now, Stream::System, reason);
     }
 
     fn take_turn(&mut self, reply: Reply, ctx: &mut Ctx<'_>) {
         let process = &mut self.process;
         process.transcript = process.next_turn(ctx.now(), ctx.start_ms());
         process.events.clear();
-        (process.timer, process.timer_is_due) = (reply.wake, false);
-        process.acts.extend(reply.acts);
-        self.act(ctx);
+        (process.timer, process.is_timer_due) = (reply.wake, false);
+        process.actions.extend(reply.acts);
+        self.perform_actions(ctx);
     }
 
     /// Performs the queued actions until the program starts computing or exits.
-    fn act(&mut self, ctx: &mut Ctx<'_>) {
-        while let Some(act) = self.process.acts.pop_front() {
+    fn perform_actions(&mut self, ctx: &mut Ctx<'_>) {
+        while let Some(action) = self.process.actions.pop_front() {
             let Process { sockets, clients, events, .. } = &mut self.process;
-            match act {
+            match action {
                 Act::Connect { socket, host, port, http } => {
                     sockets.connect(socket, Endpoint { host: host.into(), port }, http, ctx);
                 }
                 Act::Write(socket, bytes) => events.extend(sockets.write(socket, &bytes, clients, ctx)),
                 Act::Close(socket) => {
-                    clients.closed(socket);
+                    clients.on_closed(socket);
                     sockets.close(socket, ctx);
                 }
                 Act::Print { text, is_error } => {
@@ -235,12 +234,12 @@ impl Program {
                     let consumer = ProgramConsumer { line, group: group.into(), heartbeat, ..Default::default() };
                     clients.consumer.get_or_insert(consumer);
                 }
-                Act::Busy(span) => {
-                    self.process.busy_until = Some(ctx.after(span.min(LONGEST_BUSY)));
+                Act::Busy(duration) => {
+                    self.process.busy_until = Some(ctx.after(duration.min(MAX_BUSY_TIME)));
                     return;
                 }
                 Act::Exit(code) => {
-                    self.process.exit = Some(code);
+                    self.process.exit_code = Some(code);
                     self.print(ctx.now(), Stream::System, &format!("exited with code {code}"));
                     return ctx.exit();
                 }
@@ -249,10 +248,13 @@ impl Program {
     }
 
     fn print(&mut self, at: SimTime, stream: Stream, text: &str) {
-        if self.console.len() == CONSOLE_LINES {
+        if self.console.len() == MAX_CONSOLE_LINES {
             self.console.pop_front();
         }
         self.console.push_back(ConsoleLine { at, stream, text: text.into() });
-        self.printed += 1;
+        self.lines_printed += 1;
     }
+
+    #[deprecated(note = "renamed to `program_name`")]
+    pub fn of(&self) -> &str { self.program_name() }
 }

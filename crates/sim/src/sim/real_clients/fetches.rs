@@ -5,7 +5,7 @@
 
 use super::{Peers, RealConnection};
 use crate::base::{OrdMap, TopicPartition};
-use crate::check::Offsets;
+use crate::check::OffsetSet;
 use crate::machine::qualified;
 use crate::sim::World;
 use crate::wire::messages::{FetchRequest, FetchResponse};
@@ -16,7 +16,7 @@ use uuid::Uuid;
 #[derive(Clone, Debug, Default)]
 pub(super) struct RealGroup {
     /// The offsets that it has fetched from each partition, and the ID of the topic that they belong to.
-    fetched: OrdMap<TopicPartition, (Uuid, Offsets)>,
+    fetched: OrdMap<TopicPartition, (Uuid, OffsetSet)>,
     refetched: u64,
     /// Whether a consumer fetched records before any of its requests named the group.
     is_incomplete: bool,
@@ -36,7 +36,7 @@ impl RealGroup {
     fn add(&mut self, (tp, topic_id): (&TopicPartition, Uuid), from: i64, mut batches: &[u8]) {
         let (known_id, fetched) = self.fetched.entry(tp.clone()).or_default();
         if std::mem::replace(known_id, topic_id) != topic_id {
-            *fetched = Offsets::default();
+            *fetched = OffsetSet::default();
         }
         let mut end = from;
         // The last batch may be truncated.
@@ -67,7 +67,7 @@ impl World {
     }
 
     pub(super) fn observe_group_request(&mut self, peers: &Peers, request: &RequestKind) {
-        let joins = matches!(
+        let is_join = matches!(
             request,
             RequestKind::JoinGroup(_) | RequestKind::ConsumerGroupHeartbeat(_) | RequestKind::ShareGroupHeartbeat(_)
         );
@@ -75,14 +75,14 @@ impl World {
             let group = qualified(self.prefix(self.cluster_of(peers.broker)), name);
             let real = &mut self.real_clients;
             let client = real.clients.entry(peers.client.clone()).or_default();
-            *client.groups.entry(group.clone()).or_default() |= joins;
+            *client.groups.entry(group.clone()).or_default() |= is_join;
             // An admin client commits offsets too, but it doesn't fetch or use transactions.
             let commits_own_work = match request {
                 RequestKind::OffsetCommit(_) => client.fetched_without_group,
                 _ => matches!(request, RequestKind::TxnOffsetCommit(_)),
             };
-            if joins || commits_own_work {
-                real.groups.entry(group).or_insert_with(|| RealGroup { is_incomplete: !joins, ..RealGroup::default() });
+            if is_join || commits_own_work {
+                real.groups.entry(group).or_insert_with(|| RealGroup { is_incomplete: !is_join, ..RealGroup::default() });
             }
         }
     }
@@ -94,21 +94,21 @@ impl World {
         request: &FetchRequest,
         response: &FetchResponse,
     ) {
-        for asked in &request.topics {
-            let Some((topic, _)) = self.resolve_topic(peers.broker, &asked.topic, asked.topic_id) else { continue };
-            for partition in &asked.partitions {
+        for requested in &request.topics {
+            let Some((topic, _)) = self.resolve_topic(peers.broker, &requested.topic, requested.topic_id) else { continue };
+            for partition in &requested.partitions {
                 let tp = TopicPartition::new(topic.clone(), partition.partition);
                 if let Some(fetch) = state.fetches.get_mut(&tp) {
                     fetch.offset = partition.fetch_offset;
-                } else if self.law_state().committed_end(&tp).is_some() {
+                } else if self.guarantee_state().committed_end(&tp).is_some() {
                     self.real_clients.fetched_partitions.insert(tp.clone());
                     state.fetches.insert(tp, FetchState { offset: partition.fetch_offset, groups: Vec::new() });
                 }
             }
         }
-        for served in &response.responses {
-            let Some((topic, id)) = self.resolve_topic(peers.broker, &served.topic, served.topic_id) else { continue };
-            for data in &served.partitions {
+        for topic_response in &response.responses {
+            let Some((topic, id)) = self.resolve_topic(peers.broker, &topic_response.topic, topic_response.topic_id) else { continue };
+            for data in &topic_response.partitions {
                 let Some(batches) = data.records.as_deref().filter(|bytes| !bytes.is_empty()) else { continue };
                 let tp = TopicPartition::new(topic.clone(), data.partition_index);
                 let Some(fetch) = state.fetches.get_mut(&tp) else { continue };

@@ -190,10 +190,10 @@ impl World {
     /// Returns the trace name and the ID of a topic that a message identifies by one or the other, if it exists.
     pub(super) fn resolve_topic(&self, broker: HostId, name: &str, id: Uuid) -> Option<(Arc<str>, Uuid)> {
         if name.is_empty() {
-            return Some((self.law_state().topic_name(id)?, id));
+            return Some((self.guarantee_state().topic_name(id)?, id));
         }
         let name = qualified(self.prefix(self.cluster_of(broker)), name);
-        let id = self.law_state().topic_id(&name)?;
+        let id = self.guarantee_state().topic_id(&name)?;
         Some((name, id))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Peers, RealConnection};
 use crate::base::{EventId, HostId, SimDuration, SimTime, TopicPartition};
-use crate::check::jepsen::{AnomalyExample, AnomalyGroup, Judgement};
+use crate::check::jepsen::{AnomalyExample, AnomalyGroup, HistoryAnalysis};
 use crate::machine::Fact;
 use crate::sim::World;
 use crate::wire::messages::{ProduceRequest, ProduceResponse};
@@ -10,7 +10,7 @@ use crate::wire::{ErrorCode, records};
 
 /// Brokers don't know how long a client waits for a response. We assume that it allows for at least this long, plus
 /// [`HEALTHY_HOPS`].
-const SHORTEST_TIMEOUT: SimDuration = SimDuration::from_millis(100);
+const MIN_CLIENT_TIMEOUT: SimDuration = SimDuration::from_millis(100);
 
 /// An upper bound on the network hops that an `acks=all` write takes in a healthy cluster.
 const HEALTHY_HOPS: u64 = 8;
@@ -23,7 +23,7 @@ impl World {
     pub(super) fn is_response_late(&self, state: &mut RealConnection, broker: HostId, sent_at: SimTime) -> bool {
         let network = self.spec().network;
         let healthy = SimDuration((network.latency.0 + network.jitter.0).saturating_mul(HEALTHY_HOPS));
-        if self.now() >= sent_at + healthy + SHORTEST_TIMEOUT {
+        if self.now() >= sent_at + healthy + MIN_CLIENT_TIMEOUT {
             state.stalled_at = Some(self.now());
         }
         let stall_end = state.stalled_at.max(self.real_clients.resumed_at.get(&broker).copied());
@@ -44,7 +44,7 @@ impl World {
                 let batch = data.records.as_deref().filter(|_| result.error_code == ErrorCode::NONE.0);
                 let Some(Ok(header)) = batch.map(records::header) else { continue };
                 let partition = TopicPartition::new(topic.clone(), data.index);
-                let Some(crc) = self.law_state().acknowledged_crc(&partition, result.base_offset, &header, self) else {
+                let Some(crc) = self.guarantee_state().acknowledged_crc(&partition, result.base_offset, &header, self) else {
                     continue;
                 };
                 let fact = Fact::Acknowledged {
@@ -56,7 +56,7 @@ impl World {
                     crc,
                     sequence: (header.producer_id, header.producer_epoch, header.base_sequence),
                 };
-                self.law_state_mut().written_by_real_producer(&partition);
+                self.guarantee_state_mut().record_real_producer_write(&partition);
                 self.check_fact(event, peers.client.0, &fact);
                 *self.real_clients.acknowledged.entry(topic.clone()).or_default() += header.record_count as u64;
                 let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
@@ -64,7 +64,7 @@ impl World {
                 client.producer = (header.producer_id >= 0).then_some((header.producer_id, header.producer_epoch));
                 // The leader discards an idempotent producer's retries.
                 if is_late && header.producer_id < 0 {
-                    self.law_state_mut().acknowledged_late(&partition, result.base_offset, crc);
+                    self.guarantee_state_mut().record_late_ack(&partition, result.base_offset, crc);
                 }
             }
         }
@@ -75,18 +75,18 @@ impl World {
             let Some((topic, _)) = self.resolve_topic(peers.broker, &sent.name, sent.topic_id) else { continue };
             let headers = sent.partition_data.iter().filter_map(|data| records::header(data.records.as_ref()?).ok());
             let count = headers.map(|header| header.record_count.max(0) as u64).sum();
-            self.law_state_mut().sent_without_acks(peers.client.0, &topic, count);
+            self.guarantee_state_mut().record_sent_without_acks(peers.client.0, &topic, count);
         }
     }
 
     /// Returns how many of the records that were acknowledged to real producers have been lost.
     pub(crate) fn lost_by_real_producers(&self) -> u64 {
-        self.real_clients.producers.iter().map(|host| self.law_state().lost_of(*host)).sum()
+        self.real_clients.producers.iter().map(|host| self.guarantee_state().lost_of(*host)).sum()
     }
 
     /// Adds real producers' writes to the result of a history check, whose operations are only the simulated clients'.
-    pub(in crate::sim) fn add_real_writes(&self, result: &mut Judgement) {
-        result.sent += self.real_clients.acknowledged() as usize;
+    pub(in crate::sim) fn add_real_writes(&self, analysis: &mut HistoryAnalysis) {
+        analysis.sent += self.real_clients.acknowledged() as usize;
         let example = |text| AnomalyExample { text, times_us: vec![self.now().0] };
         let mut duplicates = AnomalyGroup {
             name: "duplicate".into(),
@@ -97,15 +97,15 @@ impl World {
             examples: Vec::new(),
         };
         for topic in self.real_clients.written_topics() {
-            if let Ok(count @ 1..) = self.law_state().duplicate_writes(topic, self) {
+            if let Ok(count @ 1..) = self.guarantee_state().duplicate_writes(topic, self) {
                 duplicates.count += count as usize;
                 duplicates.examples.push(example(format!("duplicate-writes({topic}) is {count}")));
             }
         }
         // The final read has already found the retries that repeated a whole batch exactly.
-        match result.kinds.iter_mut().find(|kind| kind.name == duplicates.name) {
-            Some(known) => known.count = known.count.max(duplicates.count),
-            None if duplicates.count > 0 => result.kinds.insert(0, duplicates),
+        match analysis.kinds.iter_mut().find(|kind| kind.name == duplicates.name) {
+            Some(existing) => existing.count = existing.count.max(duplicates.count),
+            None if duplicates.count > 0 => analysis.kinds.insert(0, duplicates),
             None => {}
         }
         let lost = self.lost_by_real_producers() as usize;
@@ -119,9 +119,9 @@ impl World {
                 count: lost,
                 examples: self.first_loss().map(|loss| example(loss.what.clone())).into_iter().collect(),
             };
-            match result.kinds.iter_mut().find(|kind| kind.name == losses.name) {
-                Some(known) => known.count += lost,
-                None => result.kinds.insert(if is_allowed { result.kinds.len() } else { 0 }, losses),
+            match analysis.kinds.iter_mut().find(|kind| kind.name == losses.name) {
+                Some(existing) => existing.count += lost,
+                None => analysis.kinds.insert(if is_allowed { analysis.kinds.len() } else { 0 }, losses),
             }
         }
     }

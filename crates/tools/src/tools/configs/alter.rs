@@ -1,15 +1,15 @@
 //! Implements `kafka-configs.sh --alter`.
 
-use super::super::java::{properties, split};
+use super::super::java::{parse_properties, split};
 use super::super::options::Options;
 use super::super::out::Out;
 use super::Configs;
-use super::describe::{configs, thrown_by_get};
+use super::describe::{entity_configs, timed_get_exception};
 use super::entity::Entities;
 use crate::base::SimDuration;
 use crate::client::admin::{Admin, ConfigChange, Step, Throwable, caught};
 use crate::cluster::ResourceType;
-use crate::cluster::config_defs::{is_built_for, is_built_quota};
+use crate::cluster::config_defs::{is_simulated_config, is_simulated_quota};
 use crate::wire::ErrorCode;
 use crate::wire::sasl::Scram;
 
@@ -19,8 +19,8 @@ const TIMEOUT: SimDuration = SimDuration::from_secs(30);
 pub(super) fn alter(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let kind = tool.entities.kind();
     let name = tool.entities.name().expect("--alter needs an entity");
-    let added = added(tool)?;
-    let deleted = deleted(&tool.options);
+    let added = configs_to_add(tool)?;
+    let deleted = configs_to_delete(&tool.options);
     match tool.entities.have_quotas() {
         true => super::clients::alter(&tool.entities, added, &deleted, admin)?,
         false => alter_resource(kind, name, added, deleted, admin)?,
@@ -39,15 +39,15 @@ fn alter_resource(
     deleted: Vec<String>,
     admin: &mut Admin<'_, '_>,
 ) -> Step<()> {
-    let set = configs(kind, name, false, false, admin)?;
+    let current = entity_configs(kind, name, false, false, admin)?;
     let unknown: Vec<&str> =
-        deleted.iter().filter(|name| !set.iter().any(|entry| entry.name == **name)).map(String::as_str).collect();
+        deleted.iter().filter(|name| !current.iter().any(|entry| entry.name == **name)).map(String::as_str).collect();
     if !unknown.is_empty() {
-        let what = if kind == "broker-loggers" { "Invalid broker logger(s)" } else { "Invalid config(s)" };
-        return Err(invalid_config(format!("{what}: {}", unknown.join(","))).into());
+        let label = if kind == "broker-loggers" { "Invalid broker logger(s)" } else { "Invalid config(s)" };
+        return Err(invalid_config(format!("{label}: {}", unknown.join(","))).into());
     }
     if kind == "broker-loggers" {
-        check_loggers(&added, &set.iter().map(|entry| entry.name.as_str()).collect::<Vec<_>>())?;
+        check_loggers(&added, &current.iter().map(|entry| entry.name.as_str()).collect::<Vec<_>>())?;
     }
     let deletions = deleted.into_iter().map(ConfigChange::Delete);
     let changes: Vec<ConfigChange> =
@@ -55,22 +55,22 @@ fn alter_resource(
     let (resource, _) = Entities::resource(kind, name);
     match caught(admin.incremental_alter_configs(&resource, &changes, TIMEOUT))? {
         Ok(()) => {}
-        Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) => {
-            let what = "The INCREMENTAL_ALTER_CONFIGS API is not supported by the cluster. The API is supported starting \
+        Err(error) if error.is(ErrorCode::UNSUPPORTED_VERSION) => {
+            let message = "The INCREMENTAL_ALTER_CONFIGS API is not supported by the cluster. The API is supported starting \
                         from version 2.3.0. You may want to use an older version of this tool to interact with your \
                         cluster, or upgrade your brokers to version 2.3.0 or newer to avoid this error.";
-            return Err(Throwable::of(ErrorCode::UNSUPPORTED_VERSION, Some(what)).into());
+            return Err(Throwable::of(ErrorCode::UNSUPPORTED_VERSION, Some(message)).into());
         }
-        Err(why) => return Err(thrown_by_get(why).into()),
+        Err(error) => return Err(timed_get_exception(error).into()),
     }
     Ok(())
 }
 
 /// Returns the added configs that have no effect in the simulator. Logger levels don't count.
-pub(super) fn ignored(tool: &Configs) -> Vec<String> {
-    let names = added(tool).unwrap_or_default().into_iter().map(|(name, _)| name);
+pub(super) fn ignored_configs(tool: &Configs) -> Vec<String> {
+    let names = configs_to_add(tool).unwrap_or_default().into_iter().map(|(name, _)| name);
     if tool.entities.have_quotas() {
-        return names.filter(|name| !is_built_quota(name) && Scram::named(name).is_none()).collect();
+        return names.filter(|name| !is_simulated_quota(name) && Scram::named(name).is_none()).collect();
     }
     let kind = match tool.entities.kind() {
         "topics" => ResourceType::Topic,
@@ -79,7 +79,7 @@ pub(super) fn ignored(tool: &Configs) -> Vec<String> {
         "broker-loggers" => return Vec::new(),
         _ => ResourceType::ClientMetrics,
     };
-    names.filter(|name| !is_built_for(kind, name)).collect()
+    names.filter(|name| !is_simulated_config(kind, name)).collect()
 }
 
 fn check_loggers(added: &[(String, String)], known: &[&str]) -> Result<(), Throwable> {
@@ -95,19 +95,19 @@ pub(super) fn invalid_config(message: String) -> Throwable {
 }
 
 /// Returns the configs to set (`parseConfigsToBeAdded`). If a name is repeated, the last value wins.
-fn added(tool: &Configs) -> Result<Vec<(String, String)>, Throwable> {
+fn configs_to_add(tool: &Configs) -> Result<Vec<(String, String)>, Throwable> {
     let mut added: Vec<(String, String)> = Vec::new();
-    if let Some(path) = tool.options.one("add-config-file")? {
-        added = properties(tool.files.read(path)?);
+    if let Some(path) = tool.options.value_of("add-config-file")? {
+        added = parse_properties(tool.files.read(path)?);
     }
-    if let Some(text) = tool.options.one("add-config")? {
-        for pair in pairs(text)? {
+    if let Some(text) = tool.options.value_of("add-config")? {
+        for pair in parse_pairs(text)? {
             added.retain(|(known, _)| *known != pair.0);
             added.push(pair);
         }
     }
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-    match added.iter().find(|(name, _)| !name.chars().all(legal)) {
+    let is_legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+    match added.iter().find(|(name, _)| !name.chars().all(is_legal)) {
         Some((name, _)) => {
             let message = format!("Invalid character found for config key: {name}");
             Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))
@@ -117,33 +117,33 @@ fn added(tool: &Configs) -> Result<Vec<(String, String)>, Throwable> {
 }
 
 /// Parses `k1=v1,k2=[v1,v2]`. Commas and equals signs inside square brackets are part of the value.
-fn pairs(text: &str) -> Result<Vec<(String, String)>, Throwable> {
-    let wrong = || {
-        let what = "requirement failed: Invalid entity config: all configs to be added must be in the format";
-        let message = format!("{what} \"key=val\" or  \"key=[val1,val2]\" to group values which contain commas.");
+fn parse_pairs(text: &str) -> Result<Vec<(String, String)>, Throwable> {
+    let invalid = || {
+        let prefix = "requirement failed: Invalid entity config: all configs to be added must be in the format";
+        let message = format!("{prefix} \"key=val\" or  \"key=[val1,val2]\" to group values which contain commas.");
         Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)
     };
-    let mut found = Vec::new();
-    for part in outside_brackets(text, ',') {
-        let sides = outside_brackets(part, '=');
-        let [name, value] = sides[..] else { return Err(wrong()) };
+    let mut pairs = Vec::new();
+    for part in split_outside_brackets(text, ',') {
+        let sides = split_outside_brackets(part, '=');
+        let [name, value] = sides[..] else { return Err(invalid()) };
         let value: String = value.chars().filter(|c| !matches!(c, '[' | ']')).collect();
-        found.push((name.trim().to_owned(), value.trim().to_owned()));
+        pairs.push((name.trim().to_owned(), value.trim().to_owned()));
     }
-    Ok(found)
+    Ok(pairs)
 }
 
 /// Splits `text` at each separator that's outside square brackets.
-fn outside_brackets(text: &str, separator: char) -> Vec<&str> {
+fn split_outside_brackets(text: &str, separator: char) -> Vec<&str> {
     let mut parts = Vec::new();
     let (mut start, mut rest) = (0, text);
     while let Some(at) = rest.find(separator) {
-        let here = text.len() - rest.len() + at;
+        let position = text.len() - rest.len() + at;
         rest = &rest[at + separator.len_utf8()..];
         // If the next bracket is a closing one, this separator is inside brackets.
         if rest.find(['[', ']']).is_none_or(|bracket| rest[bracket..].starts_with('[')) {
-            parts.push(&text[start..here]);
-            start = here + separator.len_utf8();
+            parts.push(&text[start..position]);
+            start = position + separator.len_utf8();
         }
     }
     parts.push(&text[start..]);
@@ -151,8 +151,8 @@ fn outside_brackets(text: &str, separator: char) -> Vec<&str> {
 }
 
 /// Returns the configs to unset.
-fn deleted(options: &Options) -> Vec<String> {
-    options.all("delete-config").flat_map(|list| split(list, ',')).map(|name| name.trim().to_owned()).collect()
+fn configs_to_delete(options: &Options) -> Vec<String> {
+    options.values_of("delete-config").flat_map(|list| split(list, ',')).map(|name| name.trim().to_owned()).collect()
 }
 
 #[cfg(test)]
@@ -161,12 +161,12 @@ mod tests {
 
     #[test]
     fn keeps_bracketed_values_together() {
-        let read = |text: &str| pairs(text).unwrap();
+        let parse = |text: &str| parse_pairs(text).unwrap();
         let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
-        assert_eq!(read("retention.ms=1,segment.bytes=2"), [pair("retention.ms", "1"), pair("segment.bytes", "2")]);
-        assert_eq!(read("a=[b,c],d = e"), [pair("a", "b,c"), pair("d", "e")]);
-        assert_eq!(read("a=[b=c,d=e]"), [pair("a", "b=c,d=e")]);
-        assert_eq!(read("a="), [pair("a", "")]);
-        assert!(pairs("retention.ms").is_err() && pairs("a=b=c").is_err());
+        assert_eq!(parse("retention.ms=1,segment.bytes=2"), [pair("retention.ms", "1"), pair("segment.bytes", "2")]);
+        assert_eq!(parse("a=[b,c],d = e"), [pair("a", "b,c"), pair("d", "e")]);
+        assert_eq!(parse("a=[b=c,d=e]"), [pair("a", "b=c,d=e")]);
+        assert_eq!(parse("a="), [pair("a", "")]);
+        assert!(parse_pairs("retention.ms").is_err() && parse_pairs("a=b=c").is_err());
     }
 }

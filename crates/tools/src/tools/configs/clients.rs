@@ -1,7 +1,7 @@
 //! Implements `kafka-configs.sh` for users, clients, and IP addresses. Their "configs" are really quotas and SCRAM
 //! credentials.
 
-use super::super::future;
+use super::super::future_get;
 use super::super::java::{JavaHash, hash_order, hash_order_sized, parse_int, string_hash};
 use super::super::out::Out;
 use super::alter::invalid_config;
@@ -23,7 +23,7 @@ pub(super) fn entity_type(kind: &str) -> Option<&'static str> {
 }
 
 /// Pairs each entity type with its name, if one was given.
-fn filter(entities: &Entities) -> Vec<(&'static str, Option<&str>)> {
+fn quota_filter(entities: &Entities) -> Vec<(&'static str, Option<&str>)> {
     let mut names = entities.names.iter().map(String::as_str);
     entities.kinds.iter().filter_map(|kind| Some((entity_type(kind)?, names.next()))).collect()
 }
@@ -36,26 +36,26 @@ impl JavaHash for QuotaEntity {
 }
 
 /// Sorts entries in the iteration order of the admin client's map, which is filled from the broker's map.
-fn as_listed<K: JavaHash, V>(entries: Vec<(K, V)>) -> Vec<(K, V)> {
+fn admin_map_order<K: JavaHash, V>(entries: Vec<(K, V)>) -> Vec<(K, V)> {
     let count = entries.len();
     hash_order_sized(hash_order(entries), count)
 }
 
 pub(super) fn describe(entities: &Entities, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     if entities.names.len() > entities.kinds.len() {
-        return Err(illegal("More entity names specified than entity types").into());
+        return Err(illegal_argument("More entity names specified than entity types").into());
     }
-    for (entity, quotas) in as_listed(future(admin.describe_client_quotas(&filter(entities)))?) {
-        let quotas = as_listed(quotas).into_iter().map(|(key, value)| format!("{key}={}", double_text(value)));
+    for (entity, quotas) in admin_map_order(future_get(admin.describe_client_quotas(&quota_filter(entities)))?) {
+        let quotas = admin_map_order(quotas).into_iter().map(|(key, value)| format!("{key}={}", double_text(value)));
         out.line(format_args!("Quota configs for {entity} are {}", quotas.collect::<Vec<_>>().join(", ")));
     }
     if entities.kinds != ["users"] || entities.names == [""] {
         return Ok(());
     }
-    for (user, credentials) in hash_order(future(admin.describe_scram_credentials(&entities.names))?) {
-        let all = credentials.iter().map(|(scram, iterations)| format!("{}=iterations={iterations}", scram.name()));
-        let all = all.collect::<Vec<_>>().join(", ");
-        out.line(format_args!("SCRAM credential configs for user-principal '{user}' are {all}"));
+    for (user, credentials) in hash_order(future_get(admin.describe_scram_credentials(&entities.names))?) {
+        let descriptions = credentials.iter().map(|(scram, iterations)| format!("{}=iterations={iterations}", scram.name()));
+        let descriptions = descriptions.collect::<Vec<_>>().join(", ");
+        out.line(format_args!("SCRAM credential configs for user-principal '{user}' are {descriptions}"));
     }
     Ok(())
 }
@@ -76,16 +76,16 @@ pub(super) fn alter(
     }
     let user = &entities.names[0];
     if user.is_empty() {
-        let what = "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials";
-        return Err(illegal(format!("{what} using --bootstrap-server.")).into());
+        let message = "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials";
+        return Err(illegal_argument(format!("{message} using --bootstrap-server.")).into());
     }
     if credentials < added.len() + deleted.len() {
-        let what = "Cannot alter both quota and SCRAM credential configs simultaneously for 'users'";
-        return Err(illegal(format!("{what} using --bootstrap-server.")).into());
+        let message = "Cannot alter both quota and SCRAM credential configs simultaneously for 'users'";
+        return Err(illegal_argument(format!("{message} using --bootstrap-server.")).into());
     }
-    let set = added.iter().filter_map(|(name, value)| Some(credential(Scram::named(name)?, value)));
+    let upserts = added.iter().filter_map(|(name, value)| Some(parse_credential(Scram::named(name)?, value)));
     let deleted: Vec<Scram> = deleted.into_iter().filter_map(Scram::named).collect();
-    future(admin.alter_scram_credentials(user, &deleted, &set.collect::<Result<Vec<_>, _>>()?))
+    future_get(admin.alter_scram_credentials(user, &deleted, &upserts.collect::<Result<Vec<_>, _>>()?))
 }
 
 fn alter_quotas(
@@ -94,22 +94,22 @@ fn alter_quotas(
     deleted: &[&str],
     admin: &mut Admin<'_, '_>,
 ) -> Step<()> {
-    let filter = filter(entities);
-    let set = future(admin.describe_client_quotas(&filter))?.pop().map(|(_, set)| set).unwrap_or_default();
-    let unknown: Vec<&str> = deleted.iter().copied().filter(|name| !set.iter().any(|(key, _)| key == name)).collect();
+    let filter = quota_filter(entities);
+    let current = future_get(admin.describe_client_quotas(&filter))?.pop().map(|(_, current)| current).unwrap_or_default();
+    let unknown: Vec<&str> = deleted.iter().copied().filter(|name| !current.iter().any(|(key, _)| key == name)).collect();
     if !unknown.is_empty() {
         return Err(invalid_config(format!("Invalid config(s): {}", unknown.join(","))).into());
     }
     let mut changes = Vec::new();
     for (key, value) in added {
         let number = value.trim().parse().ok().filter(|number: &f64| number.is_finite());
-        let wrong = || illegal(format!("Cannot parse quota configuration value for {key}: {value}"));
-        changes.push((key.as_str(), Some(number.ok_or_else(wrong)?)));
+        let invalid = || illegal_argument(format!("Cannot parse quota configuration value for {key}: {value}"));
+        changes.push((key.as_str(), Some(number.ok_or_else(invalid)?)));
     }
     changes.extend(deleted.iter().map(|key| (*key, None)));
     let text = |text: &str| StrBytes::from_string(text.into());
     let parts = filter.iter().map(|(kind, name)| (text(kind), name.filter(|name| !name.is_empty()).map(text)));
-    future(admin.alter_client_quotas(&QuotaEntity::new(parts), &changes))
+    future_get(admin.alter_client_quotas(&QuotaEntity::new(parts), &changes))
 }
 
 /// Rejects configs that aren't valid for the entity.
@@ -124,33 +124,33 @@ fn check_names(entities: &Entities, added: &[&str], deleted: &[&str]) -> Result<
         let (others, credentials): (Vec<&str>, Vec<&str>) = unknown.partition(|name| Scram::named(name).is_none());
         Some([others, credentials].concat()).filter(|names| !names.is_empty()).map(|names| names.join(separator))
     };
-    let what = if kind == "users" { "quota and SCRAM credential" } else { "quota" };
-    let wrong = match kind {
+    let config_kind = if kind == "users" { "quota and SCRAM credential" } else { "quota" };
+    let invalid = match kind {
         "ips" => unknown(&[added, deleted].concat(), ",").map(|names| ("connection quota", "added", names)),
         _ => unknown(added, ", ")
-            .map(|names| (what, "added", format!("Set({names})")))
-            .or_else(|| unknown(deleted, ", ").map(|names| (what, "deleted", format!("ArrayBuffer({names})")))),
+            .map(|names| (config_kind, "added", format!("Set({names})")))
+            .or_else(|| unknown(deleted, ", ").map(|names| (config_kind, "deleted", format!("ArrayBuffer({names})")))),
     };
-    let Some((what, done, names)) = wrong else { return Ok(()) };
-    Err(illegal(format!(
-        "Only {what} configs can be {done} for '{kind}' using --bootstrap-server. Unexpected config names: {names}"
+    let Some((config_kind, verb, names)) = invalid else { return Ok(()) };
+    Err(illegal_argument(format!(
+        "Only {config_kind} configs can be {verb} for '{kind}' using --bootstrap-server. Unexpected config names: {names}"
     )))
 }
 
 /// Parses `iterations=8192,password=secret`, or just the password.
-fn credential(scram: Scram, text: &str) -> Result<NewCredential<'_>, Throwable> {
+fn parse_credential(scram: Scram, text: &str) -> Result<NewCredential<'_>, Throwable> {
     let name = scram.name();
-    let wrong = || illegal(format!("Invalid credential property {}={text}", name.replace('-', "_")));
+    let invalid = || illegal_argument(format!("Invalid credential property {}={text}", name.replace('-', "_")));
     let (iterations, rest) =
         text.strip_prefix("iterations=").and_then(|rest| rest.split_once(',')).unwrap_or(("-1", text));
-    let password = rest.strip_prefix("password=").ok_or_else(wrong)?;
-    match parse_int(iterations).map_err(|_| wrong())? {
+    let password = rest.strip_prefix("password=").ok_or_else(invalid)?;
+    match parse_int(iterations).map_err(|_| invalid())? {
         -1 => Ok(NewCredential { scram, iterations: MIN_ITERATIONS, password }),
         iterations @ MIN_ITERATIONS.. => Ok(NewCredential { scram, iterations, password }),
-        few => Err(illegal(format!("Iterations {few} is less than the minimum {MIN_ITERATIONS} required for {name}"))),
+        too_few => Err(illegal_argument(format!("Iterations {too_few} is less than the minimum {MIN_ITERATIONS} required for {name}"))),
     }
 }
 
-fn illegal(message: impl Into<String>) -> Throwable {
+fn illegal_argument(message: impl Into<String>) -> Throwable {
     Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)
 }

@@ -5,13 +5,13 @@ mod clients;
 mod describe;
 mod entity;
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::topics::unreadable;
-use super::{Program, Refusal};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use crate::wire::ErrorCode;
 use entity::Entities;
@@ -22,7 +22,7 @@ const OPTIONS: &[Spec] = &[
     valued("add-config-file", "<String>", "File of configs to set. Use /dev/stdin with `<<END` for inline text."),
     switch("all", "With --describe: show all configs, including defaults."),
     switch("alter", "Change configs."),
-    valued("bootstrap-controller", "<String>", "Controllers to connect to.").unbuilt(),
+    valued("bootstrap-controller", "<String>", "Controllers to connect to.").unsimulated(),
     BOOTSTRAP_SERVER,
     valued("broker", "<String>", "Select the broker with this ID."),
     switch("broker-defaults", "Select the defaults for all brokers."),
@@ -62,34 +62,34 @@ struct Configs {
     args: String,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(|why| match why {
-        OptionParseError::Refused(thrown) => Refusal::Ends(refused(thrown.message())),
-        unbuilt => unreadable(unbuilt),
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(|error| match error {
+        OptionParseError::Rejected(thrown) => Rejection::Exit(error_output(thrown.message())),
+        unsimulated => parse_failure(unsimulated),
     })?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
     if options.has("alter") == options.has("describe") {
         return Err(options.usage("Command must include exactly one action: --describe, --alter").into());
     }
-    options.invalid("describe", &["alter", "add-config", "delete-config"])?;
-    let entities = entity::checked(&options).map_err(|message| refused(&message))?;
+    options.check_not_combined("describe", &["alter", "add-config", "delete-config"])?;
+    let entities = entity::parse_and_validate(&options).map_err(|message| error_output(&message))?;
     if options.has("alter") && entities.names.len() != entities.kinds.len() {
-        return Err(refused("An entity name must be specified for every entity type").into());
+        return Err(error_output("An entity name must be specified for every entity type").into());
     }
     Ok(Arc::new(Configs { options, files: files.clone(), entities, args: args.join(" ") }))
 }
 
-fn refused(message: &str) -> ToolOutput {
+fn error_output(message: &str) -> ToolOutput {
     ToolOutput { stdout: String::new(), stderr: format!("{message}\n"), exit: 1 }
 }
 
-impl Program for Configs {
+impl AdminTool for Configs {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn ignored_configs(&self) -> Vec<String> {
-        if self.options.has("alter") { alter::ignored(self) } else { Vec::new() }
+        if self.options.has("alter") { alter::ignored_configs(self) } else { Vec::new() }
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -101,14 +101,14 @@ impl Program for Configs {
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         // `InvalidTopicException` extends `InvalidConfigurationException`.
-        let plain = thrown.class() == Throwable::ILLEGAL_ARGUMENT
+        let is_message_only = thrown.class() == Throwable::ILLEGAL_ARGUMENT
             || thrown.class().starts_with("joptsimple.")
             || thrown.is(ErrorCode::INVALID_CONFIG)
             || thrown.is(ErrorCode::INVALID_TOPIC_EXCEPTION)
             || thrown.is(ErrorCode::UNSUPPORTED_VERSION);
-        if plain {
+        if is_message_only {
             out.error_line(thrown.message());
         } else {
             out.error_line(format_args!("Error while executing config command with args '{}'", self.args));

@@ -4,41 +4,41 @@
 //! Confluent's scripts pass their own line reader or formatter to Kafka's tools. We give the tool's producer or
 //! consumer an Avro serializer or deserializer instead.
 
-use super::{Properties, get, put};
+use super::{Properties, get_property, set_property};
 use crate::client::AVRO_DESERIALIZER;
 use crate::client::admin::Throwable;
 use crate::tools::files::Files;
 
 /// The exception that serializers and deserializers throw.
-pub(in crate::tools) const SERIALIZATION: &str = "org.apache.kafka.common.errors.SerializationException";
+pub(in crate::tools) const SERIALIZATION_EXCEPTION: &str = "org.apache.kafka.common.errors.SerializationException";
 
 pub(super) const ABOUT_PRODUCER: &str = "This tool reads lines of JSON and publishes them as Avro.";
 pub(super) const ABOUT_CONSUMER: &str = "This tool reads Avro records and prints them as JSON.";
 
 fn is_set(settings: &Properties, name: &str) -> bool {
-    get(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    get_property(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
-fn copy(settings: &Properties, name: &str, configs: &mut Properties) {
-    get(settings, name).into_iter().for_each(|value| put(configs, name, value));
+fn copy_setting(settings: &Properties, name: &str, configs: &mut Properties) {
+    get_property(settings, name).into_iter().for_each(|value| set_property(configs, name, value));
 }
 
 /// Translates the line reader's settings into producer configs.
 ///
 /// # Errors
 /// Fails if a schema or its file is missing.
-pub(super) fn serialize(settings: &Properties, files: &Files, configs: &mut Properties) -> Result<(), Throwable> {
-    copy(settings, "schema.registry.url", configs);
+pub(super) fn configure_serializers(settings: &Properties, files: &Files, configs: &mut Properties) -> Result<(), Throwable> {
+    copy_setting(settings, "schema.registry.url", configs);
     for name in ["auto.register", "auto.register.schemas"] {
-        get(settings, name).into_iter().for_each(|value| put(configs, "auto.register.schemas", value));
+        get_property(settings, name).into_iter().for_each(|value| set_property(configs, "auto.register.schemas", value));
     }
-    let has_key = is_set(settings, "parse.key") && get(settings, "key.serializer").is_none();
+    let has_key = is_set(settings, "parse.key") && get_property(settings, "key.serializer").is_none();
     for part in ["value", "key"].into_iter().take(1 + usize::from(has_key)) {
-        let [text, id, file] = ["", ".id", ".file"].map(|end| format!("{part}.schema{end}"));
-        match (get(settings, &id), get(settings, &text), get(settings, &file)) {
-            (Some(value), ..) => put(configs, &id, value),
-            (_, Some(value), _) => put(configs, &text, value),
-            (.., Some(path)) => put(configs, &text, files.read(path)?),
+        let [text, id, file] = ["", ".id", ".file"].map(|suffix| format!("{part}.schema{suffix}"));
+        match (get_property(settings, &id), get_property(settings, &text), get_property(settings, &file)) {
+            (Some(value), ..) => set_property(configs, &id, value),
+            (_, Some(value), _) => set_property(configs, &text, value),
+            (.., Some(path)) => set_property(configs, &text, files.read(path)?),
             _ => {
                 let message = format!("Must provide the Avro schema string in either {text}, {id}, or {file}");
                 return Err(Throwable::new(Throwable::CONFIG, message));
@@ -49,10 +49,10 @@ pub(super) fn serialize(settings: &Properties, files: &Files, configs: &mut Prop
 }
 
 /// Translates the formatter's settings into consumer configs.
-pub(super) fn deserialize(settings: &Properties, configs: &mut Properties) {
-    copy(settings, "schema.registry.url", configs);
-    put(configs, "value.deserializer", AVRO_DESERIALIZER);
-    if is_set(settings, "print.key") && get(settings, "key.deserializer").is_none() {
-        put(configs, "key.deserializer", AVRO_DESERIALIZER);
+pub(super) fn configure_deserializers(settings: &Properties, configs: &mut Properties) {
+    copy_setting(settings, "schema.registry.url", configs);
+    set_property(configs, "value.deserializer", AVRO_DESERIALIZER);
+    if is_set(settings, "print.key") && get_property(settings, "key.deserializer").is_none() {
+        set_property(configs, "key.deserializer", AVRO_DESERIALIZER);
     }
 }

@@ -3,17 +3,17 @@
 
 use super::avro;
 use super::formatter::Formatter;
-use super::{Properties, died, get, merged, put, read_options};
+use super::{Properties, uncaught_exception, get_property, load_properties, set_property, parse_options};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::admin::Throwable;
 use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, compile_pattern};
 use crate::machine::Ctx;
-use crate::tools::consuming::{Plan, Reader};
+use crate::tools::consumer_process::{ConsumerSetup, ConsumerTool};
 use crate::tools::dump_log::offsets::format_share_state;
 use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, valued};
 use crate::tools::out::Out;
-use crate::tools::{NotBuilt, Refusal, ToolOutput, servers};
+use crate::tools::{UnsimulatedFeature, Rejection, ToolOutput, bootstrap_servers};
 use crate::wire::mirror_records;
 use crate::wire::share::AcknowledgeType;
 
@@ -104,7 +104,7 @@ const SHARE_OPTIONS: &[Spec] = &[
 ];
 
 /// The share consumer's options that Kafka 4.2 renamed, by their old and new names.
-const RENAMED: [(&str, &str); 3] = [
+const RENAMED_OPTIONS: [(&str, &str); 3] = [
     ("consumer-property", "command-property"),
     ("consumer-config", "command-config"),
     ("property", "formatter-property"),
@@ -115,14 +115,14 @@ const ABOUT_SHARE: &str =
 const SHARE_LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
 const ABOUT: &str = "This tool helps to read data from Kafka topics and outputs it to standard output.";
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
-const FORMATTERS: &str = "org.apache.kafka.tools.consumer.";
+const FORMATTER_PACKAGE: &str = "org.apache.kafka.tools.consumer.";
 const SHARE_STATE_FORMATTER: &str = "group.share.ShareGroupStateMessageFormatter";
 
 #[derive(Clone, Debug)]
 struct ConsoleConsumer {
     options: Options,
     properties: Properties,
-    printing: Properties,
+    formatter_properties: Properties,
     formatter: Option<Formatter>,
     processed: u64,
     has_reported: bool,
@@ -130,26 +130,26 @@ struct ConsoleConsumer {
     /// The warnings that have yet to be printed.
     warnings: String,
     /// A share consumer's delivery count for each record that it's about to read.
-    deliveries: Vec<i16>,
+    delivery_counts: Vec<i16>,
     acknowledgments: Vec<AcknowledgeType>,
 }
 
-pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
-    read_either(args, files, false)
+pub(in crate::tools) fn parse(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+    parse_console_consumer(args, files, false)
 }
 
 /// Parses the arguments of `kafka-avro-console-consumer`.
-pub(in crate::tools) fn read_avro(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
-    let is_missing = |arg: &String| arg == "--skip-message-on-error" || arg.contains("print.schema.ids=true");
-    match args.iter().position(is_missing) {
-        Some(at) => Err(Refusal::NotBuilt(NotBuilt { argument: Some(at), what: format!("`{}` with Avro", args[at]) })),
-        None => read_either(args, files, true),
+pub(in crate::tools) fn parse_avro(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+    let is_unsimulated = |arg: &String| arg == "--skip-message-on-error" || arg.contains("print.schema.ids=true");
+    match args.iter().position(is_unsimulated) {
+        Some(index) => Err(Rejection::Unsimulated(UnsimulatedFeature { argument: Some(index), what: format!("`{}` with Avro", args[index]) })),
+        None => parse_console_consumer(args, files, true),
     }
 }
 
 /// Parses the arguments of `kafka-console-share-consumer.sh`.
-pub(in crate::tools) fn read_share(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
-    let options = read_options(SHARE_OPTIONS, args)?;
+pub(in crate::tools) fn parse_share(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+    let options = parse_options(SHARE_OPTIONS, args)?;
     options.help_or_version(ABOUT_SHARE).map_or(Ok(()), Err)?;
     if !options.has("topic") {
         return Err(options.usage("--topic is a required argument").into());
@@ -158,40 +158,40 @@ pub(in crate::tools) fn read_share(args: &[String], files: &Files, _: bool) -> R
         return Err(options.usage("At most one of --reject and --release may be specified.").into());
     }
     let mut warnings = String::new();
-    for (old, new) in RENAMED.into_iter().filter(|(old, _)| options.has(old)) {
-        options.not_both(old, new)?;
+    for (old, new) in RENAMED_OPTIONS.into_iter().filter(|(old, _)| options.has(old)) {
+        options.check_not_both(old, new)?;
         warnings +=
             &format!("Option --{old} is deprecated and will be removed in a future version. Use --{new} instead.\n");
     }
     check_formatter(&options, args)?;
     let mut tool = ConsoleConsumer::new(options, files, "consumer-config")?;
     for name in ["group.id", "client.id"] {
-        if get(&tool.properties, name).is_none() {
-            put(&mut tool.properties, name, "console-share-consumer");
+        if get_property(&tool.properties, name).is_none() {
+            set_property(&mut tool.properties, name, "console-share-consumer");
         }
     }
-    put(&mut tool.properties, "share.acknowledgement.mode", "explicit");
+    set_property(&mut tool.properties, "share.acknowledgement.mode", "explicit");
     Ok(Box::new(ConsoleConsumer { is_share: true, warnings, ..tool }))
 }
 
-fn read_either(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn Reader>, Refusal> {
-    let options = read_options(OPTIONS, args)?;
+fn parse_console_consumer(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+    let options = parse_options(OPTIONS, args)?;
     options.help_or_version(if is_avro { avro::ABOUT_CONSUMER } else { ABOUT }).map_or(Ok(()), Err)?;
-    check(&options)?;
+    check_args(&options)?;
     check_formatter(&options, args)?;
-    options.int("partition").map_err(|thrown| died(&thrown))?;
-    options.long("timeout-ms").map_err(|thrown| died(&thrown))?;
-    options.not_both("consumer.config", "command-config")?;
+    options.int("partition").map_err(|thrown| uncaught_exception(&thrown))?;
+    options.long("timeout-ms").map_err(|thrown| uncaught_exception(&thrown))?;
+    options.check_not_both("consumer.config", "command-config")?;
     let mut tool = ConsoleConsumer::new(options, files, "consumer.config")?;
-    set_reset(&tool.options, &mut tool.properties)?;
+    set_offset_reset(&tool.options, &mut tool.properties)?;
     if is_avro {
-        avro::deserialize(&tool.printing, &mut tool.properties);
+        avro::configure_deserializers(&tool.formatter_properties, &mut tool.properties);
     }
     Ok(Box::new(tool))
 }
 
 /// Validates the combination of options (`ConsoleConsumerOptions.checkRequiredArgs`).
-fn check(options: &Options) -> Result<(), ToolOutput> {
+fn check_args(options: &Options) -> Result<(), ToolOutput> {
     if options.has("topic") == options.has("include") {
         return Err(options.usage("Exactly one of --include/--topic is required. "));
     }
@@ -205,7 +205,7 @@ fn check(options: &Options) -> Result<(), ToolOutput> {
     } else if options.has("offset") {
         return Err(options.usage("The partition is required when offset is specified."));
     }
-    if let Some(offset) = options.all("offset").next() {
+    if let Some(offset) = options.values_of("offset").next() {
         let is_named = ["earliest", "latest"].iter().any(|name| offset.eq_ignore_ascii_case(name));
         if !is_named && !offset.parse::<i64>().is_ok_and(|offset| offset >= 0) {
             let valid = "Valid values are 'earliest', 'latest', or a non-negative long.";
@@ -216,9 +216,9 @@ fn check(options: &Options) -> Result<(), ToolOutput> {
 }
 
 /// Checks that the formatter class exists and is simulated.
-fn check_formatter(options: &Options, args: &[String]) -> Result<(), Refusal> {
-    let Some(class) = options.all("formatter").next() else { return Ok(()) };
-    match class.strip_prefix(FORMATTERS) {
+fn check_formatter(options: &Options, args: &[String]) -> Result<(), Rejection> {
+    let Some(class) = options.values_of("formatter").next() else { return Ok(()) };
+    match class.strip_prefix(FORMATTER_PACKAGE) {
         None if mirror_records::formatter(class).is_some() => Ok(()),
         Some(
             "DefaultMessageFormatter" | "LoggingMessageFormatter" | "NoOpMessageFormatter" | SHARE_STATE_FORMATTER,
@@ -230,15 +230,15 @@ fn check_formatter(options: &Options, args: &[String]) -> Result<(), Refusal> {
             | "TransactionLogMessageFormatter",
         ) => {
             let argument = args.iter().position(|arg| arg.ends_with(class));
-            Err(Refusal::NotBuilt(NotBuilt { argument, what: format!("`{class}`") }))
+            Err(Rejection::Unsimulated(UnsimulatedFeature { argument, what: format!("`{class}`") }))
         }
         _ => Err(options.usage(class).into()),
     }
 }
 
-fn print_share_state(read: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
-    let text = format_share_state(&read.record).map_err(|error| {
-        Throwable::new(Throwable::RUNTIME, format!("Could not read record at offset {} due to: {error}", read.offset))
+fn print_share_state(consumed: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
+    let text = format_share_state(&consumed.record).map_err(|error| {
+        Throwable::new(Throwable::RUNTIME, format!("Could not read record at offset {} due to: {error}", consumed.offset))
     })?;
     out.print(text);
     Ok(())
@@ -246,82 +246,82 @@ fn print_share_state(read: &ConsumerRecord, out: &mut Out) -> Result<(), Throwab
 
 /// Sets `group.id`. It can be given in several places, and they must all agree.
 fn set_group(options: &Options, file: &str, properties: &mut Properties) -> Result<(), ToolOutput> {
-    let (named, set) = (options.all("group").next(), get(properties, "group.id").map(str::to_owned));
-    if let (Some(named), Some(set)) = (named, &set)
-        && named != set
+    let (from_option, from_config) = (options.values_of("group").next(), get_property(properties, "group.id").map(str::to_owned));
+    if let (Some(from_option), Some(from_config)) = (from_option, &from_config)
+        && from_option != from_config
     {
         let places = format!("(directly using '--group', via '--consumer-property', or via '--{file}')");
-        let found = format!("Detected group ids: '{named}', '{set}'");
+        let found = format!("Detected group ids: '{from_option}', '{from_config}'");
         return Err(
             options.usage(&format!("The group ids provided in different places {places} do not match. {found}"))
         );
     }
-    if let Some(group) = named.map(str::to_owned).or(set) {
+    if let Some(group) = from_option.map(str::to_owned).or(from_config) {
         if options.has("partition") {
             return Err(options.usage("Options group and partition cannot be specified together."));
         }
-        put(properties, "group.id", &group);
+        set_property(properties, "group.id", &group);
     }
     Ok(())
 }
 
 /// Sets `auto.offset.reset` based on `--from-beginning`.
-fn set_reset(options: &Options, properties: &mut Properties) -> Result<(), ToolOutput> {
-    let is_first = options.has("from-beginning");
-    match get(properties, "auto.offset.reset") {
-        Some(set) if is_first && set != "earliest" => {
-            let both = format!("--from-beginning and 'auto.offset.reset={set}'");
+fn set_offset_reset(options: &Options, properties: &mut Properties) -> Result<(), ToolOutput> {
+    let is_from_beginning = options.has("from-beginning");
+    match get_property(properties, "auto.offset.reset") {
+        Some(configured) if is_from_beginning && configured != "earliest" => {
+            let both = format!("--from-beginning and 'auto.offset.reset={configured}'");
             let stderr = format!("Can't simultaneously specify {both}, please remove one option\n");
             return Err(ToolOutput { stdout: String::new(), stderr, exit: 1 });
         }
         Some(_) => {}
-        None => put(properties, "auto.offset.reset", if is_first { "earliest" } else { "latest" }),
+        None => set_property(properties, "auto.offset.reset", if is_from_beginning { "earliest" } else { "latest" }),
     }
     Ok(())
 }
 
 impl ConsoleConsumer {
-    /// Collects the consumer's and the formatter's properties. `old_file` is the tool's old name for `--command-config`.
-    fn new(options: Options, files: &Files, old_file: &'static str) -> Result<Self, ToolOutput> {
-        let (file, words) = (options.spelling("command-config", old_file), ["consumer-property", "command-property"]);
-        let mut properties = merged(&options, files, file, &words).map_err(|thrown| died(&thrown))?;
-        set_group(&options, old_file, &mut properties)?;
-        let mut printing = merged(&options, files, "formatter-config", &["property", "formatter-property"])
-            .map_err(|thrown| died(&thrown))?;
+    /// Collects the consumer's and the formatter's properties. `old_config_option` is the tool's old name for `--command-config`.
+    fn new(options: Options, files: &Files, old_config_option: &'static str) -> Result<Self, ToolOutput> {
+        let (file, property_options) = (options.used_name("command-config", old_config_option), ["consumer-property", "command-property"]);
+        let mut properties = load_properties(&options, files, file, &property_options).map_err(|thrown| uncaught_exception(&thrown))?;
+        set_group(&options, old_config_option, &mut properties)?;
+        let mut formatter_properties = load_properties(&options, files, "formatter-config", &["property", "formatter-property"])
+            .map_err(|thrown| uncaught_exception(&thrown))?;
         for (option, setting) in
             [("key-deserializer", "key.deserializer"), ("value-deserializer", "value.deserializer")]
         {
-            if let Some(class) = options.all(option).next() {
-                put(&mut printing, setting, class);
+            if let Some(class) = options.values_of(option).next() {
+                set_property(&mut formatter_properties, setting, class);
             }
         }
         Ok(Self {
             options,
             properties,
-            printing,
+            formatter_properties,
             formatter: None,
             processed: 0,
             has_reported: false,
             is_share: false,
             warnings: String::new(),
-            deliveries: Vec::new(),
+            delivery_counts: Vec::new(),
             acknowledgments: Vec::new(),
         })
     }
 
     /// Adds the properties that `kafka-console-consumer.sh` sets itself.
-    fn with_defaults(&self, mut properties: Properties, luck: u64) -> Result<Properties, Throwable> {
-        let isolation = self.options.one("isolation-level")?.unwrap_or("read_uncommitted");
-        put(&mut properties, "isolation.level", isolation);
-        if get(&properties, "group.id").is_none() {
-            put(&mut properties, "group.id", &format!("console-consumer-{luck}"));
+    fn with_defaults(&self, mut properties: Properties, group_suffix: u64) -> Result<Properties, Throwable> {
+        let isolation = self.options.value_of("isolation-level")?.unwrap_or("read_uncommitted");
+        set_property(&mut properties, "isolation.level", isolation);
+        if get_property(&properties, "group.id").is_none() {
+            set_property(&mut properties, "group.id", &format!("console-consumer-{group_suffix}"));
             // A generated group ID is never reused, so there's no point in committing offsets.
-            if get(&properties, "enable.auto.commit").is_none() {
-                put(&mut properties, "enable.auto.commit", "false");
+            if get_property(&properties, "enable.auto.commit").is_none() {
+                set_property(&mut properties, "enable.auto.commit", "false");
             }
         }
-        if get(&properties, "client.id").is_none() {
-            put(&mut properties, "client.id", "console-consumer");
+        if get_property(&properties, "client.id").is_none() {
+            set_property(&mut properties, "client.id", "console-consumer");
         }
         Ok(properties)
     }
@@ -330,21 +330,21 @@ impl ConsoleConsumer {
         if self.is_share { SHARE_LOGGER } else { LOGGER }
     }
 
-    fn report(&mut self, out: &mut Out) {
+    fn report_total(&mut self, out: &mut Out) {
         self.has_reported = true;
         out.error_line(format_args!("Processed a total of {} messages", self.processed));
     }
 
-    fn reads(&self) -> Result<(Reads, Option<SeekTo>), Throwable> {
+    fn subscription(&self) -> Result<(Reads, Option<SeekTo>), Throwable> {
         let options = &self.options;
-        let Some(topic) = options.one("topic")? else {
-            let pattern = options.one("include")?.unwrap_or_default();
-            let wrong = |why| Throwable::new("java.util.regex.PatternSyntaxException", why);
-            compile_pattern(pattern).map_err(wrong)?;
+        let Some(topic) = options.value_of("topic")? else {
+            let pattern = options.value_of("include")?.unwrap_or_default();
+            let invalid = |reason| Throwable::new("java.util.regex.PatternSyntaxException", reason);
+            compile_pattern(pattern).map_err(invalid)?;
             return Ok((Reads::Pattern(pattern.to_owned()), None));
         };
         let Some(partition) = options.int("partition")? else { return Ok((Reads::Topics(vec![topic.into()]), None)) };
-        let seek = match options.one("offset")?.map(str::to_ascii_lowercase).as_deref() {
+        let seek = match options.value_of("offset")?.map(str::to_ascii_lowercase).as_deref() {
             Some("earliest") => SeekTo::Beginning,
             None if options.has("from-beginning") => SeekTo::Beginning,
             Some("latest") | None => SeekTo::End,
@@ -354,43 +354,43 @@ impl ConsoleConsumer {
     }
 }
 
-impl Reader for ConsoleConsumer {
-    fn copy(&self) -> Box<dyn Reader> {
+impl ConsumerTool for ConsoleConsumer {
+    fn clone_box(&self) -> Box<dyn ConsumerTool> {
         Box::new(self.clone())
     }
 
-    fn plan(&self, brokers: &[Endpoint], luck: u64) -> Result<Plan, Throwable> {
+    fn consumer_setup(&self, brokers: &[Endpoint], group_suffix: u64) -> Result<ConsumerSetup, Throwable> {
         let mut properties = self.properties.clone();
-        if let Some(servers) = self.options.one("bootstrap-server")? {
-            put(&mut properties, "bootstrap.servers", servers);
+        if let Some(servers) = self.options.value_of("bootstrap-server")? {
+            set_property(&mut properties, "bootstrap.servers", servers);
         }
         let mut config = match self.is_share {
-            true => servers::share_consumer_config(&properties, brokers)?,
-            false => servers::consumer_config(&self.with_defaults(properties, luck)?, brokers)?,
+            true => bootstrap_servers::share_consumer_config(&properties, brokers)?,
+            false => bootstrap_servers::consumer_config(&self.with_defaults(properties, group_suffix)?, brokers)?,
         };
         config.application.long_polls = true;
-        let (reads, seek) = self.reads()?;
+        let (reads, seek) = self.subscription()?;
         let timeout = self.options.long("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok());
-        let at_most = self.options.int("max-messages")?.and_then(|most| usize::try_from(most).ok());
-        Ok(Plan { reads, config, seek, at_most, whole_polls: false, timeout: timeout.map(SimDuration::from_millis) })
+        let max_records = self.options.int("max-messages")?.and_then(|max| usize::try_from(max).ok());
+        Ok(ConsumerSetup { reads, config, seek, max_records, finishes_last_poll: false, timeout: timeout.map(SimDuration::from_millis) })
     }
 
-    fn look(&mut self, consumer: &Consumer, _: &Ctx<'_>, out: &mut Out) {
+    fn after_input(&mut self, consumer: &Consumer, _: &Ctx<'_>, out: &mut Out) {
         out.print(std::mem::take(&mut self.warnings));
-        self.deliveries = consumer.held().map(|(.., count)| count).collect();
+        self.delivery_counts = consumer.held().map(|(.., count)| count).collect();
     }
 
     fn take_acknowledgments(&mut self) -> Vec<AcknowledgeType> {
         std::mem::take(&mut self.acknowledgments)
     }
 
-    fn read(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
-        let is_silent = self.options.all("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
+    fn on_records(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
+        let is_silent = self.options.values_of("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
         let formatter =
-            self.formatter.take().unwrap_or_else(|| Formatter::new(&self.printing, ctx.wall_clock_ms(), out));
-        let is_share_state = self.options.all("formatter").any(|class| class.ends_with(SHARE_STATE_FORMATTER));
-        let of_mirror = self.options.all("formatter").find_map(mirror_records::formatter);
-        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match of_mirror.map(|text| text(&record.record))
+            self.formatter.take().unwrap_or_else(|| Formatter::new(&self.formatter_properties, ctx.wall_clock_ms(), out));
+        let is_share_state = self.options.values_of("formatter").any(|class| class.ends_with(SHARE_STATE_FORMATTER));
+        let mirror_formatter = self.options.values_of("formatter").find_map(mirror_records::formatter);
+        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match mirror_formatter.map(|text| text(&record.record))
         {
             Some(Some(text)) => {
                 out.print(format_args!("{text}\n"));
@@ -406,25 +406,25 @@ impl Reader for ConsoleConsumer {
             () if self.options.has("release") => AcknowledgeType::Release,
             () => AcknowledgeType::Accept,
         };
-        for (at, record) in records.iter().enumerate() {
+        for (index, record) in records.iter().enumerate() {
             self.processed += 1;
-            let delivery = self.deliveries.get(at).copied();
+            let delivery = self.delivery_counts.get(index).copied();
             let Err(thrown) = (if is_silent { Ok(()) } else { print(record, delivery, out) }) else {
                 self.acknowledgments.extend(delivery.map(|_| kind));
                 continue;
             };
             if !self.options.has("skip-message-on-error") && !self.options.has("reject-message-on-error") {
-                self.report(out);
-                unknown_error(&thrown, self.logger(), ctx, out);
+                self.report_total(out);
+                log_unknown_error(&thrown, self.logger(), ctx, out);
                 result = Err(1);
                 break;
             }
             self.acknowledgments.extend(delivery.map(|_| AcknowledgeType::Reject));
-            let what = if self.is_share { "rejecting" } else { "skipping" };
+            let action = if self.is_share { "rejecting" } else { "skipping" };
             out.log(
                 ctx.wall_clock_ms(),
                 "ERROR",
-                format_args!("Error processing message, {what} this message: "),
+                format_args!("Error processing message, {action} this message: "),
                 self.logger(),
             );
             out.error(thrown.stack_trace());
@@ -433,31 +433,31 @@ impl Reader for ConsoleConsumer {
         result
     }
 
-    fn late(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
-        terminating(&Throwable::bare("org.apache.kafka.common.errors.TimeoutException"), self.logger(), ctx, out);
+    fn on_timeout(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
+        log_terminating(&Throwable::bare("org.apache.kafka.common.errors.TimeoutException"), self.logger(), ctx, out);
     }
 
-    fn thrown(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
-        if thrown.class() != avro::SERIALIZATION {
-            return terminating(thrown, self.logger(), ctx, out);
+    fn on_poll_error(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
+        if thrown.class() != avro::SERIALIZATION_EXCEPTION {
+            return log_terminating(thrown, self.logger(), ctx, out);
         }
         // Confluent's formatter sees the record after it has been counted.
         self.processed += 1;
-        self.report(out);
-        unknown_error(thrown, self.logger(), ctx, out);
+        self.report_total(out);
+        log_unknown_error(thrown, self.logger(), ctx, out);
     }
 
-    fn not_begun(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
+    fn on_startup_error(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
         // Kafka's tool parses this option only after the rest of its setup.
         if thrown.message().ends_with("option max-messages") {
-            self.report(out);
+            self.report_total(out);
         }
-        unknown_error(thrown, self.logger(), ctx, out);
+        log_unknown_error(thrown, self.logger(), ctx, out);
     }
 
-    fn ended(&mut self, _: &Ctx<'_>, out: &mut Out) {
+    fn on_closed(&mut self, _: &Ctx<'_>, out: &mut Out) {
         if !self.has_reported {
-            self.report(out);
+            self.report_total(out);
         }
         if self.options.has("enable-systest-events") {
             out.line("shutdown_complete");
@@ -465,18 +465,18 @@ impl Reader for ConsoleConsumer {
     }
 }
 
-fn terminating(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
+fn log_terminating(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
     out.log(ctx.wall_clock_ms(), "ERROR", "Error processing message, terminating consumer process: ", logger);
-    out.error(with_null(thrown));
+    out.error(logged_stack_trace(thrown));
 }
 
-fn unknown_error(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
+fn log_unknown_error(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
     out.log(ctx.wall_clock_ms(), "ERROR", "Unknown error when running consumer: ", logger);
-    out.error(with_null(thrown));
+    out.error(logged_stack_trace(thrown));
 }
 
 /// Returns the stack trace as the logger prints it, with `null` in place of a missing message.
-fn with_null(thrown: &Throwable) -> String {
+fn logged_stack_trace(thrown: &Throwable) -> String {
     let trace = thrown.stack_trace();
     if thrown.to_string() == thrown.class() { trace.replacen('\n', ": null\n", 1) } else { trace }
 }

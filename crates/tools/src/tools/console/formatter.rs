@@ -1,7 +1,7 @@
 //! Formats records for the console consumer (`DefaultMessageFormatter`).
 
 use super::deserializer::Deserializer;
-use super::{Properties, get};
+use super::{Properties, get_property};
 use crate::client::ConsumerRecord;
 use crate::client::admin::Throwable;
 use crate::tools::out::Out;
@@ -48,14 +48,14 @@ const PARTS: [(&str, Part); 8] = [
 impl Formatter {
     /// Creates a formatter, ignoring unknown settings. Logs an error for an unknown deserializer class.
     pub(super) fn new(settings: &Properties, wall_clock_ms: i64, out: &mut Out) -> Self {
-        let is = |(name, part): &(&str, Part)| match get(settings, name) {
+        let is_enabled = |(name, part): &(&str, Part)| match get_property(settings, name) {
             Some(value) => value.trim().eq_ignore_ascii_case("true"),
             None => *part == Part::Value,
         };
-        let text = |name: &str, usual: &str| get(settings, name).unwrap_or(usual).to_owned();
+        let text = |name: &str, default: &str| get_property(settings, name).unwrap_or(default).to_owned();
         let mut deserializer = |name: &str| {
-            let Some(class) = get(settings, name).filter(|class| !class.is_empty()) else { return Deserializer::Text };
-            Deserializer::of_class(class).unwrap_or_else(|| {
+            let Some(class) = get_property(settings, name).filter(|class| !class.is_empty()) else { return Deserializer::Text };
+            Deserializer::for_class(class).unwrap_or_else(|| {
                 out.log(
                     wall_clock_ms,
                     "ERROR",
@@ -67,7 +67,7 @@ impl Formatter {
             })
         };
         Self {
-            parts: PARTS.iter().filter(|part| is(part)).map(|(_, part)| *part).collect(),
+            parts: PARTS.iter().filter(|part| is_enabled(part)).map(|(_, part)| *part).collect(),
             key_separator: text("key.separator", "\t"),
             line_separator: text("line.separator", "\n"),
             headers_separator: text("headers.separator", ","),
@@ -83,32 +83,32 @@ impl Formatter {
     /// # Errors
     /// Fails if a deserializer can't read the record. The parts before the failure are still printed.
     pub(super) fn print(&self, record: &ConsumerRecord, delivery: Option<i16>, out: &mut Out) -> Result<(), Throwable> {
-        for (at, part) in self.parts.iter().enumerate() {
+        for (index, part) in self.parts.iter().enumerate() {
             match (part, delivery) {
                 (Part::Delivery, Some(count)) => out.print(format_args!("Delivery:{count}")),
-                _ => self.part(*part, record, out)?,
+                _ => self.print_part(*part, record, out)?,
             }
-            out.print(if at + 1 < self.parts.len() { &self.key_separator } else { &self.line_separator });
+            out.print(if index + 1 < self.parts.len() { &self.key_separator } else { &self.line_separator });
         }
         Ok(())
     }
 
-    fn part(&self, part: Part, read: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
-        let record = &read.record;
+    fn print_part(&self, part: Part, consumed: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
+        let record = &consumed.record;
         let text = |deserializer: Deserializer, bytes: &Option<bytes::Bytes>| {
-            deserializer.text(bytes.as_deref().unwrap_or(self.null_literal.as_bytes()))
+            deserializer.deserialize(bytes.as_deref().unwrap_or(self.null_literal.as_bytes()))
         };
         match part {
             Part::Timestamp => out.print(format_args!("CreateTime:{}", record.timestamp_ms)),
-            Part::Partition => out.print(format_args!("Partition:{}", read.partition.partition)),
-            Part::Offset => out.print(format_args!("Offset:{}", read.offset)),
+            Part::Partition => out.print(format_args!("Partition:{}", consumed.partition.partition)),
+            Part::Offset => out.print(format_args!("Offset:{}", consumed.offset)),
             Part::Delivery => out.print("Delivery:NOT_PRESENT"),
             // Kafka's tool passes the formatter a copy of the record without the leader epoch.
             Part::Epoch => out.print("Epoch:NOT_PRESENT"),
             Part::Headers if record.headers.is_empty() => out.print("NO_HEADERS"),
             Part::Headers => {
-                for (at, (name, value)) in record.headers.iter().enumerate() {
-                    out.print(if at > 0 { &self.headers_separator } else { "" });
+                for (index, (name, value)) in record.headers.iter().enumerate() {
+                    out.print(if index > 0 { &self.headers_separator } else { "" });
                     out.print(format_args!("{name}:{}", text(self.header, value)?));
                 }
             }

@@ -1,8 +1,8 @@
 //! Implements `kafka-console-producer.sh` (`ConsoleProducer`), which sends each line of stdin as a record.
 
 use super::avro;
-use super::lines::LineReader;
-use super::{Properties, failed, get, merged, put, read_options};
+use super::line_reader::LineReader;
+use super::{Properties, startup_failure, get_property, load_properties, set_property, parse_options};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::admin::Throwable;
 use crate::client::{Outcome, ProducerConfig};
@@ -10,8 +10,8 @@ use crate::machine::Ctx;
 use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, optional, switch, valued};
 use crate::tools::out::Out;
-use crate::tools::producing::{Next, Writer};
-use crate::tools::{Refusal, servers};
+use crate::tools::producer_process::{NextAction, ProducerTool};
+use crate::tools::{Rejection, bootstrap_servers};
 use crate::wire::ErrorCode;
 use std::collections::VecDeque;
 
@@ -70,7 +70,7 @@ const WARM_UP: SimDuration = SimDuration::from_millis(5);
 const ABOUT: &str = "This tool helps to read data from standard input and publish it to Kafka.";
 
 /// Options that are aliases for producer configs: the option, the config, and the tool's default.
-const MERGED: [(&str, &str, &str); 10] = [
+const CONFIG_OPTIONS: [(&str, &str, &str); 10] = [
     ("timeout", "linger.ms", "1000"),
     ("request-required-acks", "acks", "-1"),
     ("request-timeout-ms", "request.timeout.ms", "1500"),
@@ -84,7 +84,7 @@ const MERGED: [(&str, &str, &str); 10] = [
 ];
 
 /// Numeric options and their widths in bits.
-const NUMBERS: [(&str, u8); 10] = [
+const NUMERIC_OPTIONS: [(&str, u8); 10] = [
     ("batch-size", 32),
     ("max-block-ms", 64),
     ("max-memory-bytes", 64),
@@ -103,137 +103,136 @@ struct ConsoleProducer {
     properties: Properties,
     reader: LineReader,
     lines: VecDeque<String>,
-    /// Whether stdin is still open.
-    is_open: bool,
-    sync: bool,
+    is_stdin_open: bool,
+    is_sync: bool,
     is_avro: bool,
-    has_begun: bool,
+    has_started: bool,
     /// When the tool reads its second line.
-    goes_on_at: Option<SimTime>,
+    resume_at: Option<SimTime>,
     /// The first fatal record error, such as a failed send with `--sync`.
-    failed: Option<Throwable>,
+    fatal_error: Option<Throwable>,
 }
 
-pub(in crate::tools) fn read(args: &[String], files: &Files, typed: bool) -> Result<Box<dyn Writer>, Refusal> {
-    read_either(args, files, typed, false)
+pub(in crate::tools) fn parse(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+    parse_console_producer(args, files, is_interactive, false)
 }
 
 /// Parses the arguments of `kafka-avro-console-producer`.
-pub(in crate::tools) fn read_avro(args: &[String], files: &Files, typed: bool) -> Result<Box<dyn Writer>, Refusal> {
-    read_either(args, files, typed, true)
+pub(in crate::tools) fn parse_avro(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+    parse_console_producer(args, files, is_interactive, true)
 }
 
-fn read_either(args: &[String], files: &Files, typed: bool, is_avro: bool) -> Result<Box<dyn Writer>, Refusal> {
-    let options = read_options(OPTIONS, args)?;
+fn parse_console_producer(args: &[String], files: &Files, is_interactive: bool, is_avro: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+    let options = parse_options(OPTIONS, args)?;
     options.help_or_version(if is_avro { avro::ABOUT_PRODUCER } else { ABOUT }).map_or(Ok(()), Err)?;
-    options.required(&["topic"])?;
-    options.not_both("command-config", "producer.config")?;
-    if let Some(servers) = options.all("bootstrap-server").next() {
-        servers::check(servers).map_err(|message| options.usage(message))?;
+    options.check_required(&["topic"])?;
+    options.check_not_both("command-config", "producer.config")?;
+    if let Some(servers) = options.values_of("bootstrap-server").next() {
+        bootstrap_servers::validate(servers).map_err(|message| options.usage(message))?;
     }
-    let made = ConsoleProducer::new(&options, files, typed, is_avro);
-    made.map(|made| Box::new(made) as Box<dyn Writer>).map_err(|thrown| failed(&thrown).into())
+    let tool = ConsoleProducer::new(&options, files, is_interactive, is_avro);
+    tool.map(|tool| Box::new(tool) as Box<dyn ProducerTool>).map_err(|thrown| startup_failure(&thrown).into())
 }
 
 impl ConsoleProducer {
-    fn new(options: &Options, files: &Files, typed: bool, is_avro: bool) -> Result<Self, Throwable> {
-        for (name, bits) in NUMBERS {
+    fn new(options: &Options, files: &Files, is_interactive: bool, is_avro: bool) -> Result<Self, Throwable> {
+        for (name, bits) in NUMERIC_OPTIONS {
             if bits == 32 { options.int(name).map(drop)? } else { options.long(name).map(drop)? }
         }
-        let settings = merged(options, files, "reader-config", &["property", "reader-property"])?;
-        if let Some(class) = options.one("line-reader")?.filter(|class| *class != LINE_READER) {
+        let settings = load_properties(options, files, "reader-config", &["property", "reader-property"])?;
+        if let Some(class) = options.value_of("line-reader")?.filter(|class| *class != LINE_READER) {
             return Err(Throwable::new("java.lang.ClassNotFoundException", class));
         }
-        let stdin = if typed { "" } else { files.read("/dev/stdin")? };
+        let stdin = if is_interactive { "" } else { files.read("/dev/stdin")? };
         let mut properties = producer_properties(options, files)?;
         if is_avro {
-            avro::serialize(&settings, files, &mut properties)?;
+            avro::configure_serializers(&settings, files, &mut properties)?;
         }
         Ok(Self {
-            topic: options.one("topic")?.unwrap_or_default().to_owned(),
+            topic: options.value_of("topic")?.unwrap_or_default().to_owned(),
             properties,
             is_avro,
             reader: LineReader::new(&settings)?,
             lines: stdin.lines().map(str::to_owned).collect(),
-            is_open: typed,
-            sync: options.has("sync"),
-            has_begun: false,
-            goes_on_at: None,
-            failed: None,
+            is_stdin_open: is_interactive,
+            is_sync: options.has("sync"),
+            has_started: false,
+            resume_at: None,
+            fatal_error: None,
         })
     }
 }
 
 /// Returns the producer's configs (`ConsoleProducerOptions.producerProps`).
 fn producer_properties(options: &Options, files: &Files) -> Result<Properties, Throwable> {
-    let words = ["producer-property", "command-property"];
-    let mut properties = merged(options, files, options.spelling("command-config", "producer.config"), &words)?;
-    if let Some(servers) = options.one("bootstrap-server")? {
-        put(&mut properties, "bootstrap.servers", servers);
+    let property_options = ["producer-property", "command-property"];
+    let mut properties = load_properties(options, files, options.used_name("command-config", "producer.config"), &property_options)?;
+    if let Some(servers) = options.value_of("bootstrap-server")? {
+        set_property(&mut properties, "bootstrap.servers", servers);
     }
-    let codec = match (options.has("compression-codec"), options.one("compression-codec")?) {
+    let codec = match (options.has("compression-codec"), options.value_of("compression-codec")?) {
         (false, _) => "none",
         (true, codec) => codec.filter(|codec| !codec.is_empty()).unwrap_or("gzip"),
     };
-    put(&mut properties, "compression.type", codec);
-    if get(&properties, "client.id").is_none() {
-        put(&mut properties, "client.id", "console-producer");
+    set_property(&mut properties, "compression.type", codec);
+    if get_property(&properties, "client.id").is_none() {
+        set_property(&mut properties, "client.id", "console-producer");
     }
-    for (option, config, usual) in MERGED {
-        if options.has(option) || get(&properties, config).is_none() {
-            put(&mut properties, config, options.one(option)?.unwrap_or(usual));
+    for (option, config, default) in CONFIG_OPTIONS {
+        if options.has(option) || get_property(&properties, config).is_none() {
+            set_property(&mut properties, config, options.value_of(option)?.unwrap_or(default));
         }
     }
     Ok(properties)
 }
 
-impl Writer for ConsoleProducer {
-    fn copy(&self) -> Box<dyn Writer> {
+impl ProducerTool for ConsoleProducer {
+    fn clone_box(&self) -> Box<dyn ProducerTool> {
         Box::new(self.clone())
     }
 
-    fn producer(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
-        Ok((self.topic.clone(), servers::producer_config(&self.properties, brokers)?))
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+        Ok((self.topic.clone(), bootstrap_servers::producer_config(&self.properties, brokers)?))
     }
 
-    fn next(&mut self, pending: u64, ctx: &Ctx<'_>, out: &mut Out) -> Next {
-        if self.sync && pending > 0 {
-            return Next::Wait(None);
+    fn next_action(&mut self, pending: u64, ctx: &Ctx<'_>, out: &mut Out) -> NextAction {
+        if self.is_sync && pending > 0 {
+            return NextAction::Wait(None);
         }
-        if let Some(thrown) = self.failed.take() {
+        if let Some(thrown) = self.fatal_error.take() {
             out.error(thrown.stack_trace());
-            return Next::Close(1);
+            return NextAction::Close(1);
         }
-        if self.has_begun {
-            let goes_on_at = *self.goes_on_at.get_or_insert(ctx.now() + WARM_UP);
-            if ctx.now() < goes_on_at {
-                return Next::Wait(Some(goes_on_at));
+        if self.has_started {
+            let resume_at = *self.resume_at.get_or_insert(ctx.now() + WARM_UP);
+            if ctx.now() < resume_at {
+                return NextAction::Wait(Some(resume_at));
             }
         }
         let Some(line) = self.lines.pop_front() else {
-            return if self.is_open { Next::Wait(None) } else { Next::Close(0) };
+            return if self.is_stdin_open { NextAction::Wait(None) } else { NextAction::Close(0) };
         };
-        self.has_begun = true;
-        match self.reader.record(&line) {
-            Ok(record) => Next::Send(record),
+        self.has_started = true;
+        match self.reader.parse_line(&line) {
+            Ok(record) => NextAction::Send(record),
             Err(thrown) => {
                 out.error(thrown.stack_trace());
-                Next::Close(1)
+                NextAction::Close(1)
             }
         }
     }
 
     /// Handles the result of a send (`ErrorLoggingCallback`).
-    fn told(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
+    fn on_completion(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
         let Err((error, message)) = &outcome.result else { return };
         if self.is_avro && *error == ErrorCode::INVALID_RECORD {
-            self.failed.get_or_insert(Throwable::new(avro::SERIALIZATION, message));
+            self.fatal_error.get_or_insert(Throwable::new(avro::SERIALIZATION_EXCEPTION, message));
             return;
         }
         let thrown = Throwable::of(*error, Some(message));
-        if self.sync {
-            let around = Throwable::around(Throwable::EXECUTION, thrown);
-            self.failed.get_or_insert(around);
+        if self.is_sync {
+            let wrapped = Throwable::around(Throwable::EXECUTION, thrown);
+            self.fatal_error.get_or_insert(wrapped);
             return;
         }
         for record in &outcome.records {
@@ -241,20 +240,20 @@ impl Writer for ConsoleProducer {
                 part.as_ref().map_or("null".to_owned(), |part| format!("{} bytes", part.len()))
             };
             let (key, value) = (size(&record.key), size(&record.value));
-            let what = format!(
+            let text = format!(
                 "Error when sending message to topic {} with key: {key}, value: {value} with error:",
                 outcome.topic
             );
             let logger = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
-            out.log(ctx.wall_clock_ms(), "ERROR", what, logger);
+            out.log(ctx.wall_clock_ms(), "ERROR", text, logger);
             out.error(thrown.stack_trace());
         }
     }
 
-    fn typed(&mut self, line: Option<&str>) {
+    fn on_stdin_line(&mut self, line: Option<&str>) {
         match line {
             Some(line) => self.lines.push_back(line.to_owned()),
-            None => self.is_open = false,
+            None => self.is_stdin_open = false,
         }
     }
 }

@@ -2,15 +2,15 @@
 
 use super::super::java::hash_order;
 use super::super::out::Out;
-use super::reset::partitions_of_argument;
-use super::table::{MISSING, row, titles, widest};
+use super::reset::parse_topic_argument;
+use super::table::{MISSING, print_row, titles, column_width};
 use super::{ConsumerGroups, print_error};
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, Step, Throwable, caught};
 use crate::wire::ErrorCode;
 
 pub(super) fn delete_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let ids = tool.groups(admin)?;
+    let ids = tool.selected_groups(admin)?;
     print_deleted(
         "consumer",
         hash_order(admin.delete_consumer_groups(&ids, tool.timeout()?)?.into_iter().collect()),
@@ -21,23 +21,23 @@ pub(super) fn delete_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, ou
 
 /// Prints the results of deleting groups. `kind` is `consumer` or `share`.
 pub(super) fn print_deleted(kind: &str, results: Vec<(String, Result<(), Throwable>)>, out: &mut Out) {
-    let (mut done, mut failed) = (Vec::new(), Vec::new());
+    let (mut deleted, mut failed) = (Vec::new(), Vec::new());
     for (id, result) in results {
         match result {
-            Ok(()) => done.push(format!("'{id}'")),
-            Err(why) => failed.push((id, why)),
+            Ok(()) => deleted.push(format!("'{id}'")),
+            Err(error) => failed.push((id, error)),
         }
     }
-    let done = done.join(", ");
+    let deleted = deleted.join(", ");
     if failed.is_empty() {
-        return out.line(format_args!("Deletion of requested {kind} groups ({done}) was successful."));
+        return out.line(format_args!("Deletion of requested {kind} groups ({deleted}) was successful."));
     }
     print_error(&format!("Deletion of some {kind} groups failed:"), out);
-    for (id, why) in failed {
-        out.line(format_args!("* Group '{id}' could not be deleted due to: {why}"));
+    for (id, error) in failed {
+        out.line(format_args!("* Group '{id}' could not be deleted due to: {error}"));
     }
-    if !done.is_empty() {
-        out.line(format_args!("\nThese {kind} groups were deleted successfully: {done}"));
+    if !deleted.is_empty() {
+        out.line(format_args!("\nThese {kind} groups were deleted successfully: {deleted}"));
     }
 }
 
@@ -45,8 +45,8 @@ pub(super) fn print_deleted(kind: &str, results: Vec<(String, Result<(), Throwab
 type Outcomes = SortedMap<TopicPartition, Option<Throwable>>;
 
 pub(super) fn delete_offsets(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let group = tool.options.one("group")?.unwrap_or_default();
-    let (error, outcomes) = delete(tool, group, admin)?;
+    let group = tool.options.value_of("group")?.unwrap_or_default();
+    let (error, outcomes) = delete_group_offsets(tool, group, admin)?;
     match error {
         ErrorCode::NONE => out.line(format_args!("Request succeeded for deleting offsets from group {group}.")),
         ErrorCode::INVALID_GROUP_ID
@@ -60,61 +60,61 @@ pub(super) fn delete_offsets(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, o
         }
         other => print_error(&format!("Encountered some unknown error: {other}"), out),
     }
-    let widths = [widest(15, outcomes.keys().map(|tp| &*tp.topic)), 10, 15];
-    row(&widths, &titles(&["TOPIC", "PARTITION", "STATUS"]), out);
+    let widths = [column_width(15, outcomes.keys().map(|tp| &*tp.topic)), 10, 15];
+    print_row(&widths, &titles(&["TOPIC", "PARTITION", "STATUS"]), out);
     let mut rows: Vec<(&TopicPartition, &Option<Throwable>)> = outcomes.iter().collect();
     rows.order_by_key(|(tp, _)| format!("{}{}", tp.topic, tp.partition));
     for (tp, outcome) in rows {
         let partition = if tp.partition >= 0 { tp.partition.to_string() } else { MISSING.to_owned() };
         // The exception comes from a future, so its message is the cause's `toString()`.
-        let status = outcome.as_ref().map_or("Successful".to_owned(), |why| format!("Error: {why}"));
-        row(&widths, &[tp.topic.to_string(), partition, status], out);
+        let status = outcome.as_ref().map_or("Successful".to_owned(), |error| format!("Error: {error}"));
+        print_row(&widths, &[tp.topic.to_string(), partition, status], out);
     }
     out.line("");
     Ok(())
 }
 
-fn delete(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>) -> Step<(ErrorCode, Outcomes)> {
+fn delete_group_offsets(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>) -> Step<(ErrorCode, Outcomes)> {
     let mut outcomes = Outcomes::new();
     let mut partitions = SortedSet::new();
-    let mut whole = SortedSet::new();
-    for argument in tool.options.all("topic") {
+    let mut whole_topics = SortedSet::new();
+    for argument in tool.options.values_of("topic") {
         match argument.contains(':') {
-            true => partitions.extend(partitions_of_argument(argument)?),
-            false => drop(whole.insert(argument.to_owned())),
+            true => partitions.extend(parse_topic_argument(argument)?),
+            false => drop(whole_topics.insert(argument.to_owned())),
         }
     }
-    for (name, topic) in admin.describe_topics(&whole, super::super::topics::PARTITION_LIMIT)? {
+    for (name, topic) in admin.describe_topics(&whole_topics, super::super::topics::PARTITION_LIMIT)? {
         match topic {
             Ok(topic) => {
                 partitions.extend(topic.partitions.iter().map(|p| TopicPartition::new(name.as_str(), p.partition)))
             }
-            Err(why) => drop(outcomes.insert(TopicPartition::new(name, -1), Some(why))),
+            Err(error) => drop(outcomes.insert(TopicPartition::new(name, -1), Some(error))),
         }
     }
     let deleted = caught(admin.delete_consumer_group_offsets(group, &partitions, tool.timeout()?))?;
-    let mut first = ErrorCode::NONE;
+    let mut first_error = ErrorCode::NONE;
     for (tp, ()) in hash_order(partitions.into_iter().map(|tp| (tp, ())).collect()) {
-        let why = match &deleted {
-            Err(why) => Some(why.clone()),
+        let error = match &deleted {
+            Err(error) => Some(error.clone()),
             Ok(errors) => match errors.get(&tp) {
                 Some(error) => (!error.is_ok()).then(|| Throwable::of(*error, None)),
                 None => {
-                    let what =
+                    let message =
                         format!("Offset deletion result for partition \"{tp}\" was not included in the response");
-                    Some(Throwable::new(Throwable::ILLEGAL_ARGUMENT, what))
+                    Some(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))
                 }
             },
         };
-        if first.is_ok()
-            && let Some(why) = &why
+        if first_error.is_ok()
+            && let Some(error) = &error
         {
-            first = why.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR);
+            first_error = error.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR);
         }
-        outcomes.insert(tp, why);
+        outcomes.insert(tp, error);
     }
-    if let Err(why) = &deleted {
-        first = why.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR);
+    if let Err(error) = &deleted {
+        first_error = error.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR);
     }
-    Ok((first, outcomes))
+    Ok((first_error, outcomes))
 }

@@ -2,15 +2,15 @@
 
 use super::super::java::{hash_order, padded};
 use super::super::out::Out;
-use super::table::{MISSING, or_missing, row, titles, widest};
-use super::{ConsumerGroups, future, print_error, unchecked};
+use super::table::{MISSING, or_missing, print_row, titles, column_width};
+use super::{ConsumerGroups, future_get, print_error, unchecked};
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, CommittedOffset, GroupDescription, GroupMember, Step, Throwable};
 
 pub(super) fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let ids = tool.groups(admin)?;
+    let ids = tool.selected_groups(admin)?;
     let has = |name: &str| tool.options.has(name);
-    let groups = described(tool, &ids, admin)?;
+    let groups = describe_groups(tool, &ids, admin)?;
     if has("members") {
         for group in groups.values() {
             print_members(group, has("verbose"), out)?;
@@ -21,9 +21,9 @@ pub(super) fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &m
         }
     } else {
         // Java fetches the groups' offsets in `HashMap` order, but prints them sorted by ID.
-        let in_map = hash_order(groups.iter().map(|(id, group)| (id.clone(), group)).collect());
+        let in_hash_order = hash_order(groups.iter().map(|(id, group)| (id.clone(), group)).collect());
         let mut rows = SortedMap::new();
-        for (id, group) in in_map {
+        for (id, group) in in_hash_order {
             rows.insert(id, partition_rows(tool, group, admin)?);
         }
         for (id, group) in &groups {
@@ -34,7 +34,7 @@ pub(super) fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &m
 }
 
 /// Describes the groups, keyed by ID. Throws the first failure in `HashMap` order.
-fn described(
+fn describe_groups(
     tool: &ConsumerGroups,
     ids: &[String],
     admin: &mut Admin<'_, '_>,
@@ -42,13 +42,13 @@ fn described(
     let groups = admin.describe_consumer_groups(ids, tool.timeout()?)?;
     let mut found = SortedMap::new();
     for (id, group) in hash_order(groups.into_iter().collect()) {
-        found.insert(id, future(group.map_err(Into::into))?);
+        found.insert(id, future_get(group.map_err(Into::into))?);
     }
     Ok(found)
 }
 
 /// Prints any message about the group's state. Returns `true` if its rows should be printed.
-fn is_printed(group: &str, state: &str, rows: usize, out: &mut Out) -> Result<bool, Throwable> {
+fn report_state(group: &str, state: &str, rows: usize, out: &mut Out) -> Result<bool, Throwable> {
     match state {
         "Dead" => print_error(&format!("Consumer group '{group}' does not exist."), out),
         "Empty" => out.error_line(format_args!("\nConsumer group '{group}' has no active members.")),
@@ -82,17 +82,17 @@ fn partition_rows(
     members.order_by_key(|member| std::cmp::Reverse(member.assignment.len()));
     let mut rows = Vec::new();
     for member in &members {
-        rows.extend(rows_of(tool, &member.assignment, &committed, Some(member), admin)?);
+        rows.extend(rows_for_member(tool, &member.assignment, &committed, Some(member), admin)?);
     }
     let assigned: SortedSet<&TopicPartition> = members.iter().flat_map(|member| &member.assignment).collect();
     let orphans: SortedSet<TopicPartition> = committed.keys().filter(|tp| !assigned.contains(tp)).cloned().collect();
     if !orphans.is_empty() {
-        rows.extend(rows_of(tool, &orphans, &committed, None, admin)?);
+        rows.extend(rows_for_member(tool, &orphans, &committed, None, admin)?);
     }
     Ok(rows)
 }
 
-fn rows_of(
+fn rows_for_member(
     tool: &ConsumerGroups,
     partitions: &SortedSet<TopicPartition>,
     committed: &SortedMap<TopicPartition, Option<CommittedOffset>>,
@@ -118,8 +118,8 @@ pub(super) fn log_offsets<'a>(
     timestamp: i64,
     admin: &mut Admin<'_, '_>,
 ) -> Step<SortedMap<TopicPartition, i64>> {
-    let wanted: SortedMap<TopicPartition, i64> = partitions.map(|tp| (tp.clone(), timestamp)).collect();
-    let listed = admin.list_offsets(&wanted, tool.timeout()?)?;
+    let timestamps: SortedMap<TopicPartition, i64> = partitions.map(|tp| (tp.clone(), timestamp)).collect();
+    let listed = admin.list_offsets(&timestamps, tool.timeout()?)?;
     let mut offsets = SortedMap::new();
     for (tp, listed) in listed {
         offsets.insert(tp, unchecked(listed.map_err(Into::into))?.offset);
@@ -148,11 +148,11 @@ fn print_offsets(
     verbose: bool,
     out: &mut Out,
 ) -> Result<(), Throwable> {
-    if !is_printed(&group.group_id, &group.state, rows.len(), out)? {
+    if !report_state(&group.group_id, &group.state, rows.len(), out)? {
         return Ok(());
     }
     let cells: Vec<Vec<String>> = rows.iter().map(|row| offset_cells(&group.group_id, row)).collect();
-    let width = |column: usize| widest(15, cells.iter().map(|row| row[column].as_str()));
+    let width = |column: usize| column_width(15, cells.iter().map(|row| row[column].as_str()));
     let widths = [width(0), width(1), 10, 15, 15, 15, 15, width(7), width(8), 0];
     let shown = |cells: &[String]| -> Vec<String> {
         cells
@@ -168,8 +168,8 @@ fn print_offsets(
         .filter(|(column, _)| verbose || *column != LEADER_EPOCH)
         .map(|(_, w)| w)
         .collect();
-    row(&widths, &shown(&titles(&OFFSET_TITLES)), out);
-    cells.iter().for_each(|cells| row(&widths, &shown(cells), out));
+    print_row(&widths, &shown(&titles(&OFFSET_TITLES)), out);
+    cells.iter().for_each(|cells| print_row(&widths, &shown(cells), out));
     out.line("");
     Ok(())
 }
@@ -194,14 +194,14 @@ fn offset_cells(group: &str, row: &PartitionRow) -> Vec<String> {
 fn print_members(group: &GroupDescription, verbose: bool, out: &mut Out) -> Result<(), Throwable> {
     let members = &group.members;
     // The header is printed even if there are no rows.
-    let printed = is_printed(&group.group_id, &group.state, members.len(), out)?;
-    let with_instance = printed && members.iter().any(|m| m.instance_id.as_deref().is_some_and(|id| !id.is_empty()));
-    let upgraded = |which: bool| members.iter().any(|m| m.is_upgraded == Some(which));
-    let with_upgrade = printed && verbose && upgraded(true) && upgraded(false);
-    let all: Vec<Vec<String>> = members.iter().map(|member| member_cells(group, member)).collect();
-    let width = |least: usize, column: usize| match printed {
-        true => widest(least, all.iter().map(|row| row[column].as_str())),
-        false => least,
+    let has_rows = report_state(&group.group_id, &group.state, members.len(), out)?;
+    let with_instance = has_rows && members.iter().any(|m| m.instance_id.as_deref().is_some_and(|id| !id.is_empty()));
+    let upgraded = |is_upgraded: bool| members.iter().any(|m| m.is_upgraded == Some(is_upgraded));
+    let with_upgrade = has_rows && verbose && upgraded(true) && upgraded(false);
+    let rows: Vec<Vec<String>> = members.iter().map(|member| member_cells(group, member)).collect();
+    let width = |min_width: usize, column: usize| match has_rows {
+        true => column_width(min_width, rows.iter().map(|row| row[column].as_str())),
+        false => min_width,
     };
     let widths = [
         width(15, 0),
@@ -243,10 +243,10 @@ fn print_members(group: &GroupDescription, verbose: bool, out: &mut Out) -> Resu
         "TARGET-ASSIGNMENT",
         "UPGRADED",
     ]);
-    let mut first = title.clone();
-    first[0] = format!("\n{}", padded(&title[0], widths[0]));
-    print(&first);
-    all.iter().for_each(|cells| print(cells));
+    let mut header = title.clone();
+    header[0] = format!("\n{}", padded(&title[0], widths[0]));
+    print(&header);
+    rows.iter().for_each(|cells| print(cells));
     Ok(())
 }
 
@@ -260,15 +260,15 @@ fn member_cells(group: &GroupDescription, member: &GroupMember) -> Vec<String> {
         member.client_id.clone(),
         member.assignment.len().to_string(),
         or_missing(member.epoch),
-        assignment(&member.assignment),
+        format_assignment(&member.assignment),
         or_missing(group.assignment_epoch),
-        assignment(&target),
+        format_assignment(&target),
         or_missing(member.is_upgraded),
     ]
 }
 
 /// Formats an assignment as `orders:0,1;payments:2`.
-pub(super) fn assignment(partitions: &SortedSet<TopicPartition>) -> String {
+pub(super) fn format_assignment(partitions: &SortedSet<TopicPartition>) -> String {
     let mut topics: SortedMap<&str, Vec<String>> = SortedMap::new();
     for tp in partitions {
         topics.entry(&tp.topic).or_default().push(tp.partition.to_string());
@@ -283,26 +283,26 @@ pub(super) fn assignment(partitions: &SortedSet<TopicPartition>) -> String {
 }
 
 fn print_state(group: &GroupDescription, verbose: bool, admin: &Admin<'_, '_>, out: &mut Out) -> Result<(), Throwable> {
-    if !is_printed(&group.group_id, &group.state, 1, out)? {
+    if !report_state(&group.group_id, &group.state, 1, out)? {
         return Ok(());
     }
     let address = admin.address(group.coordinator).map_or(":-1".to_owned(), |address| address.to_string());
     let coordinator = format!("{address}  ({})", group.coordinator);
     let assignor = if group.assignor.is_empty() { MISSING.to_owned() } else { group.assignor.clone() };
     let widths = [group.group_id.len().max(15), coordinator.len().max(25), 20, 20];
-    let mut heads = titles(&["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE"]);
+    let mut headers = titles(&["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE"]);
     let mut cells = vec![group.group_id.clone(), coordinator, assignor, group.state.clone()];
     let mut widths = widths.to_vec();
     if verbose {
-        heads.extend(titles(&["GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"]));
+        headers.extend(titles(&["GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"]));
         cells.extend([or_missing(group.group_epoch), or_missing(group.assignment_epoch)]);
         widths.extend([15, 25]);
     }
-    heads.push("#MEMBERS".into());
+    headers.push("#MEMBERS".into());
     cells.push(group.members.len().to_string());
     widths.push(0);
-    row(&widths, &heads, out);
-    row(&widths, &cells, out);
+    print_row(&widths, &headers, out);
+    print_row(&widths, &cells, out);
     out.line("");
     Ok(())
 }

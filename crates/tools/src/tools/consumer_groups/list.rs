@@ -2,7 +2,7 @@
 
 use super::super::java::{hash_order, padded, split};
 use super::super::out::Out;
-use super::{ConsumerGroups, future, unchecked};
+use super::{ConsumerGroups, future_get, unchecked};
 use crate::base::Sort;
 use crate::client::admin::{Admin, GroupFilter, GroupListing, Step, Throwable};
 
@@ -14,7 +14,7 @@ const TYPES: [&str; 2] = ["Consumer", "Classic"];
 
 /// Matches consumer groups with either protocol, plus groups that only commit offsets
 /// (`ListGroupsOptions.forConsumerGroups`).
-fn consumer_groups() -> GroupFilter {
+fn consumer_group_filter() -> GroupFilter {
     GroupFilter {
         protocol_types: vec![String::new(), "consumer".into()],
         states: Vec::new(),
@@ -23,15 +23,15 @@ fn consumer_groups() -> GroupFilter {
 }
 
 /// Sorts listings in the order of a `HashMap` keyed by group ID.
-pub(super) fn in_map(groups: Vec<GroupListing>) -> Vec<GroupListing> {
+pub(super) fn in_hash_order(groups: Vec<GroupListing>) -> Vec<GroupListing> {
     let by_id = groups.into_iter().map(|group| (group.group_id.clone(), group)).collect();
     hash_order(by_id).into_iter().map(|(_, group)| group).collect()
 }
 
 /// Returns the IDs of all consumer groups.
 pub(super) fn group_ids(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
-    let groups = unchecked(admin.list_groups(&consumer_groups(), tool.timeout()?))?;
-    Ok(in_map(groups).into_iter().map(|group| group.group_id).collect())
+    let groups = unchecked(admin.list_groups(&consumer_group_filter(), tool.timeout()?))?;
+    Ok(in_hash_order(groups).into_iter().map(|group| group.group_id).collect())
 }
 
 pub(super) fn list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
@@ -40,10 +40,10 @@ pub(super) fn list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut O
         group_ids(tool, admin)?.iter().for_each(|id| out.line(id));
         return Ok(());
     }
-    let kinds = wanted(tool.options.one("type")?, &TYPES, "types")?;
-    let states = wanted(tool.options.one("state")?, &STATES, "state")?;
-    let filter = GroupFilter { states, kinds, ..consumer_groups() };
-    let groups = in_map(future(admin.list_groups(&filter, tool.timeout()?))?);
+    let kinds = parse_filter_list(tool.options.value_of("type")?, &TYPES, "types")?;
+    let states = parse_filter_list(tool.options.value_of("state")?, &STATES, "state")?;
+    let filter = GroupFilter { states, kinds, ..consumer_group_filter() };
+    let groups = in_hash_order(future_get(admin.list_groups(&filter, tool.timeout()?))?);
     let id_width = groups.iter().map(|group| group.group_id.len()).fold(15, usize::max) + 10;
     let mut row = |id: &str, kind: &str, state: &str| {
         let kind = if with_type { format!(" {}", padded(kind, 20)) } else { String::new() };
@@ -52,25 +52,25 @@ pub(super) fn list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut O
     };
     row("GROUP", "TYPE", "STATE");
     for group in groups {
-        let known = |text: Option<String>| text.unwrap_or_else(|| "Unknown".into());
-        row(&group.group_id, &known(group.kind), &known(group.state));
+        let or_unknown = |text: Option<String>| text.unwrap_or_else(|| "Unknown".into());
+        row(&group.group_id, &or_unknown(group.kind), &or_unknown(group.state));
     }
     Ok(())
 }
 
 /// Parses a list such as `stable,empty`, and normalizes the capitalization.
-pub(super) fn wanted(list: Option<&str>, valid: &[&str], what: &str) -> Result<Vec<String>, Throwable> {
+pub(super) fn parse_filter_list(list: Option<&str>, valid: &[&str], label: &str) -> Result<Vec<String>, Throwable> {
     let Some(list) = list.filter(|list| !list.is_empty()) else { return Ok(Vec::new()) };
-    let mut wanted = Vec::new();
+    let mut values = Vec::new();
     for word in split(list, ',') {
         let Some(found) = valid.iter().find(|known| known.eq_ignore_ascii_case(word.trim())) else {
-            let plural = if what == "types" { "types" } else { "states" };
-            let message = format!("Invalid {what} list '{list}'. Valid {plural} are: {}", valid.join(", "));
+            let plural = if label == "types" { "types" } else { "states" };
+            let message = format!("Invalid {label} list '{list}'. Valid {plural} are: {}", valid.join(", "));
             return Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message));
         };
-        wanted.push((*found).to_owned());
+        values.push((*found).to_owned());
     }
-    wanted.order();
-    wanted.dedup();
-    Ok(wanted)
+    values.order();
+    values.dedup();
+    Ok(values)
 }

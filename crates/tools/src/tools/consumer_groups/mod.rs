@@ -8,13 +8,13 @@ mod reset;
 pub(super) mod share;
 mod table;
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::topics::unreadable;
-use super::{Program, Refusal, future};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection, future_get};
 use crate::base::SimDuration;
 use crate::client::admin::{Admin, AdminConfig, Step, Stop, Throwable};
 use std::sync::Arc;
@@ -87,9 +87,9 @@ const ACTIONS: [&str; 6] = ["list", "describe", "delete", "reset-offsets", "dele
 const SCENARIOS: [&str; 8] =
     ["to-offset", "to-current", "to-datetime", "from-file", "by-duration", "to-earliest", "to-latest", "shift-by"];
 /// The order in which the tool checks for conflicting scenarios.
-const SCENARIOS_CHECKED: [&str; 8] =
+const SCENARIO_CHECK_ORDER: [&str; 8] =
     ["to-offset", "to-datetime", "by-duration", "to-earliest", "to-latest", "to-current", "shift-by", "from-file"];
-const NO_ACTION: &str = "WARN: No action will be performed as the --execute option is missing. In a future major \
+const NO_ACTION_WARNING: &str = "WARN: No action will be performed as the --execute option is missing. In a future major \
                          release, the default behavior of this command will be to prompt the user before executing \
                          the reset rather than doing a dry run. You should add the --dry-run option explicitly if you \
                          are scripting this command and want to keep the current default behavior without prompting.";
@@ -103,25 +103,25 @@ struct ConsumerGroups {
     is_share: bool,
 }
 
-fn read_options(specs: &'static [Spec], args: &[String]) -> Result<Options, Refusal> {
-    Options::read(specs, args).map_err(|why| match why {
+fn parse_options(specs: &'static [Spec], args: &[String]) -> Result<Options, Rejection> {
+    Options::parse(specs, args).map_err(|error| match error {
         // Kafka's tool doesn't catch this, so the JVM reports it.
-        OptionParseError::Refused(thrown) => {
+        OptionParseError::Rejected(thrown) => {
             let stderr = format!("Exception in thread \"main\" {}", thrown.stack_trace());
-            Refusal::Ends(ToolOutput { stdout: String::new(), stderr, exit: 1 })
+            Rejection::Exit(ToolOutput { stdout: String::new(), stderr, exit: 1 })
         }
-        unbuilt => unreadable(unbuilt),
+        unsimulated => parse_failure(unsimulated),
     })
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let tool = ConsumerGroups { options: read_options(OPTIONS, args)?, files: files.clone(), is_share: false };
-    if let Err(mut ends) = tool.check() {
-        ends.stderr.insert_str(0, &tool.warning());
-        return Err(ends.into());
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let tool = ConsumerGroups { options: parse_options(OPTIONS, args)?, files: files.clone(), is_share: false };
+    if let Err(mut output) = tool.check() {
+        output.stderr.insert_str(0, &tool.warning());
+        return Err(output.into());
     }
-    if let Some(pattern) = tool.options.all("validate-regex").next() {
-        return Err(ToolOutput { stdout: regex::verdict(pattern), ..ToolOutput::default() }.into());
+    if let Some(pattern) = tool.options.values_of("validate-regex").next() {
+        return Err(ToolOutput { stdout: regex::validation_output(pattern), ..ToolOutput::default() }.into());
     }
     Ok(Arc::new(tool))
 }
@@ -131,7 +131,7 @@ impl ConsumerGroups {
     fn warning(&self) -> String {
         let has = |name: &str| self.options.has(name);
         let warns = has("reset-offsets") && !has("dry-run") && !has("execute") && self.check_before_reset().is_ok();
-        if warns { format!("{NO_ACTION}\n") } else { String::new() }
+        if warns { format!("{NO_ACTION_WARNING}\n") } else { String::new() }
     }
 
     /// Runs the checks of `ConsumerGroupCommandOptions.checkArgs`, then checks that there's exactly one action.
@@ -145,9 +145,9 @@ impl ConsumerGroups {
 
     fn check_action(&self, actions: &[&str]) -> Result<(), ToolOutput> {
         let options = &self.options;
-        options.invalid("group", &["all-groups"])?;
-        options.invalid("group", &["list"])?;
-        options.invalid("topic", &["list", "describe"])?;
+        options.check_not_combined("group", &["all-groups"])?;
+        options.check_not_combined("group", &["list"])?;
+        options.check_not_combined("topic", &["list", "describe"])?;
         if actions.iter().filter(|action| options.has(action)).count() == 1 {
             return Ok(());
         }
@@ -164,10 +164,10 @@ impl ConsumerGroups {
                 return Err(options.usage("Option [describe] takes one of these options: [all-groups], [group]"));
             }
             if ["members", "offsets", "state"].iter().filter(|option| has(option)).count() > 1 {
-                let one = "Option [describe] takes at most one of these options: [members], [offsets], [state]";
-                return Err(options.usage(one));
+                let message = "Option [describe] takes at most one of these options: [members], [offsets], [state]";
+                return Err(options.usage(message));
             }
-            if options.all("state").next().is_some() {
+            if options.values_of("state").next().is_some() {
                 return Err(options.usage("Option [describe] does not take a value for [state]"));
             }
         }
@@ -183,8 +183,8 @@ impl ConsumerGroups {
             return Err(options.usage("Option [delete] takes one of these options: [all-groups], [group]"));
         }
         if has("delete") && has("topic") {
-            let what = "The consumer does not support topic-specific offset deletion from a consumer group.";
-            return Err(options.usage(what));
+            let message = "The consumer does not support topic-specific offset deletion from a consumer group.";
+            return Err(options.usage(message));
         }
         if has("delete-offsets") && !(has("group") && has("topic")) {
             return Err(options.usage("Option [delete-offsets] takes the following options: [topic], [group]"));
@@ -200,9 +200,9 @@ impl ConsumerGroups {
         if !options.has("group") && !options.has("all-groups") {
             return Err(options.usage("Option [reset-offsets] takes one of these options: [all-groups], [group]"));
         }
-        for scenario in SCENARIOS_CHECKED {
+        for scenario in SCENARIO_CHECK_ORDER {
             let others: Vec<&str> = SCENARIOS.into_iter().filter(|other| *other != scenario).collect();
-            options.invalid(scenario, &others)?;
+            options.check_not_combined(scenario, &others)?;
         }
         Ok(())
     }
@@ -213,10 +213,10 @@ impl ConsumerGroups {
     }
 
     /// Returns the groups named in the options, or all consumer groups.
-    fn groups(&self, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
+    fn selected_groups(&self, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
         match self.options.has("all-groups") {
             true => list::group_ids(self, admin),
-            false => Ok(self.options.all("group").map(str::to_owned).collect()),
+            false => Ok(self.options.values_of("group").map(str::to_owned).collect()),
         }
     }
 
@@ -227,9 +227,9 @@ impl ConsumerGroups {
     }
 }
 
-impl Program for ConsumerGroups {
+impl AdminTool for ConsumerGroups {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -246,7 +246,7 @@ impl Program for ConsumerGroups {
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
         let is_argument = [Throwable::ILLEGAL_ARGUMENT, "java.lang.NumberFormatException"].contains(&thrown.class());
         if is_argument {
             out.error(self.options.usage(thrown.message()).stderr);
@@ -266,7 +266,7 @@ fn print_error(message: &str, out: &mut Out) {
 
 /// Wraps a future's exception in a `RuntimeException`, as Java methods that can't throw checked exceptions do.
 fn unchecked<T>(step: Step<T>) -> Step<T> {
-    future(step).map_err(|stop| match stop {
+    future_get(step).map_err(|stop| match stop {
         Stop::Failed(thrown) => Stop::Failed(Throwable::around(Throwable::RUNTIME, thrown)),
         stop => stop,
     })

@@ -4,7 +4,7 @@
 use crate::base::re2;
 
 /// Returns the tool's output for a pattern.
-pub(super) fn verdict(pattern: &str) -> String {
+pub(super) fn validation_output(pattern: &str) -> String {
     match re2(pattern) {
         Ok(_) => format!("The regular expression `{pattern}` is valid.\n"),
         Err(reason) => format!("The regular expression `{pattern}` is invalid: {reason}.\n"),
@@ -15,7 +15,7 @@ pub(super) fn verdict(pattern: &str) -> String {
 mod tests {
     #[test]
     fn reports_why_a_pattern_is_invalid() {
-        assert_eq!(super::verdict("a.*"), "The regular expression `a.*` is valid.\n");
-        assert_eq!(super::verdict("["), "The regular expression `[` is invalid: missing closing ].\n");
+        assert_eq!(super::validation_output("a.*"), "The regular expression `a.*` is valid.\n");
+        assert_eq!(super::validation_output("["), "The regular expression `[` is invalid: missing closing ].\n");
     }
 }

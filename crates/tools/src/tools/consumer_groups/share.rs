@@ -6,12 +6,12 @@ use super::super::java::{hash_order, padded};
 use super::super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, optional, switch, valued};
 use super::super::out::{Out, ToolOutput};
 use super::super::topics::PARTITION_LIMIT;
-use super::super::{Program, Refusal, future};
+use super::super::{AdminTool, Rejection, future_get};
 use super::delete::print_deleted;
-use super::describe::assignment;
-use super::table::{or_missing, row, titles, widest};
+use super::describe::format_assignment;
+use super::table::{or_missing, print_row, titles, column_width};
 use super::{ConsumerGroups, DRY_RUN, EXECUTE, EXPORT, FROM_FILE, TIMEOUT, TO_DATETIME, TO_EARLIEST, TO_LATEST};
-use super::{TO_OFFSET, TOPIC, list, print_error, read_options, reset, unchecked};
+use super::{TO_OFFSET, TOPIC, list, print_error, parse_options, reset, unchecked};
 use crate::base::{Sort, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, GroupDescription, GroupFilter, GroupListing, Step, Stop, Throwable, caught};
 use crate::wire::ErrorCode;
@@ -52,17 +52,17 @@ const ABOUT: &str = "This tool helps to list, describe, delete and manage the of
 const ACTIONS: [&str; 5] = ["list", "describe", "delete", "reset-offsets", "delete-offsets"];
 const SCENARIOS: [&str; 6] = ["from-file", "to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"];
 
-pub(in crate::tools) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let tool = ConsumerGroups { options: read_options(OPTIONS, args)?, files: files.clone(), is_share: true };
+pub(in crate::tools) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let tool = ConsumerGroups { options: parse_options(OPTIONS, args)?, files: files.clone(), is_share: true };
     tool.options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
     tool.check_describe()?;
-    check(&tool.options)?;
+    check_args(&tool.options)?;
     tool.check_action(&ACTIONS)?;
     Ok(Arc::new(tool))
 }
 
 /// Runs the checks of `ShareGroupCommandOptions.checkArgs` for the actions that change a group.
-fn check(options: &Options) -> Result<(), ToolOutput> {
+fn check_args(options: &Options) -> Result<(), ToolOutput> {
     let has = |name: &str| options.has(name);
     let (deletes, resets) = (has("delete"), has("reset-offsets"));
     let (action, problem) = match () {
@@ -83,7 +83,7 @@ fn check(options: &Options) -> Result<(), ToolOutput> {
             ("reset-offsets", "takes one of these options: [all-topics], [from-file], [topic]")
         }
         () => match SCENARIOS.iter().position(|scenario| has(scenario)) {
-            Some(first) => return options.invalid(SCENARIOS[first], &SCENARIOS[first + 1..]),
+            Some(first) => return options.check_not_combined(SCENARIOS[first], &SCENARIOS[first + 1..]),
             None => (
                 "reset-offsets",
                 "takes one of these options: [from-file], [to-current], [to-datetime], [to-earliest], [to-latest], \
@@ -105,24 +105,24 @@ pub(super) fn run(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Ou
     }
 }
 
-fn listed(tool: &ConsumerGroups, states: Vec<String>, admin: &mut Admin<'_, '_>) -> Step<Vec<GroupListing>> {
+fn list_share_groups(tool: &ConsumerGroups, states: Vec<String>, admin: &mut Admin<'_, '_>) -> Step<Vec<GroupListing>> {
     let filter = GroupFilter { states, kinds: vec!["Share".into()], protocol_types: Vec::new() };
-    Ok(list::in_map(unchecked(admin.list_groups(&filter, tool.timeout()?))?))
+    Ok(list::in_hash_order(unchecked(admin.list_groups(&filter, tool.timeout()?))?))
 }
 
 /// Returns the groups named in the options, or all share groups.
-fn selected(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>) -> Step<SortedSet<String>> {
-    let mut ids: SortedSet<String> = tool.options.all("group").map(str::to_owned).collect();
+fn selected_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>) -> Step<SortedSet<String>> {
+    let mut ids: SortedSet<String> = tool.options.values_of("group").map(str::to_owned).collect();
     if tool.options.has("all-groups") {
-        listed(tool, Vec::new(), admin)?.into_iter().for_each(|group| _ = ids.insert(group.group_id));
+        list_share_groups(tool, Vec::new(), admin)?.into_iter().for_each(|group| _ = ids.insert(group.group_id));
     }
     Ok(ids)
 }
 
 fn print_list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let states = list::wanted(tool.options.one("state")?, &["Dead", "Empty", "Stable"], "state")?;
-    let groups = listed(tool, states, admin)?;
-    let width = widest(15, groups.iter().map(|group| &*group.group_id));
+    let states = list::parse_filter_list(tool.options.value_of("state")?, &["Dead", "Empty", "Stable"], "state")?;
+    let groups = list_share_groups(tool, states, admin)?;
+    let width = column_width(15, groups.iter().map(|group| &*group.group_id));
     if tool.options.has("state") {
         out.line(format_args!("{} STATE", padded("GROUP", width)));
     }
@@ -161,21 +161,21 @@ const STATE: Columns = &[
 fn print_table(tool: &ConsumerGroups, columns: Columns, mut rows: Vec<Vec<String>>, out: &mut Out) {
     rows.insert(0, columns.iter().map(|(title, _)| (*title).to_owned()).collect());
     let mut widths = Vec::new();
-    for (column, (_, least)) in columns.iter().enumerate().rev() {
-        match least {
+    for (column, (_, min_width)) in columns.iter().enumerate().rev() {
+        match min_width {
             ..0 if !tool.options.has("verbose") => rows.iter_mut().for_each(|cells| drop(cells.remove(column))),
             0 => widths.push(0),
-            _ => widths.insert(0, widest(least.unsigned_abs().into(), rows.iter().map(|cells| &*cells[column]))),
+            _ => widths.insert(0, column_width(min_width.unsigned_abs().into(), rows.iter().map(|cells| &*cells[column]))),
         }
     }
-    rows.iter().for_each(|cells| row(&widths, cells, out));
+    rows.iter().for_each(|cells| print_row(&widths, cells, out));
     out.line("");
 }
 
 fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let mut groups = Vec::new();
-    for id in &selected(tool, admin)? {
-        groups.push(future(admin.describe_share_group(id, tool.timeout()?))?);
+    for id in &selected_groups(tool, admin)? {
+        groups.push(future_get(admin.describe_share_group(id, tool.timeout()?))?);
     }
     let has = |name: &str| tool.options.has(name);
     for GroupDescription { group_id: id, state, mut members, coordinator, group_epoch, assignment_epoch, .. } in groups
@@ -191,10 +191,10 @@ fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> 
             print_table(tool, STATE, rows, out);
         } else if has("members") {
             members.order_by(|a, b| a.member_id.cmp(&b.member_id));
-            for it in members {
-                let count = it.assignment.len().to_string();
-                let assigned = if it.assignment.is_empty() { String::new() } else { assignment(&it.assignment) };
-                rows.push(vec![id.clone(), it.member_id, it.host, it.client_id, count, or_missing(it.epoch), assigned]);
+            for member in members {
+                let count = member.assignment.len().to_string();
+                let assigned = if member.assignment.is_empty() { String::new() } else { format_assignment(&member.assignment) };
+                rows.push(vec![id.clone(), member.member_id, member.host, member.client_id, count, or_missing(member.epoch), assigned]);
             }
             if !rows.is_empty() {
                 print_table(tool, MEMBERS, rows, out);
@@ -202,10 +202,10 @@ fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> 
         } else {
             let mut offsets = unchecked(admin.list_share_group_offsets(&id, tool.timeout()?))?;
             offsets.order_by(|a, b| a.partition.cmp(&b.partition));
-            for it in offsets {
-                let (topic, index) = (it.partition.topic.to_string(), it.partition.partition.to_string());
-                let (epoch, start) = (or_missing(it.leader_epoch), or_missing(it.start_offset));
-                rows.push(vec![id.clone(), topic, index, epoch, start, or_missing(it.lag)]);
+            for offset in offsets {
+                let (topic, index) = (offset.partition.topic.to_string(), offset.partition.partition.to_string());
+                let (epoch, start) = (or_missing(offset.leader_epoch), or_missing(offset.start_offset));
+                rows.push(vec![id.clone(), topic, index, epoch, start, or_missing(offset.lag)]);
             }
             print_table(tool, OFFSETS, rows, out);
         }
@@ -214,9 +214,9 @@ fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> 
 }
 
 fn delete(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let known = listed(tool, Vec::new(), admin)?;
+    let known = list_share_groups(tool, Vec::new(), admin)?;
     let (mut results, mut empty) = (Vec::new(), Vec::new());
-    for id in selected(tool, admin)? {
+    for id in selected_groups(tool, admin)? {
         let (error, message) = match known.iter().find(|group| group.group_id == id) {
             None => (ErrorCode::GROUP_ID_NOT_FOUND, format!("Group '{id}' is not a share group.")),
             Some(group) if group.state.as_deref() != Some("Empty") => {
@@ -236,35 +236,35 @@ fn delete(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> St
 }
 
 fn delete_offsets(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let group = tool.options.one("group")?.unwrap_or_default();
-    let topics: SortedSet<String> = tool.options.all("topic").map(str::to_owned).collect();
+    let group = tool.options.value_of("group")?.unwrap_or_default();
+    let topics: SortedSet<String> = tool.options.values_of("topic").map(str::to_owned).collect();
     let result = caught(admin.delete_share_group_offsets(group, &topics, tool.timeout()?))?;
-    if let Err(why) = &result {
-        print_error(why.message(), out);
+    if let Err(error) = &result {
+        print_error(error.message(), out);
     }
-    let widths = [widest(15, topics.iter().map(String::as_str)), 0];
-    row(&widths, &titles(&["TOPIC", "STATUS"]), out);
+    let widths = [column_width(15, topics.iter().map(String::as_str)), 0];
+    print_row(&widths, &titles(&["TOPIC", "STATUS"]), out);
     for topic in &topics {
         let failure = result.as_ref().map_or_else(Some, |failed| Some(&failed.iter().find(|it| it.0 == *topic)?.1));
-        let status = failure.map_or("Successful".to_owned(), |why| format!("Error: {}", why.message()));
-        row(&widths, &[topic.clone(), status], out);
+        let status = failure.map_or("Successful".to_owned(), |error| format!("Error: {}", error.message()));
+        print_row(&widths, &[topic.clone(), status], out);
     }
     out.line("");
     Ok(())
 }
 
 fn reset_offsets(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let (group, timeout) = (tool.options.one("group")?.unwrap_or_default(), tool.timeout()?);
+    let (group, timeout) = (tool.options.value_of("group")?.unwrap_or_default(), tool.timeout()?);
     let problem = match caught(admin.describe_share_group(group, timeout))? {
-        Ok(it) => (it.state == "Stable").then(|| format!("Share group '{group}' is not empty.")),
-        Err(why) => (!why.is(ErrorCode::GROUP_ID_NOT_FOUND)).then(|| why.message().to_owned()),
+        Ok(description) => (description.state == "Stable").then(|| format!("Share group '{group}' is not empty.")),
+        Err(error) => (!error.is(ErrorCode::GROUP_ID_NOT_FOUND)).then(|| error.message().to_owned()),
     };
     if let Some(problem) = problem {
         out.error_line(problem);
         return Err(Stop::Exit(1));
     }
     let partitions = match tool.options.has("topic") {
-        true => reset::partitions(tool, group, admin, out)?,
+        true => reset::partitions_to_reset(tool, group, admin, out)?,
         false => admin.list_share_group_offsets(group, timeout)?.into_iter().map(|it| it.partition).collect(),
     };
     let topics =
@@ -277,13 +277,13 @@ fn reset_offsets(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out
         let message = format!("The partitions \"{}\" do not exist", missing.join(","));
         return Err(Throwable::of(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, Some(&message)).into());
     }
-    let mut plan = reset::planned(tool, group, &partitions, admin, out)?;
+    let mut plan = reset::plan_offsets(tool, group, &partitions, admin, out)?;
     plan.order();
     if tool.options.has("execute") {
         admin.alter_share_group_offsets(group, &plan.iter().cloned().collect(), timeout)?;
     }
     if tool.options.has("export") {
-        out.line(reset::exported(tool, &[(group.to_owned(), plan)]));
+        out.line(reset::export_csv(tool, &[(group.to_owned(), plan)]));
         return Ok(());
     }
     let cells = |(tp, offset): (TopicPartition, i64)| {

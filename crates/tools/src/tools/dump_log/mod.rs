@@ -5,11 +5,11 @@
 
 pub(super) mod offsets;
 
-use super::console::died;
+use super::console::uncaught_exception;
 use super::options::{HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{NotBuilt, Refusal};
+use super::topics::parse_failure;
+use super::{UnsimulatedFeature, Rejection};
 use crate::base::uuid_text;
 use crate::client::admin::Throwable;
 use crate::wire::control::{self, Control};
@@ -19,7 +19,7 @@ use crate::wire::records::{self, BatchHeader, Record};
 use bytes::{Buf, Bytes};
 
 const OPTIONS: &[Spec] = &[
-    switch("cluster-metadata-decoder", "Decode the records as cluster metadata.").unbuilt(),
+    switch("cluster-metadata-decoder", "Decode the records as cluster metadata.").unsimulated(),
     switch("deep-iteration", "Show each record. Implied by --print-data-log."),
     valued(
         "files",
@@ -27,23 +27,23 @@ const OPTIONS: &[Spec] = &[
         "Files to dump, such as /tmp/kafka-logs/orders-0/00000000000000000000.log.",
     ),
     HELP,
-    switch("index-sanity-check", "Check an index without printing it.").unbuilt(),
-    optional("key-decoder-class", "Decoder class for keys.").unbuilt(),
+    switch("index-sanity-check", "Check an index without printing it.").unsimulated(),
+    optional("key-decoder-class", "Decoder class for keys.").unsimulated(),
     valued("max-bytes", "<Integer: size>", "Read at most this many bytes from each file."),
     valued("max-message-size", "<Integer: size>", "Size of the largest record. Has no effect in the simulator."),
     switch("offsets-decoder", "Decode and show the records as __consumer_offsets data."),
     switch("print-data-log", "Show the contents of each record."),
-    switch("remote-log-metadata-decoder", "Decode the records as remote storage metadata.").unbuilt(),
+    switch("remote-log-metadata-decoder", "Decode the records as remote storage metadata.").unsimulated(),
     switch("share-group-state-decoder", "Decode and show the records as __share_group_state data."),
     switch("skip-record-metadata", "Show only each record's key and value."),
-    switch("transaction-log-decoder", "Decode the records as transaction state.").unbuilt(),
-    optional("value-decoder-class", "Decoder class for values.").unbuilt(),
-    switch("verify-index-only", "Verify an index without printing it.").unbuilt(),
+    switch("transaction-log-decoder", "Decode the records as transaction state.").unsimulated(),
+    optional("value-decoder-class", "Decoder class for values.").unsimulated(),
+    switch("verify-index-only", "Verify an index without printing it.").unsimulated(),
     VERSION,
 ];
 
 /// The file extension of aborted transaction indexes.
-const ABORTED: &str = ".txnindex";
+const TXN_INDEX_SUFFIX: &str = ".txnindex";
 
 const ABOUT: &str = "This tool helps to parse a log file and dump its contents to the console, useful for debugging a \
                      seemingly corrupt log segment.";
@@ -55,20 +55,20 @@ pub(super) struct DumpLog {
     pub(super) files: Vec<String>,
 }
 
-pub(super) fn read(args: &[String]) -> Result<DumpLog, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(|why| match why {
-        OptionParseError::Refused(thrown) => died(&thrown).into(),
-        unbuilt => unreadable(unbuilt),
+pub(super) fn parse(args: &[String]) -> Result<DumpLog, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(|error| match error {
+        OptionParseError::Rejected(thrown) => uncaught_exception(&thrown).into(),
+        unsimulated => parse_failure(unsimulated),
     })?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    options.required(&["files"])?;
-    let named = options.all("files").flat_map(|files| files.split(',')).map(str::trim);
+    options.check_required(&["files"])?;
+    let named = options.values_of("files").flat_map(|files| files.split(',')).map(str::trim);
     let files: Vec<String> = named.filter(|file| !file.is_empty()).map(str::to_owned).collect();
-    let is_read = |file: &str| file.ends_with(".log") || file.ends_with(ABORTED);
-    if let Some(file) = files.iter().find(|file| !is_read(file)) {
+    let is_supported = |file: &str| file.ends_with(".log") || file.ends_with(TXN_INDEX_SUFFIX);
+    if let Some(file) = files.iter().find(|file| !is_supported(file)) {
         let argument = args.iter().position(|arg| arg.contains(file.as_str()));
-        let ending = file.rsplit_once('.').map_or("", |(_, ending)| ending);
-        return Err(Refusal::NotBuilt(NotBuilt { argument, what: format!("a dump of `.{ending}` files") }));
+        let extension = file.rsplit_once('.').map_or("", |(_, extension)| extension);
+        return Err(Rejection::Unsimulated(UnsimulatedFeature { argument, what: format!("a dump of `.{extension}` files") }));
     }
     Ok(DumpLog { options, files })
 }
@@ -79,8 +79,8 @@ impl DumpLog {
         for path in &self.files {
             out.line(format_args!("Dumping {path}"));
             let batches = files.iter().find(|(file, _)| file == path).map(|(_, batches)| batches.as_slice());
-            if path.ends_with(ABORTED) {
-                batches.into_iter().flatten().for_each(|entry| out.line(aborted(entry.clone())));
+            if path.ends_with(TXN_INDEX_SUFFIX) {
+                batches.into_iter().flatten().for_each(|entry| out.line(format_aborted_txn(entry.clone())));
                 continue;
             }
             if let Err(thrown) = self.dump(path, batches, out) {
@@ -96,24 +96,24 @@ impl DumpLog {
         let start = crate::tools::java::parse_long(name)?;
         let batches = batches.ok_or_else(|| Throwable::new("java.nio.file.NoSuchFileException", path))?;
         out.line(format_args!("Log starting offset: {start}"));
-        let most = self.options.int("max-bytes")?.map_or(usize::MAX, |most| usize::try_from(most).unwrap_or(0));
+        let max_bytes = self.options.int("max-bytes")?.map_or(usize::MAX, |max_bytes| usize::try_from(max_bytes).unwrap_or(0));
         let mut position = 0;
         for batch in batches {
-            let Some(header) = records::header(batch).ok().filter(|_| position + batch.len() <= most) else { break };
+            let Some(header) = records::header(batch).ok().filter(|_| position + batch.len() <= max_bytes) else { break };
             let is_valid = records::check_crc(batch).is_ok();
             out.line(batch_line(&header, position, is_valid));
             if ["print-data-log", "deep-iteration", "offsets-decoder", "share-group-state-decoder"]
                 .iter()
                 .any(|flag| self.options.has(flag))
             {
-                self.records(&header, batch, out);
+                self.dump_records(&header, batch, out);
             }
             position += batch.len();
         }
         Ok(())
     }
 
-    fn records(&self, header: &BatchHeader, batch: &Bytes, out: &mut Out) {
+    fn dump_records(&self, header: &BatchHeader, batch: &Bytes, out: &mut Out) {
         let text = |part: &Option<Bytes>| part.as_ref().map(|part| String::from_utf8_lossy(part).into_owned());
         let is_share_state = self.options.has("share-group-state-decoder");
         let decodes = is_share_state || self.options.has("offsets-decoder");
@@ -122,28 +122,28 @@ impl DumpLog {
             let delta = (offset - header.base_offset) as i32;
             let sequence = if header.base_sequence < 0 { -1 } else { header.base_sequence.wrapping_add(delta) };
             // Kafka prints `|` before the first field, unless that field is the payload.
-            let (mut line, mut before) = (String::new(), "| ");
+            let (mut line, mut separator) = (String::new(), "| ");
             if !self.options.has("skip-record-metadata") {
                 let names: Vec<&str> = record.headers.iter().map(|(name, _)| name.as_str()).collect();
                 line += &format!(
-                    "{before}offset: {offset} {}: {} keySize: {} valueSize: {} sequence: {sequence} headerKeys: [{}]",
-                    date_of(header),
+                    "{separator}offset: {offset} {}: {} keySize: {} valueSize: {} sequence: {sequence} headerKeys: [{}]",
+                    timestamp_type_name(header),
                     record.timestamp_ms,
                     size(&record.key),
                     size(&record.value),
                     names.join(",")
                 );
-                before = " ";
+                separator = " ";
                 if header.is_control() {
-                    line += &control(record);
+                    line += &format_control_record(record);
                 }
             }
             if (decodes || self.options.has("print-data-log")) && !header.is_control() {
                 let (key, value) = match decodes {
-                    true => offsets::decoded(*offset, record, is_share_state),
+                    true => offsets::format_record(*offset, record, is_share_state),
                     false => (text(&record.key), text(&record.value)),
                 };
-                line += &key.map_or_else(String::new, |key| format!("{before}key: {key}"));
+                line += &key.map_or_else(String::new, |key| format!("{separator}key: {key}"));
                 line += &value.map_or_else(String::new, |value| format!(" payload: {value}"));
             }
             out.line(line);
@@ -151,8 +151,7 @@ impl DumpLog {
     }
 }
 
-/// Formats an entry of an aborted transaction index.
-fn aborted(mut entry: Bytes) -> String {
+fn format_aborted_txn(mut entry: Bytes) -> String {
     let (version, producer_id) = (entry.get_i16(), entry.get_i64());
     let (first, last, stable) = (entry.get_i64(), entry.get_i64(), entry.get_i64());
     format!(
@@ -161,7 +160,7 @@ fn aborted(mut entry: Bytes) -> String {
 }
 
 /// Formats a control record. If it can't be parsed, Kafka's tool fails, but we print nothing.
-fn control(record: &Record) -> String {
+fn format_control_record(record: &Record) -> String {
     let voters = |voters: &[Voter]| {
         let voters: Vec<String> = voters.iter().map(|voter| format!("{{\"voterId\":{}}}", voter.voter_id)).collect();
         voters.join(",")
@@ -193,8 +192,8 @@ fn control(record: &Record) -> String {
 /// Formats a voters record like Kafka's JSON converter.
 fn voters_json(record: &VotersRecord) -> String {
     let voter = |voter: &voters_record::Voter| {
-        let endpoint = |e: &voters_record::Endpoint| {
-            format!("{{\"name\":\"{}\",\"host\":\"{}\",\"port\":{}}}", &*e.name, &*e.host, e.port)
+        let endpoint = |endpoint: &voters_record::Endpoint| {
+            format!("{{\"name\":\"{}\",\"host\":\"{}\",\"port\":{}}}", &*endpoint.name, &*endpoint.host, endpoint.port)
         };
         let endpoints: Vec<String> = voter.endpoints.iter().map(endpoint).collect();
         let versions = &voter.k_raft_version_feature;
@@ -212,8 +211,7 @@ fn voters_json(record: &VotersRecord) -> String {
     format!("{{\"version\":{},\"voters\":[{}]}}", record.version, voters.join(","))
 }
 
-/// Returns the name of a batch's timestamp type.
-fn date_of(header: &BatchHeader) -> &'static str {
+fn timestamp_type_name(header: &BatchHeader) -> &'static str {
     if header.attributes & 1 << 3 == 0 { "CreateTime" } else { "LogAppendTime" }
 }
 
@@ -230,7 +228,7 @@ fn batch_line(header: &BatchHeader, position: usize, is_valid: bool) -> String {
         header.leader_epoch,
         header.is_transactional(),
         header.is_control(),
-        date_of(header),
+        timestamp_type_name(header),
         header.max_timestamp_ms,
         header.size,
         header.compression().map_or("unknown", |codec| codec.name()),
@@ -267,7 +265,7 @@ mod tests {
         let bytes = |hex: &&str| (0..hex.len()).step_by(2).map(|at| byte(hex, at)).collect::<Vec<u8>>().into();
         let files = [(file.to_owned(), BATCHES.iter().map(bytes).collect())];
         let mut out = Out::default();
-        assert_eq!(read(&args).expect("flags of the tool's").run(&files, &mut out), 0);
+        assert_eq!(parse(&args).expect("flags of the tool's").run(&files, &mut out), 0);
         out.stdout.lines().skip(2).filter(|line| !line.starts_with("base")).map(str::to_owned).collect()
     }
 
@@ -277,7 +275,7 @@ mod tests {
         let lines = dump("--print-data-log");
         let ends: Vec<&str> =
             lines.iter().filter_map(|line| line.split_once(" headerKeys: []")).map(|it| it.1).collect();
-        let kafkas = [
+        let expected = [
             " key: k payload: v",
             " endTxnMarker: COMMIT coordinatorEpoch: 9",
             " endTxnMarker: ABORT coordinatorEpoch: 10",
@@ -285,11 +283,11 @@ mod tests {
             r#" SnapshotHeader {"version":0,"lastContainedLogTimestamp":44}"#,
             r#" SnapshotFooter {"version":0}"#,
         ];
-        assert_eq!(ends, kafkas);
+        assert_eq!(ends, expected);
         let entry =
             [0, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2];
-        let kafkas = "version: 0 producerId: 7 firstOffset: 0 lastOffset: 1 lastStableOffset: 2";
-        assert_eq!(aborted(Bytes::copy_from_slice(&entry)), kafkas);
+        let expected = "version: 0 producerId: 7 firstOffset: 0 lastOffset: 1 lastStableOffset: 2";
+        assert_eq!(format_aborted_txn(Bytes::copy_from_slice(&entry)), expected);
         assert_eq!(dump("--print-data-log --skip-record-metadata")[..2], ["| key: k payload: v", ""]);
     }
 }

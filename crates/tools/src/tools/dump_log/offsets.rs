@@ -16,14 +16,14 @@ use bytes::Bytes;
 const GROUP_METADATA: i16 = 2;
 
 /// Returns the key and value that the tool prints for a record.
-pub(super) fn decoded(offset: i64, record: &Record, is_share_state: bool) -> (Option<String>, Option<String>) {
+pub(super) fn format_record(offset: i64, record: &Record, is_share_state: bool) -> (Option<String>, Option<String>) {
     let Some(key) = &record.key else { return (None, None) };
     // Both topics number their record types from 0, so the schema adds a constant to the share coordinator's.
     let shift = if is_share_state { SHARE_STATE_TYPES } else { 0 };
     match decode(key, record.value.as_ref(), shift) {
         Ok((key, value)) => {
-            let value = value.map_or_else(|| "<DELETE>".into(), |value| wrapped("version", value));
-            (Some(wrapped("type", key)), Some(value))
+            let value = value.map_or_else(|| "<DELETE>".into(), |value| format_labeled("version", value));
+            (Some(format_labeled("type", key)), Some(value))
         }
         Err(FrameError::UnknownApi(kind)) => {
             let kind = kind.wrapping_sub(shift);
@@ -59,7 +59,7 @@ fn decode(key: &Bytes, value: Option<&Bytes>, shift: i16) -> Result<(Numbered, O
     }
     let key = &Bytes::from(key);
     let (kind, fields) = coordinator_key(key)?;
-    let key = (kind - shift, object(&fields, key));
+    let key = (kind - shift, fields_to_json(&fields, key));
     let Some(value) = value else { return Ok((key, None)) };
     let (version, mut fields) = coordinator_value(value, kind)?;
     // This tagged field comes last in the record, but Kafka prints it where the schema declares it.
@@ -67,23 +67,23 @@ fn decode(key: &Bytes, value: Option<&Bytes>, shift: i16) -> Result<(Numbered, O
     if let (Some(start), Some(count)) = (position("StartOffset"), position("DeliveryCompleteCount")) {
         fields[start + 1..=count].rotate_right(1);
     }
-    let mut json = object(&fields, value);
+    let mut json = fields_to_json(&fields, value);
     if kind == GROUP_METADATA {
-        read_members(&mut json);
+        decode_members(&mut json);
     }
     Ok((key, Some((version, json))))
 }
 
-fn wrapped(label: &str, (number, data): Numbered) -> String {
+fn format_labeled(label: &str, (number, data): Numbered) -> String {
     Json::Object(vec![(label.into(), Json::Text(number.to_string())), ("data".into(), data)]).to_string()
 }
 
-fn object(fields: &[Field], bytes: &[u8]) -> Json {
+fn fields_to_json(fields: &[Field], bytes: &[u8]) -> Json {
     let name = |name: &str| name[..1].to_ascii_lowercase() + &name[1..];
-    Json::Object(fields.iter().map(|field| (name(field.name), json(&field.value, bytes))).collect())
+    Json::Object(fields.iter().map(|field| (name(field.name), value_to_json(&field.value, bytes))).collect())
 }
 
-fn json(value: &Value, bytes: &[u8]) -> Json {
+fn value_to_json(value: &Value, bytes: &[u8]) -> Json {
     match value {
         Value::Null => Json::Null,
         Value::Bool(value) => Json::Bool(*value),
@@ -92,28 +92,28 @@ fn json(value: &Value, bytes: &[u8]) -> Json {
         Value::Text(text) => Json::Text(text.clone()),
         Value::Uuid(id) => Json::Text(uuid_text(*id)),
         Value::Bytes(range) | Value::Records(range) => Json::Text(STANDARD.encode(&bytes[range.clone()])),
-        Value::Array(elements) => Json::Array(elements.iter().map(|element| json(&element.value, bytes)).collect()),
-        Value::Struct(fields) => object(fields, bytes),
+        Value::Array(elements) => Json::Array(elements.iter().map(|element| value_to_json(&element.value, bytes)).collect()),
+        Value::Struct(fields) => fields_to_json(fields, bytes),
     }
 }
 
 /// Decodes the members' subscriptions and assignments, if this is a classic consumer group.
-fn read_members(group: &mut Json) {
+fn decode_members(group: &mut Json) {
     if group.field("protocolType") != Some(&Json::from("consumer")) {
         return;
     }
     let Some(Json::Array(members)) = group.field_mut("members") else { return };
     for member in members {
-        for (name, read) in [("subscription", subscription as fn(&Bytes) -> Option<Json>), ("assignment", assignment)] {
+        for (name, decode) in [("subscription", subscription_json as fn(&Bytes) -> Option<Json>), ("assignment", assignment_json)] {
             let Some(value) = member.field_mut(name) else { continue };
             let Json::Text(text) = &*value else { continue };
-            let read = read(&STANDARD.decode(text).unwrap_or_default().into());
-            read.into_iter().for_each(|json| *value = json);
+            let decoded = decode(&STANDARD.decode(text).unwrap_or_default().into());
+            decoded.into_iter().for_each(|json| *value = json);
         }
     }
 }
 
-fn subscription(bytes: &Bytes) -> Option<Json> {
+fn subscription_json(bytes: &Bytes) -> Option<Json> {
     let subscription = Subscription::decode(bytes).ok()?;
     let version = bytes[1];
     let mut fields = vec![
@@ -121,7 +121,7 @@ fn subscription(bytes: &Bytes) -> Option<Json> {
         ("userData".into(), user_data(subscription.user_data.as_ref())),
     ];
     if version >= 1 {
-        fields.push(("ownedPartitions".into(), partitions(&subscription.owned_partitions)));
+        fields.push(("ownedPartitions".into(), partitions_json(&subscription.owned_partitions)));
     }
     if version >= 2 {
         fields.push(("generationId".into(), Json::Number(subscription.generation_id.unwrap_or(-1).into())));
@@ -132,10 +132,10 @@ fn subscription(bytes: &Bytes) -> Option<Json> {
     Some(Json::Object(fields))
 }
 
-fn assignment(bytes: &Bytes) -> Option<Json> {
+fn assignment_json(bytes: &Bytes) -> Option<Json> {
     let assignment = Assignment::decode(bytes).ok()?;
     let fields = [
-        ("assignedPartitions".into(), partitions(&assignment.partitions)),
+        ("assignedPartitions".into(), partitions_json(&assignment.partitions)),
         ("userData".into(), user_data(assignment.user_data.as_ref())),
     ];
     Some(Json::Object(fields.into()))
@@ -146,15 +146,15 @@ fn user_data(data: Option<&Bytes>) -> Json {
 }
 
 /// Groups partitions by topic.
-fn partitions(partitions: &[TopicPartition]) -> Json {
-    let of_topics = partitions.chunk_by(|a, b| a.topic == b.topic).map(|of_topic| {
-        let indexes = of_topic.iter().map(|tp| Json::Number(tp.partition.into())).collect();
+fn partitions_json(partitions: &[TopicPartition]) -> Json {
+    let topics = partitions.chunk_by(|a, b| a.topic == b.topic).map(|topic_partitions| {
+        let indexes = topic_partitions.iter().map(|tp| Json::Number(tp.partition.into())).collect();
         Json::Object(vec![
-            ("topic".into(), Json::from(&*of_topic[0].topic)),
+            ("topic".into(), Json::from(&*topic_partitions[0].topic)),
             ("partitions".into(), Json::Array(indexes)),
         ])
     });
-    Json::Array(of_topics.collect())
+    Json::Array(topics.collect())
 }
 
 #[cfg(test)]
@@ -170,7 +170,7 @@ mod tests {
         let printed = |key: &str, value: Option<&str>| {
             let record =
                 Record { timestamp_ms: 0, key: Some(bytes(key)), value: value.map(bytes), headers: Vec::new() };
-            let (key, value) = decoded(7, &record, false);
+            let (key, value) = format_record(7, &record, false);
             (key.unwrap_or_default(), value.unwrap_or_default())
         };
         let group = r#"{"type":"3","data":{"groupId":"g"}}"#;
@@ -197,8 +197,8 @@ mod tests {
         let members = Json::Array(vec![Json::Object(member)]);
         let mut group =
             Json::Object(vec![("protocolType".into(), Json::from("consumer")), ("members".into(), members)]);
-        read_members(&mut group);
-        let kafkas = r#"{"protocolType":"consumer","members":[{"subscription":{"topics":["t"],"userData":null,"ownedPartitions":[],"generationId":-1,"rackId":null},"assignment":{"assignedPartitions":[{"topic":"t","partitions":[0,1]}],"userData":null}}]}"#;
-        assert_eq!(group.to_string(), kafkas);
+        decode_members(&mut group);
+        let expected = r#"{"protocolType":"consumer","members":[{"subscription":{"topics":["t"],"userData":null,"ownedPartitions":[],"generationId":-1,"rackId":null},"assignment":{"assignedPartitions":[{"topic":"t","partitions":[0,1]}],"userData":null}}]}"#;
+        assert_eq!(group.to_string(), expected);
     }
 }

@@ -49,17 +49,17 @@ const DEFAULT_CAPACITY: usize = 16;
 
 /// Returns the iteration order of a `HashMap` that `entries` were inserted into, in order.
 pub(in crate::tools) fn hash_order<K: JavaHash, V>(entries: Vec<(K, V)>) -> Vec<(K, V)> {
-    in_buckets(entries, DEFAULT_CAPACITY)
+    sort_by_bucket(entries, DEFAULT_CAPACITY)
 }
 
 /// Like [`hash_order`], but for a map with an initial capacity (`new HashMap<>(n)`).
-pub(in crate::tools) fn hash_order_sized<K: JavaHash, V>(entries: Vec<(K, V)>, made_for: usize) -> Vec<(K, V)> {
-    in_buckets(entries, made_for.next_power_of_two().max(1))
+pub(in crate::tools) fn hash_order_sized<K: JavaHash, V>(entries: Vec<(K, V)>, initial_capacity: usize) -> Vec<(K, V)> {
+    sort_by_bucket(entries, initial_capacity.next_power_of_two().max(1))
 }
 
-fn in_buckets<K: JavaHash, V>(mut entries: Vec<(K, V)>, made_with: usize) -> Vec<(K, V)> {
+fn sort_by_bucket<K: JavaHash, V>(mut entries: Vec<(K, V)>, initial_capacity: usize) -> Vec<(K, V)> {
     // The table doubles when it's more than 75% full. Keys in the same bucket keep their order.
-    let mut capacity = made_with;
+    let mut capacity = initial_capacity;
     while entries.len() * 4 > capacity * 3 {
         capacity *= 2;
     }
@@ -91,7 +91,7 @@ mod tests {
             "g1",
             "g848",
         ];
-        let walked = [
+        let expected = [
             "console-consumer-12871",
             "console-consumer-67803",
             "console-consumer-5098",
@@ -100,7 +100,7 @@ mod tests {
             "g848",
             "console-consumer-25496",
         ];
-        assert_eq!(order(&sorted), walked);
+        assert_eq!(order(&sorted), expected);
         assert_eq!(order(&["cfg", "orders", "quickstart-events"]), ["quickstart-events", "cfg", "orders"]);
     }
 

@@ -8,7 +8,7 @@ mod time;
 pub(super) use crate::base::Json;
 pub(super) use hash::{JavaHash, hash_order, hash_order_sized, string_hash};
 pub use properties::numbered_properties;
-pub(super) use properties::properties;
+pub(super) use properties::parse_properties;
 pub use time::log_time;
 pub(super) use time::{date_text, parse_date_time, parse_duration_ms};
 
@@ -27,7 +27,7 @@ pub(super) fn padded(text: impl std::fmt::Display, width: usize) -> String {
 /// # Errors
 /// `NumberFormatException`.
 pub(super) fn parse_int(text: &str) -> Result<i32, Throwable> {
-    parse_number(text).and_then(|number| i32::try_from(number).map_err(|_| no_number(text)))
+    parse_number(text).and_then(|number| i32::try_from(number).map_err(|_| number_format_exception(text)))
 }
 
 /// `Short.parseShort`.
@@ -35,7 +35,7 @@ pub(super) fn parse_int(text: &str) -> Result<i32, Throwable> {
 /// # Errors
 /// `NumberFormatException`.
 pub(super) fn parse_short(text: &str) -> Result<i16, Throwable> {
-    parse_number(text).and_then(|number| i16::try_from(number).map_err(|_| no_number(text)))
+    parse_number(text).and_then(|number| i16::try_from(number).map_err(|_| number_format_exception(text)))
 }
 
 /// `Long.parseLong`.
@@ -43,15 +43,15 @@ pub(super) fn parse_short(text: &str) -> Result<i16, Throwable> {
 /// # Errors
 /// `NumberFormatException`.
 pub(super) fn parse_long(text: &str) -> Result<i64, Throwable> {
-    parse_number(text).and_then(|number| i64::try_from(number).map_err(|_| no_number(text)))
+    parse_number(text).and_then(|number| i64::try_from(number).map_err(|_| number_format_exception(text)))
 }
 
 fn parse_number(text: &str) -> Result<i128, Throwable> {
     // Like Java, Rust accepts a sign. Unlike Java, it rejects non-ASCII digits, which doesn't matter in practice.
-    text.parse().map_err(|_| no_number(text))
+    text.parse().map_err(|_| number_format_exception(text))
 }
 
-fn no_number(text: &str) -> Throwable {
+fn number_format_exception(text: &str) -> Throwable {
     Throwable::new("java.lang.NumberFormatException", format!("For input string: \"{text}\""))
 }
 
@@ -82,8 +82,8 @@ mod tests {
     #[test]
     fn parses_numbers_like_java() {
         assert_eq!(parse_int("-3").ok(), Some(-3));
-        let wrong = parse_int("2147483648").unwrap_err();
-        assert_eq!(wrong.to_string(), "java.lang.NumberFormatException: For input string: \"2147483648\"");
+        let error = parse_int("2147483648").unwrap_err();
+        assert_eq!(error.to_string(), "java.lang.NumberFormatException: For input string: \"2147483648\"");
         assert!(parse_int("").is_err() && parse_long(" 1").is_err());
     }
 }

@@ -1,7 +1,7 @@
 //! Parses properties files of `key=value` lines (`java.util.Properties.load`).
 
 /// Parses a properties file. If a key is repeated, the last value wins.
-pub(in crate::tools) fn properties(text: &str) -> Vec<(String, String)> {
+pub(in crate::tools) fn parse_properties(text: &str) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
     for (_, key, value) in numbered_properties(text) {
         found.retain(|(known, _)| *known != key);
@@ -27,27 +27,27 @@ pub fn numbered_properties(text: &str) -> Vec<(u32, String, String)> {
                 None => break,
             }
         }
-        let (key, value) = property(&logical);
+        let (key, value) = split_property(&logical);
         found.push((number, key, value));
     }
     found
 }
 
 /// Splits a line into a key and a value at the first unescaped `=`, `:`, or whitespace.
-fn property(line: &str) -> (String, String) {
+fn split_property(line: &str) -> (String, String) {
     let mut escaped = false;
     let end = line.char_indices().find(|(_, c)| {
-        let ends = !escaped && (matches!(c, '=' | ':') || c.is_whitespace());
+        let is_separator = !escaped && (matches!(c, '=' | ':') || c.is_whitespace());
         escaped = *c == '\\' && !escaped;
-        ends
+        is_separator
     });
-    let Some((end, _)) = end else { return (unescaped(line), String::new()) };
+    let Some((end, _)) = end else { return (unescape(line), String::new()) };
     let rest = line[end..].trim_start();
     let value = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
-    (unescaped(&line[..end]), unescaped(value))
+    (unescape(&line[..end]), unescape(value))
 }
 
-fn unescaped(text: &str) -> String {
+fn unescape(text: &str) -> String {
     let mut plain = String::new();
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
@@ -76,7 +76,7 @@ mod tests {
     fn parses_properties_like_java() {
         let text =
             "# a comment\n  retention.ms = 1000\ncleanup.policy:compact\\\n  ,delete\n\nempty\na\\=b c\na\\=b d\n";
-        let found = super::properties(text);
+        let found = super::parse_properties(text);
         let pairs: Vec<(&str, &str)> = found.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         assert_eq!(
             pairs,

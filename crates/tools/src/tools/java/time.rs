@@ -6,7 +6,7 @@ use crate::client::admin::Throwable;
 pub fn log_time(wall_clock_ms: i64) -> String {
     let days = wall_clock_ms.div_euclid(MS_PER_DAY);
     let ms = wall_clock_ms.rem_euclid(MS_PER_DAY);
-    let (year, month, day) = civil(days);
+    let (year, month, day) = civil_from_days(days);
     let (hour, minute, second) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60);
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02},{:03}", ms % 1_000)
 }
@@ -15,7 +15,7 @@ pub fn log_time(wall_clock_ms: i64) -> String {
 pub(in crate::tools) fn date_text(wall_clock_ms: i64) -> String {
     let days = wall_clock_ms.div_euclid(MS_PER_DAY);
     let seconds = wall_clock_ms.rem_euclid(MS_PER_DAY) / 1_000;
-    let (year, month, day) = civil(days);
+    let (year, month, day) = civil_from_days(days);
     let weekday = &"ThuFriSatSunMonTueWed"[days.rem_euclid(7) as usize * 3..][..3];
     let month = &"JanFebMarAprMayJunJulAugSepOctNovDec"[(month - 1) as usize * 3..][..3];
     format!("{weekday} {month} {day:02} {:02}:{:02}:{:02} UTC {year}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
@@ -24,7 +24,7 @@ pub(in crate::tools) fn date_text(wall_clock_ms: i64) -> String {
 const MS_PER_DAY: i64 = 86_400_000;
 
 /// Converts days since 1970-01-01 to a proleptic Gregorian date.
-fn civil(days: i64) -> (i64, i64, i64) {
+fn civil_from_days(days: i64) -> (i64, i64, i64) {
     let shifted = days + 719_468;
     let era = shifted.div_euclid(146_097);
     let day_of_era = shifted.rem_euclid(146_097);
@@ -37,7 +37,7 @@ fn civil(days: i64) -> (i64, i64, i64) {
 }
 
 /// Converts a date to days since 1970-01-01. Returns `None` if the date is invalid.
-fn days_of(year: i64, month: i64, day: i64) -> Option<i64> {
+fn days_from_civil(year: i64, month: i64, day: i64) -> Option<i64> {
     if !(1..=12).contains(&month) || !(1..=31).contains(&day) {
         return None;
     }
@@ -47,7 +47,7 @@ fn days_of(year: i64, month: i64, day: i64) -> Option<i64> {
     let day_of_year = (153 * (if month > 2 { month - 3 } else { month + 9 }) + 2) / 5 + day - 1;
     let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
     let days = era * 146_097 + day_of_era - 719_468;
-    (civil(days) == (year, month, day)).then_some(days)
+    (civil_from_days(days) == (year, month, day)).then_some(days)
 }
 
 /// Parses a timestamp such as `2026-01-01T12:00:00.000` into milliseconds since the Unix epoch (`Utils.getDateTime`).
@@ -56,22 +56,22 @@ fn days_of(year: i64, month: i64, day: i64) -> Option<i64> {
 /// # Errors
 /// Returns `ParseException` for invalid input.
 pub(in crate::tools) fn parse_date_time(text: &str) -> Result<i64, Throwable> {
-    let wrong = |message: String| Throwable::new("java.text.ParseException", message);
+    let parse_exception = |message: String| Throwable::new("java.text.ParseException", message);
     let parts = super::split(text, 'T');
     if parts.len() < 2 {
-        return Err(wrong("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".into()));
+        return Err(parse_exception("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".into()));
     }
     let text = match parts[1].contains(['+', '-', 'Z']) {
         true => text.to_owned(),
         false => format!("{text}Z"),
     };
-    date_time(&text).ok_or_else(|| wrong(format!("Unparseable date: \"{text}\"")))
+    try_parse_date_time(&text).ok_or_else(|| parse_exception(format!("Unparseable date: \"{text}\"")))
 }
 
-fn date_time(text: &str) -> Option<i64> {
+fn try_parse_date_time(text: &str) -> Option<i64> {
     let (date, time) = text.split_once('T')?;
     let mut date = date.splitn(3, '-').map(|part| part.parse::<i64>().ok());
-    let days = days_of(date.next()??, date.next()??, date.next()??)?;
+    let days = days_from_civil(date.next()??, date.next()??, date.next()??)?;
     let zone_at = time.find(['Z', '+', '-'])?;
     let (time, zone) = time.split_at(zone_at);
     let (time, millis) = time.split_once('.')?;
@@ -105,13 +105,13 @@ fn zone_offset_ms(zone: &str) -> Option<i64> {
 /// # Errors
 /// Returns `DateTimeParseException` for invalid input.
 pub(in crate::tools) fn parse_duration_ms(text: &str) -> Result<i64, Throwable> {
-    duration_ms(text).ok_or_else(|| {
+    try_parse_duration_ms(text).ok_or_else(|| {
         let class = "java.time.format.DateTimeParseException";
         Throwable::new(class, "Text cannot be parsed to a Duration")
     })
 }
 
-fn duration_ms(text: &str) -> Option<i64> {
+fn try_parse_duration_ms(text: &str) -> Option<i64> {
     let upper = text.to_ascii_uppercase();
     let (negated, rest) = match upper.strip_prefix('-') {
         Some(rest) => (true, rest),
@@ -126,37 +126,37 @@ fn duration_ms(text: &str) -> Option<i64> {
     let mut total = 0i64;
     let mut found = false;
     if !days.is_empty() {
-        total += number(days.strip_suffix('D')?)? * MS_PER_DAY;
+        total += parse_integer(days.strip_suffix('D')?)? * MS_PER_DAY;
         found = true;
     }
-    let mut left = time.unwrap_or_default();
+    let mut remaining = time.unwrap_or_default();
     for (unit, ms) in [('H', 3_600_000), ('M', 60_000)] {
-        if let Some((value, rest)) = left.split_once(unit) {
-            total += number(value)? * ms;
-            left = rest;
+        if let Some((value, rest)) = remaining.split_once(unit) {
+            total += parse_integer(value)? * ms;
+            remaining = rest;
             found = true;
         }
     }
-    if !left.is_empty() {
-        total += seconds_ms(left.strip_suffix('S')?)?;
+    if !remaining.is_empty() {
+        total += parse_seconds_as_ms(remaining.strip_suffix('S')?)?;
         found = true;
     }
     found.then_some(if negated { -total } else { total })
 }
 
-fn number(text: &str) -> Option<i64> {
+fn parse_integer(text: &str) -> Option<i64> {
     let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
     (!digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())).then(|| text.parse().ok())?
 }
 
-fn seconds_ms(text: &str) -> Option<i64> {
+fn parse_seconds_as_ms(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
     if fraction.len() > 9 || !fraction.bytes().all(|b| b.is_ascii_digit()) {
         return None;
     }
     let ms: i64 = format!("{fraction:0<3}")[..3].parse().ok()?;
     let sign = if whole.starts_with('-') { -1 } else { 1 };
-    Some(number(whole)? * 1_000 + sign * ms)
+    Some(parse_integer(whole)? * 1_000 + sign * ms)
 }
 
 #[cfg(test)]
@@ -171,8 +171,8 @@ mod tests {
         assert_eq!(parse_date_time("2026-01-01T02:00:01.518+02:00").ok(), Some(1_767_225_601_518));
         assert_eq!(parse_date_time("2026-01-01T02:00:01.518+02").ok(), Some(1_767_225_601_518));
         assert_eq!(parse_date_time("2024-02-29T00:00:00.000Z").ok(), Some(1_709_164_800_000));
-        for wrong in ["2026-13-01T00:00:00.000", "2025-02-29T00:00:00.000", "2026-01-01T00:00:00", "T", "xTy"] {
-            assert!(parse_date_time(wrong).is_err(), "{wrong}");
+        for invalid in ["2026-13-01T00:00:00.000", "2025-02-29T00:00:00.000", "2026-01-01T00:00:00", "T", "xTy"] {
+            assert!(parse_date_time(invalid).is_err(), "{invalid}");
         }
         assert!(parse_date_time("yesterday").unwrap_err().message().contains("It does not contain a 'T'"));
     }

@@ -6,12 +6,12 @@ use crate::client::admin::Throwable;
 use crate::client::{Outcome, ProducerConfig, ProducerRecord};
 use crate::machine::Ctx;
 use crate::tools::arguments::{Arguments, Grammar, Parser, double, flag, long, text, texts};
-use crate::tools::console::died;
+use crate::tools::console::uncaught_exception;
 use crate::tools::files::Files;
 use crate::tools::out::Out;
-use crate::tools::pace::Pace;
-use crate::tools::producing::{Next, Writer};
-use crate::tools::{Refusal, servers};
+use crate::tools::throttler::ThroughputThrottler;
+use crate::tools::producer_process::{NextAction, ProducerTool};
+use crate::tools::{Rejection, bootstrap_servers};
 use crate::wire::records::Record;
 use bytes::Bytes;
 
@@ -30,7 +30,7 @@ const GRAMMAR: Grammar = Grammar {
                             (--record-size RECORD-SIZE |
                             --payload-file PAYLOAD-FILE |
                             --payload-monotonic)",
-        about: "Sends records and reports throughput and latency.",
+        help: "Sends records and reports throughput and latency.",
         arguments: &[
             text(&["--topic"], "Topic to write to.").required(),
             long(&["--num-records"], "Number of records to send.").required(),
@@ -41,19 +41,19 @@ const GRAMMAR: Grammar = Grammar {
             texts(&["--producer-props"], "Old name of --command-property."),
             text(&["--producer.config"], "Old name of --command-config."),
             long(&["--reporting-interval"], "Milliseconds between progress reports (default: 5000)."),
-            long(&["--warmup-records"], "Number of records to leave out of the steady-state results.").unbuilt(),
-            text(&["--key-distribution"], "How to choose each record's key.").unbuilt(),
-            long(&["--record-key-range"], "Number of distinct keys.").unbuilt(),
-            long(&["--random-seed"], "Seed for the random keys and values.").unbuilt(),
+            long(&["--warmup-records"], "Number of records to leave out of the steady-state results.").unsimulated(),
+            text(&["--key-distribution"], "How to choose each record's key.").unsimulated(),
+            long(&["--record-key-range"], "Number of distinct keys.").unsimulated(),
+            long(&["--random-seed"], "Seed for the random keys and values.").unsimulated(),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
-            flag(&["--print-metrics"], "Print the producer's metrics.").unbuilt(),
-            text(&["--transactional-id"], "Send the records in transactions with this ID.").unbuilt(),
-            long(&["--transaction-duration-ms"], "How long each transaction lasts.").unbuilt(),
+            flag(&["--print-metrics"], "Print the producer's metrics.").unsimulated(),
+            text(&["--transactional-id"], "Send the records in transactions with this ID.").unsimulated(),
+            long(&["--transaction-duration-ms"], "How long each transaction lasts.").unsimulated(),
             long(&["--record-size"], "Size of each value in bytes."),
             text(&["--payload-file"], "File of values. Each record gets one at random."),
             flag(&["--payload-monotonic"], "Use values that count up from 0."),
         ],
-        built: true,
+        is_simulated: true,
     },
     commands: &[],
     help_exit: 1,
@@ -65,8 +65,7 @@ const WINDOW_MS: i64 = 5_000;
 /// The limit for `--record-size`. It's above the default `socket.request.max.bytes`.
 const MAX_RECORD_SIZE: i64 = 128 << 20;
 
-/// The maximum number of latency samples to keep.
-const SAMPLES: u64 = 500_000;
+const MAX_SAMPLES: u64 = 500_000;
 
 #[derive(Clone, Debug)]
 struct ProducerPerformance {
@@ -75,7 +74,7 @@ struct ProducerPerformance {
     records: u64,
     sent: u64,
     payload: Payload,
-    pace: Pace,
+    throttler: ThroughputThrottler,
     rng: Rng,
     stats: Stats,
 }
@@ -88,35 +87,35 @@ enum Payload {
     Monotonic,
 }
 
-pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Writer>, Refusal> {
+pub(in crate::tools) fn parse(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
     if args.is_empty() {
-        return Err(GRAMMAR.help_alone().into());
+        return Err(GRAMMAR.no_args_help().into());
     }
-    let arguments = GRAMMAR.read(args)?;
-    GRAMMAR.one_of(&arguments, &["--record-size", "--payload-file", "--payload-monotonic"])?;
+    let arguments = GRAMMAR.parse(args)?;
+    GRAMMAR.require_one_of(&arguments, &["--record-size", "--payload-file", "--payload-monotonic"])?;
     for (new, old) in [("--command-config", "--producer.config"), ("--command-property", "--producer-props")] {
         if arguments.has(new) && arguments.has(old) {
-            return Err(GRAMMAR.invalid(&format!("{new} and {old} cannot be specified together.")));
+            return Err(GRAMMAR.usage_error(&format!("{new} and {old} cannot be specified together.")));
         }
     }
     if arguments.number("--reporting-interval").is_some_and(|ms| ms <= 0) {
-        return Err(GRAMMAR.invalid("--reporting-interval should be greater than zero."));
+        return Err(GRAMMAR.usage_error("--reporting-interval should be greater than zero."));
     }
     if arguments.number("--record-size").is_some_and(|size| size > MAX_RECORD_SIZE) {
         let stderr = format!("cannot simulate a --record-size of more than {MAX_RECORD_SIZE} bytes\n");
         return Err(crate::tools::ToolOutput { stdout: String::new(), stderr, exit: 1 }.into());
     }
-    let made = ProducerPerformance::new(&arguments, files);
-    made.map(|made| Box::new(made) as Box<dyn Writer>).map_err(|thrown| died(&thrown).into())
+    let tool = ProducerPerformance::new(&arguments, files);
+    tool.map(|tool| Box::new(tool) as Box<dyn ProducerTool>).map_err(|thrown| uncaught_exception(&thrown).into())
 }
 
 impl ProducerPerformance {
     fn new(arguments: &Arguments, files: &Files) -> Result<Self, Throwable> {
-        let number = |name: &str| arguments.one(name).and_then(|text| text.parse::<i64>().ok());
-        let mut properties = files.configs(arguments.command_config("--producer.config"))?;
+        let number = |name: &str| arguments.value_of(name).and_then(|text| text.parse::<i64>().ok());
+        let mut properties = files.load_configs(arguments.command_config("--producer.config"))?;
         properties
-            .extend(arguments.one("--bootstrap-server").map(|at| ("bootstrap.servers".to_owned(), at.to_owned())));
-        for word in arguments.all("--command-property").chain(arguments.all("--producer-props")) {
+            .extend(arguments.value_of("--bootstrap-server").map(|servers| ("bootstrap.servers".to_owned(), servers.to_owned())));
+        for word in arguments.values_of("--command-property").chain(arguments.values_of("--producer-props")) {
             let invalid = || Throwable::new(Throwable::ILLEGAL_ARGUMENT, format!("Invalid property: {word}"));
             let (name, value) = word.split_once('=').ok_or_else(invalid)?;
             properties.push((name.to_owned(), value.to_owned()));
@@ -126,18 +125,18 @@ impl ProducerPerformance {
         }
         let records = number("--num-records").and_then(|records| u64::try_from(records).ok()).unwrap_or_default();
         Ok(Self {
-            topic: arguments.one("--topic").unwrap_or_default().to_owned(),
+            topic: arguments.value_of("--topic").unwrap_or_default().to_owned(),
             properties,
             records,
             sent: 0,
             payload: Payload::new(arguments, files)?,
-            pace: Pace::new(arguments.one("--throughput").and_then(|rate| rate.parse().ok()).unwrap_or(-1.0)),
+            throttler: ThroughputThrottler::new(arguments.value_of("--throughput").and_then(|rate| rate.parse().ok()).unwrap_or(-1.0)),
             rng: Rng::stream(0, "payload"),
             stats: Stats::new(records, number("--reporting-interval").unwrap_or(WINDOW_MS)),
         })
     }
 
-    fn value(&mut self) -> Bytes {
+    fn next_value(&mut self) -> Bytes {
         match &self.payload {
             Payload::Random(size) => (0..*size).map(|_| b'A' + self.rng.below(26) as u8).collect::<Vec<u8>>().into(),
             Payload::OneOf(values) => {
@@ -151,8 +150,8 @@ impl ProducerPerformance {
 
 impl Payload {
     fn new(arguments: &Arguments, files: &Files) -> Result<Self, Throwable> {
-        if let Some(path) = arguments.one("--payload-file") {
-            let delimiter = match arguments.one("--payload-delimiter") {
+        if let Some(path) = arguments.value_of("--payload-file") {
+            let delimiter = match arguments.value_of("--payload-delimiter") {
                 None | Some("\\n") => "\n",
                 Some(other) => other,
             };
@@ -166,7 +165,7 @@ impl Payload {
                 Ok(Self::OneOf(text.split(delimiter).map(Into::into).collect()))
             };
         }
-        let Some(size) = arguments.one("--record-size") else { return Ok(Self::Monotonic) };
+        let Some(size) = arguments.value_of("--record-size") else { return Ok(Self::Monotonic) };
         let size: usize = size.parse().unwrap_or_default();
         match size {
             0 => Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, "--record-size should be greater than zero.")),
@@ -175,36 +174,36 @@ impl Payload {
     }
 }
 
-impl Writer for ProducerPerformance {
-    fn copy(&self) -> Box<dyn Writer> {
+impl ProducerTool for ProducerPerformance {
+    fn clone_box(&self) -> Box<dyn ProducerTool> {
         Box::new(self.clone())
     }
 
-    fn producer(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
-        Ok((self.topic.clone(), servers::producer_config(&self.properties, brokers)?))
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+        Ok((self.topic.clone(), bootstrap_servers::producer_config(&self.properties, brokers)?))
     }
 
-    fn next(&mut self, _: u64, ctx: &Ctx<'_>, _: &mut Out) -> Next {
+    fn next_action(&mut self, _: u64, ctx: &Ctx<'_>, _: &mut Out) -> NextAction {
         self.stats.start(ctx.wall_clock_ms());
         if self.sent == self.records {
-            return Next::Close(0);
+            return NextAction::Close(0);
         }
-        match self.pace.due(self.sent, ctx.now()) {
+        match self.throttler.due_at(self.sent, ctx.now()) {
             Some(at) if at <= ctx.now() => {
-                let record = Record { value: Some(self.value()), ..Record::default() };
+                let record = Record { value: Some(self.next_value()), ..Record::default() };
                 self.sent += 1;
                 // Latency is measured from here, so it includes any time that `send` spends blocked.
-                Next::Send(ProducerRecord {
+                NextAction::Send(ProducerRecord {
                     record,
                     timestamp_ms: Some(ctx.wall_clock_ms()),
                     ..ProducerRecord::default()
                 })
             }
-            until => Next::Wait(until),
+            until => NextAction::Wait(until),
         }
     }
 
-    fn told(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
+    fn on_completion(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
         let now_ms = ctx.wall_clock_ms();
         for record in &outcome.records {
             match &outcome.result {
@@ -217,7 +216,7 @@ impl Writer for ProducerPerformance {
         }
     }
 
-    fn ended(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
+    fn on_closed(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
         self.stats.print_total(ctx.wall_clock_ms(), out);
     }
 }
@@ -228,30 +227,30 @@ struct Window {
     start_ms: i64,
     count: u64,
     bytes: u64,
-    latency_ms: i64,
-    most_ms: i64,
+    total_latency_ms: i64,
+    max_latency_ms: i64,
 }
 
 impl Window {
     fn record(&mut self, latency_ms: i64, bytes: usize) {
         self.count += 1;
         self.bytes += bytes as u64;
-        self.latency_ms += latency_ms;
-        self.most_ms = self.most_ms.max(latency_ms);
+        self.total_latency_ms += latency_ms;
+        self.max_latency_ms = self.max_latency_ms.max(latency_ms);
     }
 
     /// Returns records per second, megabytes per second, and the average latency.
     fn rates(&self, now_ms: i64) -> (f64, f64, f64) {
-        let a_second = |amount: f64| 1_000.0 * amount / (now_ms - self.start_ms) as f64;
-        let latency = self.latency_ms as f64 / self.count as f64;
-        (a_second(self.count as f64), a_second(self.bytes as f64) / MEGABYTE, latency)
+        let per_second = |amount: f64| 1_000.0 * amount / (now_ms - self.start_ms) as f64;
+        let latency = self.total_latency_ms as f64 / self.count as f64;
+        (per_second(self.count as f64), per_second(self.bytes as f64) / MEGABYTE, latency)
     }
 }
 
 /// Statistics for the whole run.
 #[derive(Clone, Debug)]
 struct Stats {
-    all: Window,
+    total: Window,
     window: Window,
     window_ms: i64,
     /// Only every nth latency is kept.
@@ -261,9 +260,9 @@ struct Stats {
 
 impl Stats {
     fn new(records: u64, window_ms: i64) -> Self {
-        let sampling = records / records.clamp(1, SAMPLES);
+        let sampling = records / records.clamp(1, MAX_SAMPLES);
         Self {
-            all: Window::default(),
+            total: Window::default(),
             window: Window::default(),
             window_ms,
             sampling: sampling.max(1),
@@ -272,41 +271,41 @@ impl Stats {
     }
 
     fn start(&mut self, now_ms: i64) {
-        if self.all.start_ms == 0 {
-            (self.all.start_ms, self.window.start_ms) = (now_ms, now_ms);
+        if self.total.start_ms == 0 {
+            (self.total.start_ms, self.window.start_ms) = (now_ms, now_ms);
         }
     }
 
     fn record(&mut self, latency_ms: i64, bytes: usize, now_ms: i64, out: &mut Out) {
-        if self.all.count.is_multiple_of(self.sampling) {
+        if self.total.count.is_multiple_of(self.sampling) {
             self.latencies_ms.push(latency_ms);
         }
-        self.all.record(latency_ms, bytes);
+        self.total.record(latency_ms, bytes);
         self.window.record(latency_ms, bytes);
         if now_ms - self.window.start_ms >= self.window_ms {
-            let (Window { count, most_ms, .. }, (records, megabytes, latency)) =
+            let (Window { count, max_latency_ms, .. }, (records, megabytes, latency)) =
                 (self.window, self.window.rates(now_ms));
             out.line(format_args!(
                 "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), {latency:.1} ms avg latency, \
-                 {most_ms}.0 ms max latency."
+                 {max_latency_ms}.0 ms max latency."
             ));
             self.window = Window { start_ms: now_ms, ..Window::default() };
         }
     }
 
     fn print_total(&mut self, now_ms: i64, out: &mut Out) {
-        let (Window { count, most_ms, .. }, (records, megabytes, latency)) = (self.all, self.all.rates(now_ms));
+        let (Window { count, max_latency_ms, .. }, (records, megabytes, latency)) = (self.total, self.total.rates(now_ms));
         self.latencies_ms.order();
-        let share = |thousandths: usize| {
+        let percentile = |thousandths: usize| {
             self.latencies_ms.get(self.latencies_ms.len() * thousandths / 1_000).copied().unwrap_or_default()
         };
         out.line(format_args!(
             "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), {latency:.2} ms avg latency, \
-             {most_ms}.00 ms max latency, {} ms 50th, {} ms 95th, {} ms 99th, {} ms 99.9th.",
-            share(500),
-            share(950),
-            share(990),
-            share(999)
+             {max_latency_ms}.00 ms max latency, {} ms 50th, {} ms 95th, {} ms 99th, {} ms 99.9th.",
+            percentile(500),
+            percentile(950),
+            percentile(990),
+            percentile(999)
         ));
     }
 }

@@ -6,12 +6,12 @@ mod plan;
 mod throttles;
 mod verify;
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::java::{JavaHash, hash_order, hash_order_sized};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;
-use super::topics::unreadable;
-use super::{Program, Refusal, TERSE, future};
+use super::topics::parse_failure;
+use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, Reassignment, Step, Throwable, TopicDescription};
 use crate::wire::ErrorCode;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 const OPTIONS: &[Spec] = &[
     switch("additional", "Start a reassignment while others are in progress, or change their throttle."),
-    valued("bootstrap-controller", "<String: controller to connect to>", "Controller to connect to.").unbuilt(),
+    valued("bootstrap-controller", "<String: controller to connect to>", "Controller to connect to.").unsimulated(),
     BOOTSTRAP_SERVER,
     valued("broker-list", "<String: 0,1,2>", "Brokers that --generate can assign replicas to."),
     switch("cancel", "Cancel a reassignment in progress and restore the original replicas."),
@@ -74,10 +74,10 @@ const ACTIONS: [Action; 5] = [
 ];
 
 /// Options that are allowed with every action.
-const COMMON: [&str; 2] = ["bootstrap-server", "command-config"];
+const COMMON_OPTIONS: [&str; 2] = ["bootstrap-server", "command-config"];
 
-const FAILED: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION: &str = "org.apache.kafka.tools.AdminOperationException";
+const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
+const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
 
 #[derive(Debug)]
 struct ReassignPartitions {
@@ -86,28 +86,28 @@ struct ReassignPartitions {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
     let mut actions = ACTIONS.iter().filter(|(action, ..)| options.has(action));
-    let (Some((action, needed, allowed)), None) = (actions.next(), actions.next()) else {
+    let (Some((action, required, allowed)), None) = (actions.next(), actions.next()) else {
         let names: Vec<String> = ACTIONS.iter().map(|(action, ..)| format!("--{action}")).collect();
         let message = format!("Command must include exactly one action: {}", names.join(", "));
         return Err(options.usage(&message).into());
     };
-    options.required(needed)?;
-    let fits = |name: &&str| name == action || [*needed, *allowed, &COMMON].iter().any(|names| names.contains(name));
-    if let Some(other) = options.names().find(|name| !fits(name)) {
+    options.check_required(required)?;
+    let is_allowed = |name: &&str| name == action || [*required, *allowed, &COMMON_OPTIONS].iter().any(|names| names.contains(name));
+    if let Some(other) = options.names().find(|name| !is_allowed(name)) {
         let message = format!("Option \"[{other}]\" can't be used with action \"[{action}]\"");
         return Err(options.usage(&message).into());
     }
     Ok(Arc::new(ReassignPartitions { action, options, files: files.clone() }))
 }
 
-impl Program for ReassignPartitions {
+impl AdminTool for ReassignPartitions {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         config.common.client_id = Some("reassign-partitions-tool".into());
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
@@ -121,8 +121,8 @@ impl Program for ReassignPartitions {
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
-        if thrown.class() == TERSE {
+    fn report_failure(&self, thrown: &Throwable, _: i64, out: &mut Out) -> i32 {
+        if thrown.class() == TERSE_EXCEPTION {
             out.line(thrown.message());
         } else {
             out.line(format_args!("Error: {}", thrown.message()));
@@ -134,8 +134,8 @@ impl Program for ReassignPartitions {
 
 impl ReassignPartitions {
     /// Reads the file that `option` points to (`Utils.readFileAsString`).
-    fn file(&self, option: &str) -> Result<&str, Throwable> {
-        let path = self.options.one(option)?.unwrap_or_default();
+    fn read_file(&self, option: &str) -> Result<&str, Throwable> {
+        let path = self.options.value_of(option)?.unwrap_or_default();
         let unreadable =
             |cause| Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
         self.files.read(path).map_err(unreadable)
@@ -148,53 +148,52 @@ impl ReassignPartitions {
 
 /// Prints the reassignments in progress (`curReassignmentsToString`).
 fn list(admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let ongoing = future(admin.list_partition_reassignments(None))?;
+    let ongoing = future_get(admin.list_partition_reassignments(None))?;
     if ongoing.is_empty() {
         out.line("No partition reassignments found.");
         return Ok(());
     }
     out.line("Current partition reassignments:");
     for (tp, Reassignment { replicas, adding, removing }) in &ongoing {
-        let part = |what: &str, ids: &[i32]| match ids {
+        let part = |label: &str, ids: &[i32]| match ids {
             [] => String::new(),
-            ids => format!(" {what}: {}.", joined(ids)),
+            ids => format!(" {label}: {}.", join_commas(ids)),
         };
         let (adding, removing) = (part("adding", adding), part("removing", removing));
-        out.line(format_args!("{tp}: replicas: {}.{adding}{removing}", joined(replicas)));
+        out.line(format_args!("{tp}: replicas: {}.{adding}{removing}", join_commas(replicas)));
     }
     Ok(())
 }
 
-/// Joins items with commas.
-fn joined<T: Display>(things: impl IntoIterator<Item = T>) -> String {
-    things.into_iter().map(|thing| thing.to_string()).collect::<Vec<_>>().join(",")
+fn join_commas<T: Display>(items: impl IntoIterator<Item = T>) -> String {
+    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(",")
 }
 
 /// Deduplicates items and returns them in the order of a `HashSet` that they were added to one at a time.
-fn in_set<T: JavaHash + Ord + Clone>(things: impl IntoIterator<Item = T>) -> Vec<T> {
-    hash_order(once(things).into_iter().map(|thing| (thing, ())).collect())
+fn hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    hash_order(distinct(items).into_iter().map(|item| (item, ())).collect())
         .into_iter()
-        .map(|(thing, ())| thing)
+        .map(|(item, ())| item)
         .collect()
 }
 
-/// Like [`in_set`], but for a `HashSet` created with the copy constructor.
-fn in_copied_set<T: JavaHash + Ord + Clone>(things: impl IntoIterator<Item = T>) -> Vec<T> {
-    let things = once(things);
-    let made_for = (things.len() * 4 / 3 + 1).max(16);
-    let ordered = hash_order_sized(things.into_iter().map(|thing| (thing, ())).collect(), made_for);
-    ordered.into_iter().map(|(thing, ())| thing).collect()
+/// Like [`hash_set_order`], but for a `HashSet` created with the copy constructor.
+fn copied_hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let items = distinct(items);
+    let capacity = (items.len() * 4 / 3 + 1).max(16);
+    let ordered = hash_order_sized(items.into_iter().map(|item| (item, ())).collect(), capacity);
+    ordered.into_iter().map(|(item, ())| item).collect()
 }
 
-fn once<T: Ord + Clone>(things: impl IntoIterator<Item = T>) -> Vec<T> {
-    let mut known = SortedSet::new();
-    things.into_iter().filter(|thing| known.insert(thing.clone())).collect()
+fn distinct<T: Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut seen = SortedSet::new();
+    items.into_iter().filter(|item| seen.insert(item.clone())).collect()
 }
 
 /// Returns the distinct items that appear more than once (`ToolsUtils.duplicates`).
 fn duplicates<T: JavaHash + Ord + Clone>(list: &[T]) -> Vec<T> {
-    let mut known = SortedSet::new();
-    in_set(list.iter().filter(|thing| !known.insert((*thing).clone())).cloned())
+    let mut seen = SortedSet::new();
+    hash_set_order(list.iter().filter(|item| !seen.insert((*item).clone())).cloned())
 }
 
 /// Describes the topics, and fails with a "not found" error for an unknown one (the tool's `describeTopics`).
@@ -202,13 +201,13 @@ fn describe_topics(topics: &SortedSet<String>, admin: &mut Admin<'_, '_>) -> Ste
     let mut described: SortedMap<String, Result<TopicDescription, Throwable>> =
         admin.describe_topics(topics, PARTITION_LIMIT)?.into_iter().collect();
     let mut found = SortedMap::new();
-    for topic in in_set(topics.iter().cloned()) {
+    for topic in hash_set_order(topics.iter().cloned()) {
         let described = described.remove(&topic).expect("every topic has a result");
-        let description = described.map_err(|why| {
+        let description = described.map_err(|error| {
             let message = format!("Topic {topic} not found.");
             let unknown = || Throwable::of(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, Some(&message));
-            let why = if why.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) { unknown() } else { why };
-            Throwable::around(Throwable::EXECUTION, why)
+            let error = if error.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) { unknown() } else { error };
+            Throwable::around(Throwable::EXECUTION, error)
         })?;
         found.insert(topic, description);
     }
@@ -218,8 +217,7 @@ fn describe_topics(topics: &SortedSet<String>, admin: &mut Admin<'_, '_>) -> Ste
 /// The maximum number of partitions in a DescribeTopicPartitions response.
 const PARTITION_LIMIT: i32 = 2_000;
 
-/// Returns the replicas of each partition.
-fn replicas(topics: &SortedMap<String, TopicDescription>) -> SortedMap<TopicPartition, Vec<i32>> {
+fn replicas_by_partition(topics: &SortedMap<String, TopicDescription>) -> SortedMap<TopicPartition, Vec<i32>> {
     let partitions = topics.iter().flat_map(|(name, topic)| {
         topic.partitions.iter().map(move |p| (TopicPartition::new(name.as_str(), p.partition), p.replicas.clone()))
     });

@@ -1,7 +1,7 @@
 //! Parses the tool's JSON files: a plan (`--reassignment-json-file`), and the list of topics to generate a plan for.
 
 use super::super::java::Json;
-use super::{FAILED, OPERATION, duplicates, joined};
+use super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, duplicates, join_commas};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{PartitionReplica, Throwable};
 
@@ -14,30 +14,29 @@ pub(super) struct Plan {
     pub(super) dirs: SortedMap<PartitionReplica, String>,
 }
 
-/// The wildcard for a log directory.
-const ANY: &str = "any";
+const ANY_LOG_DIR: &str = "any";
 
 /// Parses a plan (`parsePartitionReassignmentData`).
 ///
 /// # Errors
 /// Fails if `text` isn't a valid plan.
-pub(super) fn read_plan(text: &str) -> Result<Plan, Throwable> {
-    let json = Json::parse(text).map_err(|message| Throwable::new(OPERATION, message))?;
+pub(super) fn parse_plan(text: &str) -> Result<Plan, Throwable> {
+    let json = Json::parse(text).map_err(|message| Throwable::new(OPERATION_EXCEPTION, message))?;
     let mut plan = Plan::default();
-    for entry in versioned(&json, "partitions")? {
-        let partition = TopicPartition::new(string(needed(entry, "topic")?)?, int(needed(entry, "partition")?)?);
-        let replicas = list(needed(entry, "replicas")?, int)?;
+    for entry in versioned_entries(&json, "partitions")? {
+        let partition = TopicPartition::new(expect_string(required_field(entry, "topic")?)?, expect_int(required_field(entry, "partition")?)?);
+        let replicas = expect_list(required_field(entry, "replicas")?, expect_int)?;
         if let Some(dirs) = entry.field("log_dirs") {
-            let dirs = list(dirs, string)?;
+            let dirs = expect_list(dirs, expect_string)?;
             if dirs.len() != replicas.len() {
                 let message = format!(
                     "Size of replicas list {replicas:?} is different from size of log dirs list [{}] for partition \
                      {partition}",
                     dirs.join(", ")
                 );
-                return Err(Throwable::new(FAILED, message));
+                return Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message));
             }
-            for (broker, dir) in replicas.iter().zip(dirs).filter(|(_, dir)| *dir != ANY) {
+            for (broker, dir) in replicas.iter().zip(dirs).filter(|(_, dir)| *dir != ANY_LOG_DIR) {
                 plan.dirs.insert(PartitionReplica { broker: *broker, partition: partition.clone() }, dir.to_owned());
             }
         }
@@ -52,7 +51,7 @@ impl Plan {
     /// # Errors
     /// Fails if a list is empty or has duplicates.
     pub(super) fn check(&self) -> Result<(), Throwable> {
-        let failed = |message: String| Err(Throwable::new(FAILED, message));
+        let failed = |message: String| Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message));
         if self.partitions.is_empty() {
             return failed("Partition reassignment list cannot be empty".into());
         }
@@ -60,16 +59,16 @@ impl Plan {
             return failed("Partition replica list cannot be empty".into());
         }
         let names: Vec<TopicPartition> = self.partitions.iter().map(|(tp, _)| tp.clone()).collect();
-        let twice = duplicates(&names);
-        if !twice.is_empty() {
-            return failed(format!("Partition reassignment contains duplicate topic partitions: {}", joined(twice)));
+        let duplicated = duplicates(&names);
+        if !duplicated.is_empty() {
+            return failed(format!("Partition reassignment contains duplicate topic partitions: {}", join_commas(duplicated)));
         }
-        let twice = self.partitions.iter().map(|(tp, replicas)| (tp, duplicates(replicas)));
-        let twice = twice.filter(|(_, twice)| !twice.is_empty());
-        let twice: Vec<String> =
-            twice.map(|(tp, twice)| format!("{tp} contains multiple entries for {}", joined(twice))).collect();
-        if !twice.is_empty() {
-            let message = format!("Partition replica lists may not contain duplicate entries: {}", twice.join(". "));
+        let repeated = self.partitions.iter().map(|(tp, replicas)| (tp, duplicates(replicas)));
+        let repeated = repeated.filter(|(_, repeated)| !repeated.is_empty());
+        let repeated: Vec<String> =
+            repeated.map(|(tp, ids)| format!("{tp} contains multiple entries for {}", join_commas(ids))).collect();
+        if !repeated.is_empty() {
+            let message = format!("Partition replica lists may not contain duplicate entries: {}", repeated.join(". "));
             return failed(message);
         }
         Ok(())
@@ -80,50 +79,50 @@ impl Plan {
 ///
 /// # Errors
 /// Fails if `text` isn't a valid topics file.
-pub(super) fn read_topics(text: &str) -> Result<Vec<String>, Throwable> {
-    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION, "The input string is not a valid JSON"))?;
-    versioned(&json, "topics")?.iter().map(|entry| string(needed(entry, "topic")?).map(str::to_owned)).collect()
+pub(super) fn parse_topics(text: &str) -> Result<Vec<String>, Throwable> {
+    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
+    versioned_entries(&json, "topics")?.iter().map(|entry| expect_string(required_field(entry, "topic")?).map(str::to_owned)).collect()
 }
 
 /// Returns the entries of the optional list `name`. The file's version must be 1 or absent.
-fn versioned<'a>(json: &'a Json, name: &str) -> Result<&'a [Json], Throwable> {
-    let Json::Object(_) = json else { return Err(mapping(format!("Expected JSON object, received {json}"))) };
-    let version = json.field("version").map_or(Ok(1), int)?;
+fn versioned_entries<'a>(json: &'a Json, name: &str) -> Result<&'a [Json], Throwable> {
+    let Json::Object(_) = json else { return Err(mapping_exception(format!("Expected JSON object, received {json}"))) };
+    let version = json.field("version").map_or(Ok(1), expect_int)?;
     if version != 1 {
-        return Err(Throwable::new(OPERATION, format!("Not supported version field value {version}")));
+        return Err(Throwable::new(OPERATION_EXCEPTION, format!("Not supported version field value {version}")));
     }
     let Some(list) = json.field(name) else { return Ok(&[]) };
-    list.elements().ok_or_else(|| mapping(format!("Expected JSON array, received {list}")))
+    list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))
 }
 
-fn mapping(message: String) -> Throwable {
+fn mapping_exception(message: String) -> Throwable {
     Throwable::new("com.fasterxml.jackson.databind.JsonMappingException", message)
 }
 
-fn needed<'a>(entry: &'a Json, name: &str) -> Result<&'a Json, Throwable> {
-    let Json::Object(_) = entry else { return Err(mapping(format!("Expected JSON object, received {entry}"))) };
-    entry.field(name).ok_or_else(|| mapping(format!("No such field exists: `{name}`")))
+fn required_field<'a>(entry: &'a Json, name: &str) -> Result<&'a Json, Throwable> {
+    let Json::Object(_) = entry else { return Err(mapping_exception(format!("Expected JSON object, received {entry}"))) };
+    entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")))
 }
 
-fn unexpected(kind: &str, json: &Json) -> Throwable {
-    mapping(format!("Expected `{kind}` value, received {json}"))
+fn type_mismatch(kind: &str, json: &Json) -> Throwable {
+    mapping_exception(format!("Expected `{kind}` value, received {json}"))
 }
 
-fn int(json: &Json) -> Result<i32, Throwable> {
-    let Json::Number(number) = json else { return Err(unexpected("Integer", json)) };
-    i32::try_from(*number).map_err(|_| unexpected("Integer", json))
+fn expect_int(json: &Json) -> Result<i32, Throwable> {
+    let Json::Number(number) = json else { return Err(type_mismatch("Integer", json)) };
+    i32::try_from(*number).map_err(|_| type_mismatch("Integer", json))
 }
 
-fn string(json: &Json) -> Result<&str, Throwable> {
-    if let Json::Text(text) = json { Ok(text) } else { Err(unexpected("String", json)) }
+fn expect_string(json: &Json) -> Result<&str, Throwable> {
+    if let Json::Text(text) = json { Ok(text) } else { Err(type_mismatch("String", json)) }
 }
 
-fn list<'a, T>(json: &'a Json, read: impl Fn(&'a Json) -> Result<T, Throwable>) -> Result<Vec<T>, Throwable> {
-    json.elements().ok_or_else(|| unexpected("JSON array", json))?.iter().map(read).collect()
+fn expect_list<'a, T>(json: &'a Json, parse: impl Fn(&'a Json) -> Result<T, Throwable>) -> Result<Vec<T>, Throwable> {
+    json.elements().ok_or_else(|| type_mismatch("JSON array", json))?.iter().map(parse).collect()
 }
 
 /// Formats an assignment as a plan file (`formatAsReassignmentJson`).
-pub(super) fn written(partitions: &SortedMap<TopicPartition, Vec<i32>>) -> Json {
+pub(super) fn plan_json(partitions: &SortedMap<TopicPartition, Vec<i32>>) -> Json {
     let object = |fields: Vec<(&str, Json)>| {
         Json::Object(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     };
@@ -132,7 +131,7 @@ pub(super) fn written(partitions: &SortedMap<TopicPartition, Vec<i32>>) -> Json 
             ("topic", Json::Text(tp.topic.to_string())),
             ("partition", Json::Number(tp.partition.into())),
             ("replicas", Json::Array(replicas.iter().map(|id| Json::Number((*id).into())).collect())),
-            ("log_dirs", Json::Array(replicas.iter().map(|_| ANY.into()).collect())),
+            ("log_dirs", Json::Array(replicas.iter().map(|_| ANY_LOG_DIR.into()).collect())),
         ])
     };
     let partitions = Json::Array(partitions.iter().map(partition).collect());
@@ -144,9 +143,9 @@ mod tests {
     use super::*;
     use crate::base::Rng;
 
-    fn refusal(text: &str) -> String {
-        let read = read_plan(text).and_then(|plan| plan.check());
-        read.unwrap_err().message().to_owned()
+    fn rejection(text: &str) -> String {
+        let result = parse_plan(text).and_then(|plan| plan.check());
+        result.unwrap_err().message().to_owned()
     }
 
     /// The expected messages were recorded from Kafka 4.1.1's tool.
@@ -177,10 +176,10 @@ mod tests {
                  foo-1 contains multiple entries for 3",
             ),
         ] {
-            assert_eq!(refusal(text), message, "{text}");
+            assert_eq!(rejection(text), message, "{text}");
         }
-        assert_eq!(read_topics("x").unwrap_err().message(), "The input string is not a valid JSON");
-        assert_eq!(read_topics(r#"{"topics":[{"topic":"a"},{"topic":"b"}]}"#).unwrap(), ["a", "b"]);
+        assert_eq!(parse_topics("x").unwrap_err().message(), "The input string is not a valid JSON");
+        assert_eq!(parse_topics(r#"{"topics":[{"topic":"a"},{"topic":"b"}]}"#).unwrap(), ["a", "b"]);
     }
 
     #[test]
@@ -194,13 +193,13 @@ mod tests {
                     (TopicPartition::new(topic, n as i32), (0..rng.below(4)).map(|id| id as i32).collect())
                 })
                 .collect();
-            let text = written(&partitions).to_string();
-            let plan = read_plan(&text).expect("it was just written");
+            let text = plan_json(&partitions).to_string();
+            let plan = parse_plan(&text).expect("it was just written");
             assert_eq!(plan.partitions, partitions.into_iter().collect::<Vec<_>>());
             assert!(plan.dirs.is_empty());
             // A plan that's truncated anywhere is rejected without a panic.
             let cut = text.char_indices().map(|(at, _)| at).nth(rng.below(text.chars().count() as u64) as usize);
-            assert!(read_plan(&text[..cut.expect("it is inside")]).is_err());
+            assert!(parse_plan(&text[..cut.expect("it is inside")]).is_err());
         }
     }
 }

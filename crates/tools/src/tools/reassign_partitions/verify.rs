@@ -1,43 +1,43 @@
 //! Implements `--verify`, which reports a plan's progress.
 
-use super::super::{future, out::Out};
-use super::plan::{Plan, read_plan};
-use super::{PARTITION_LIMIT, ReassignPartitions, joined, throttles};
+use super::super::{future_get, out::Out};
+use super::plan::{Plan, parse_plan};
+use super::{PARTITION_LIMIT, ReassignPartitions, join_commas, throttles};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, PartitionReplica, ReplicaLogDir, Step, Throwable, TopicDescription};
 use crate::wire::ErrorCode;
 
 pub(super) fn verify(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let plan = read_plan(tool.file("reassignment-json-file")?)?;
-    let ongoing = future(admin.list_partition_reassignments(None))?;
-    let quiet: SortedSet<String> = plan
+    let plan = parse_plan(tool.read_file("reassignment-json-file")?)?;
+    let ongoing = future_get(admin.list_partition_reassignments(None))?;
+    let idle_topics: SortedSet<String> = plan
         .partitions
         .iter()
         .filter(|(tp, _)| !ongoing.contains_key(tp))
         .map(|(tp, _)| tp.topic.to_string())
         .collect();
-    let topics = admin.describe_topics(&quiet, PARTITION_LIMIT)?.into_iter().collect();
+    let topics = admin.describe_topics(&idle_topics, PARTITION_LIMIT)?.into_iter().collect();
     out.line("Status of partition reassignment:");
     // If a partition is listed twice, the last entry wins.
-    let wanted: SortedMap<&TopicPartition, &Vec<i32>> = plan.partitions.iter().map(|(tp, to)| (tp, to)).collect();
-    for (tp, target) in wanted {
+    let targets: SortedMap<&TopicPartition, &Vec<i32>> = plan.partitions.iter().map(|(tp, to)| (tp, to)).collect();
+    for (tp, target) in targets {
         if ongoing.contains_key(tp) {
             out.line(format_args!("Reassignment of partition {tp} is still in progress."));
             continue;
         }
-        let current = current(tp, &topics)?;
+        let current = current_replicas(tp, &topics)?;
         if current == *target {
             out.line(format_args!("Reassignment of partition {tp} is completed."));
         } else {
-            let (current, target) = (joined(current), joined(target));
-            let what = format!("There is no active reassignment of partition {tp}");
-            out.line(format_args!("{what}, but replica set is {current} rather than {target}."));
+            let (current, target) = (join_commas(current), join_commas(target));
+            let message = format!("There is no active reassignment of partition {tp}");
+            out.line(format_args!("{message}, but replica set is {current} rather than {target}."));
         }
     }
-    let moves = log_dirs(&plan, admin)?;
-    out.line(moves.iter().map(|(replica, state)| state.told(replica)).collect::<Vec<_>>().join("\n"));
-    let is_over = |state: &DirMove| !matches!(state, DirMove::Active { .. });
-    if ongoing.is_empty() && moves.values().all(is_over) && !tool.options.has("preserve-throttles") {
+    let moves = log_dir_move_states(&plan, admin)?;
+    out.line(moves.iter().map(|(replica, state)| state.describe(replica)).collect::<Vec<_>>().join("\n"));
+    let is_finished = |state: &LogDirMoveState| !matches!(state, LogDirMoveState::Active { .. });
+    if ongoing.is_empty() && moves.values().all(is_finished) && !tool.options.has("preserve-throttles") {
         throttles::clear(&plan, admin, out)?;
     }
     Ok(())
@@ -45,14 +45,14 @@ pub(super) fn verify(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out: 
 
 /// Returns the replicas of a partition that isn't being reassigned (`topicDescriptionFutureToState`). The list is empty
 /// for an unknown partition.
-fn current(
+fn current_replicas(
     tp: &TopicPartition,
     topics: &SortedMap<String, Result<TopicDescription, Throwable>>,
 ) -> Result<Vec<i32>, Throwable> {
     let partitions = match &topics[&*tp.topic] {
         Ok(topic) => &topic.partitions,
-        Err(why) if why.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => return Ok(Vec::new()),
-        Err(why) => return Err(Throwable::around(Throwable::EXECUTION, why.clone())),
+        Err(error) if error.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => return Ok(Vec::new()),
+        Err(error) => return Err(Throwable::around(Throwable::EXECUTION, error.clone())),
     };
     match partitions.get(usize::try_from(tp.partition).unwrap_or(usize::MAX)) {
         Some(partition) => Ok(partition.replicas.clone()),
@@ -66,7 +66,7 @@ fn current(
 }
 
 /// The state of a replica's move to another log directory (`LogDirMoveState`).
-pub(super) enum DirMove {
+pub(super) enum LogDirMoveState {
     /// The replica isn't in any live directory.
     Missing,
     /// The move is in progress.
@@ -84,27 +84,27 @@ pub(super) enum DirMove {
 }
 
 /// Returns the state of each log directory move in the plan (`findLogDirMoveStates`).
-pub(super) fn log_dirs(plan: &Plan, admin: &mut Admin<'_, '_>) -> Step<SortedMap<PartitionReplica, DirMove>> {
+pub(super) fn log_dir_move_states(plan: &Plan, admin: &mut Admin<'_, '_>) -> Step<SortedMap<PartitionReplica, LogDirMoveState>> {
     let replicas: Vec<PartitionReplica> = plan.dirs.keys().cloned().collect();
-    let found = future(admin.describe_replica_log_dirs(&replicas))?;
+    let found = future_get(admin.describe_replica_log_dirs(&replicas))?;
     let state = |(replica, target): (&PartitionReplica, &String)| {
         let target = target.clone();
         let state = match found[replica].clone() {
-            ReplicaLogDir { current: None, .. } => DirMove::Missing,
+            ReplicaLogDir { current: None, .. } => LogDirMoveState::Missing,
             ReplicaLogDir { current: Some(current), future: Some(future) } => {
-                DirMove::Active { current, future, target }
+                LogDirMoveState::Active { current, future, target }
             }
-            ReplicaLogDir { current: Some(current), .. } if current == target => DirMove::Completed,
-            ReplicaLogDir { current: Some(current), .. } => DirMove::Cancelled { current, target },
+            ReplicaLogDir { current: Some(current), .. } if current == target => LogDirMoveState::Completed,
+            ReplicaLogDir { current: Some(current), .. } => LogDirMoveState::Cancelled { current, target },
         };
         (replica.clone(), state)
     };
     Ok(plan.dirs.iter().map(state).collect())
 }
 
-impl DirMove {
+impl LogDirMoveState {
     /// Formats the state (`replicaMoveStatesToString`).
-    fn told(&self, replica: &PartitionReplica) -> String {
+    fn describe(&self, replica: &PartitionReplica) -> String {
         let PartitionReplica { broker, partition } = replica;
         match self {
             Self::Missing => format!(

@@ -3,13 +3,13 @@
 use super::super::java::{hash_order, parse_int, split};
 use super::super::options::Options;
 use super::super::out::Out;
-use super::{PARTITION_LIMIT, ensure_exists, topics};
+use super::{PARTITION_LIMIT, ensure_exists, matching_topics};
 use crate::base::Sort;
 use crate::client::admin::{Admin, NewTopic, Step, Throwable, caught};
 use crate::cluster::config_defs::{topic_config, topic_configs_as_checked};
 use crate::wire::ErrorCode;
 
-const COLLISION: &str = "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') \
+const COLLISION_WARNING: &str = "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') \
                          could collide. To avoid issues it is best to use either, but not both.";
 
 /// The topic settings from the options (`CommandTopicPartition`).
@@ -21,39 +21,39 @@ struct TopicOptions {
     configs: Vec<(String, String)>,
 }
 
-fn wanted(options: &Options) -> Result<TopicOptions, Throwable> {
+fn parse_topic_options(options: &Options) -> Result<TopicOptions, Throwable> {
     Ok(TopicOptions {
-        topic: options.one("topic")?.unwrap_or_default().to_owned(),
+        topic: options.value_of("topic")?.unwrap_or_default().to_owned(),
         partitions: options.int("partitions")?,
         replication_factor: options.int("replication-factor")?,
-        assignments: match options.one("replica-assignment")? {
-            Some(text) if !text.is_empty() => assignments(text)?,
+        assignments: match options.value_of("replica-assignment")? {
+            Some(text) if !text.is_empty() => parse_replica_assignment(text)?,
             _ => Vec::new(),
         },
-        configs: configs(options)?,
+        configs: parse_topic_configs(options)?,
     })
 }
 
 pub(super) fn create(options: &Options, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let wanted = wanted(options)?;
-    if wanted.topic.contains(['.', '_']) {
-        out.line(COLLISION);
+    let requested = parse_topic_options(options)?;
+    if requested.topic.contains(['.', '_']) {
+        out.line(COLLISION_WARNING);
     }
-    let refused = |message: &str| Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message).into());
-    let replication_factor = match wanted.replication_factor.map(i16::try_from) {
+    let reject = |message: &str| Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message).into());
+    let replication_factor = match requested.replication_factor.map(i16::try_from) {
         None => None,
         Some(Ok(factor @ 1..)) => Some(factor),
-        _ => return refused("The replication factor must be between 1 and 32767 inclusive"),
+        _ => return reject("The replication factor must be between 1 and 32767 inclusive"),
     };
-    if wanted.partitions.is_some_and(|count| count < 1) {
-        return refused("The partitions must be greater than 0");
+    if requested.partitions.is_some_and(|count| count < 1) {
+        return reject("The partitions must be greater than 0");
     }
     let topic = NewTopic {
-        name: wanted.topic,
-        partitions: wanted.partitions,
+        name: requested.topic,
+        partitions: requested.partitions,
         replication_factor,
-        assignments: wanted.assignments,
-        configs: wanted.configs,
+        assignments: requested.assignments,
+        configs: requested.configs,
     };
     match caught(admin.create_topic(&topic))? {
         Ok(()) => out.line(format_args!("Created topic {}.", topic.name)),
@@ -64,37 +64,37 @@ pub(super) fn create(options: &Options, admin: &mut Admin<'_, '_>, out: &mut Out
 }
 
 pub(super) fn alter(options: &Options, admin: &mut Admin<'_, '_>) -> Step<()> {
-    let wanted = wanted(options)?;
-    let found = topics(options, admin)?;
-    ensure_exists(options, &found)?;
-    if found.is_empty() {
+    let requested = parse_topic_options(options)?;
+    let names = matching_topics(options, admin)?;
+    ensure_exists(options, &names)?;
+    if names.is_empty() {
         return Ok(());
     }
-    let described = admin.describe_topics(&found.iter().cloned().collect(), PARTITION_LIMIT)?;
-    let count = wanted.partitions.expect("--alter needs --partitions");
-    let mut grown = Vec::new();
-    for name in found {
-        let mut added = None;
-        if !wanted.assignments.is_empty() {
+    let described = admin.describe_topics(&names.iter().cloned().collect(), PARTITION_LIMIT)?;
+    let count = requested.partitions.expect("--alter needs --partitions");
+    let mut new_partitions = Vec::new();
+    for name in names {
+        let mut added_assignments = None;
+        if !requested.assignments.is_empty() {
             let topic = described.iter().find(|(topic, _)| *topic == name).expect("every topic has a result");
             let topic = topic.1.clone().map_err(|thrown| {
                 Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, thrown))
             })?;
-            added = Some(wanted.assignments.iter().skip(topic.partitions.len()).cloned().collect());
+            added_assignments = Some(requested.assignments.iter().skip(topic.partitions.len()).cloned().collect());
         }
-        grown.push((name, (count, added)));
+        new_partitions.push((name, (count, added_assignments)));
     }
-    let grown: Vec<_> = hash_order(grown).into_iter().map(|(name, (count, added))| (name, count, added)).collect();
-    admin.create_partitions(&grown)
+    let new_partitions: Vec<_> = hash_order(new_partitions).into_iter().map(|(name, (count, added))| (name, count, added)).collect();
+    admin.create_partitions(&new_partitions)
 }
 
 /// Parses a replica assignment such as `1:2,2:3`, which lists each partition's brokers.
-fn assignments(text: &str) -> Result<Vec<Vec<i32>>, Throwable> {
+fn parse_replica_assignment(text: &str) -> Result<Vec<Vec<i32>>, Throwable> {
     let mut partitions: Vec<Vec<i32>> = Vec::new();
     for (index, replicas) in split(text, ',').into_iter().enumerate() {
         let brokers = split(replicas, ':').into_iter().map(|id| parse_int(id.trim())).collect::<Result<Vec<_>, _>>()?;
-        let twice = |id: &&i32| brokers.iter().filter(|other| other == id).count() > 1;
-        let mut duplicates: Vec<(i32, ())> = brokers.iter().filter(twice).map(|id| (*id, ())).collect();
+        let is_duplicate = |id: &&i32| brokers.iter().filter(|other| other == id).count() > 1;
+        let mut duplicates: Vec<(i32, ())> = brokers.iter().filter(is_duplicate).map(|id| (*id, ())).collect();
         duplicates.order();
         duplicates.dedup();
         if !duplicates.is_empty() {
@@ -114,16 +114,16 @@ fn assignments(text: &str) -> Result<Vec<Vec<i32>>, Throwable> {
 
 /// Parses and validates the `--config` options (`LogConfig.validate`). Returns them in `HashMap` order, which is their
 /// order in the request.
-fn configs(options: &Options) -> Result<Vec<(String, String)>, Throwable> {
+fn parse_topic_configs(options: &Options) -> Result<Vec<(String, String)>, Throwable> {
     let mut configs: Vec<(String, String)> = Vec::new();
-    for text in options.all("config") {
+    for text in options.values_of("config") {
         // `String.split("\\s*=\\s*")` drops trailing empty strings.
         let parts: Vec<&str> = split(text, '=').into_iter().map(str::trim).collect();
         let [name, value] = parts[..] else {
-            let what = "requirement failed: Invalid topic config: all configs to be added must be in the format";
-            return Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, format!("{what} \"key=val\".")));
+            let prefix = "requirement failed: Invalid topic config: all configs to be added must be in the format";
+            return Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, format!("{prefix} \"key=val\".")));
         };
-        configs.retain(|(known, _)| known != name);
+        configs.retain(|(existing, _)| existing != name);
         configs.push((name.to_owned(), value.to_owned()));
     }
     let configs = hash_order(configs);
@@ -144,14 +144,14 @@ mod tests {
 
     #[test]
     fn parses_replica_assignments() {
-        assert_eq!(assignments("1:2,2:3").unwrap(), [[1, 2], [2, 3]]);
+        assert_eq!(parse_replica_assignment("1:2,2:3").unwrap(), [[1, 2], [2, 3]]);
         for (text, message) in [
             ("1:1", "Partition replica lists may not contain duplicate entries: 1"),
             ("1:2,3", "Partition 1 has different replication factor: [3]"),
             ("1:b", "For input string: \"b\""),
             (",", ""),
         ] {
-            let result = assignments(text);
+            let result = parse_replica_assignment(text);
             assert_eq!(result.err().map_or(String::new(), |thrown| thrown.message().to_owned()), message, "{text}");
         }
     }

@@ -12,26 +12,26 @@ use std::fmt::Write;
 use uuid::Uuid;
 
 /// Options that filter the partitions. With none of them, all partitions are printed.
-const REPORTS: [&str; 4] =
+const PARTITION_FILTERS: [&str; 4] =
     ["unavailable-partitions", "under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions"];
 
 pub(super) fn describe(tool: &Topics, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let options = &tool.options;
-    let both = options.has("if-exists") && options.has("topic") && options.has("topic-id");
-    if both {
-        let what = "Only topic id will be used when both --topic and --topic-id are specified";
-        out.line(format_args!("{what} and topicId is not Uuid.ZERO_UUID"));
+    let has_name_and_id = options.has("if-exists") && options.has("topic") && options.has("topic-id");
+    if has_name_and_id {
+        let prefix = "Only topic id will be used when both --topic and --topic-id are specified";
+        out.line(format_args!("{prefix} and topicId is not Uuid.ZERO_UUID"));
     }
-    let topics = found(tool, admin)?;
+    let topics = topics_to_describe(tool, admin)?;
     let resources: Vec<ConfigResource> =
         topics.iter().map(|topic| ConfigResource::new(ConfigResource::TOPIC, &topic.name)).collect();
     let configs = admin.describe_configs(&resources, false, None)?;
-    let live: SortedSet<i32> = admin.describe_cluster(false)?.nodes.iter().map(|node| node.id).collect();
-    let reassignments = reassignments(&topics, admin)?;
+    let live_brokers: SortedSet<i32> = admin.describe_cluster(false)?.nodes.iter().map(|node| node.id).collect();
+    let reassignments = list_reassignments(&topics, admin)?;
     for (topic, configs) in topics.iter().zip(configs) {
         let configs = in_hash_order(configs?);
-        let described = TopicReport { topic, configs, live: &live, reassignments: &reassignments };
-        described.print(tool, out)?;
+        let report = TopicReport { topic, configs, live_brokers: &live_brokers, reassignments: &reassignments };
+        report.print(tool, out)?;
     }
     Ok(())
 }
@@ -43,10 +43,10 @@ fn in_hash_order(configs: Vec<ConfigEntry>) -> Vec<ConfigEntry> {
 }
 
 /// Returns the topics to describe, in the iteration order of Java's maps.
-fn found(tool: &Topics, admin: &mut Admin<'_, '_>) -> Step<Vec<TopicDescription>> {
+fn topics_to_describe(tool: &Topics, admin: &mut Admin<'_, '_>) -> Step<Vec<TopicDescription>> {
     let options = &tool.options;
-    let by_id = match options.one("topic-id")? {
-        Some(text) => Some(uuid_from_text(text).map_err(|why| Throwable::new(Throwable::ILLEGAL_ARGUMENT, why))?),
+    let by_id = match options.value_of("topic-id")? {
+        Some(text) => Some(uuid_from_text(text).map_err(|message| Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))?),
         None => None,
     };
     if let Some(id) = by_id.filter(|id| !id.is_nil()) {
@@ -60,7 +60,7 @@ fn found(tool: &Topics, admin: &mut Admin<'_, '_>) -> Step<Vec<TopicDescription>
         }
         return Ok(vec![admin.describe_topic_by_id(id)?]);
     }
-    let names = tool.topics(admin)?;
+    let names = tool.matching_topics(admin)?;
     tool.ensure_exists(&names)?;
     let limit = options.int("partition-size-limit-per-response")?.unwrap_or(PARTITION_LIMIT);
     let described = admin.describe_all_topics(&names.iter().cloned().collect(), limit)?;
@@ -77,37 +77,37 @@ fn in_map_order<K: JavaHash, V>(by_name: Vec<(K, V)>) -> Vec<(K, V)> {
 }
 
 /// Returns the reassignments in progress, or none if the request is unsupported or unauthorized.
-fn reassignments(
+fn list_reassignments(
     topics: &[TopicDescription],
     admin: &mut Admin<'_, '_>,
 ) -> Step<SortedMap<TopicPartition, Reassignment>> {
-    let tps = |topic: &TopicDescription| {
+    let partitions_of = |topic: &TopicDescription| {
         let name = topic.name.clone();
         topic.partitions.iter().map(move |p| TopicPartition::new(name.as_str(), p.partition)).collect::<Vec<_>>()
     };
-    let partitions: Vec<TopicPartition> = topics.iter().flat_map(tps).collect();
+    let partitions: Vec<TopicPartition> = topics.iter().flat_map(partitions_of).collect();
     match caught(admin.list_partition_reassignments(Some(&partitions)))? {
-        Ok(found) => Ok(found),
-        Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) || why.is(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => {
+        Ok(reassignments) => Ok(reassignments),
+        Err(error) if error.is(ErrorCode::UNSUPPORTED_VERSION) || error.is(ErrorCode::CLUSTER_AUTHORIZATION_FAILED) => {
             Ok(SortedMap::new())
         }
-        Err(why) => Err(Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, why)).into()),
+        Err(error) => Err(Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, error)).into()),
     }
 }
 
 struct TopicReport<'a> {
     topic: &'a TopicDescription,
     configs: Vec<ConfigEntry>,
-    live: &'a SortedSet<i32>,
+    live_brokers: &'a SortedSet<i32>,
     reassignments: &'a SortedMap<TopicPartition, Reassignment>,
 }
 
 impl TopicReport<'_> {
     fn print(&self, tool: &Topics, out: &mut Out) -> Result<(), Throwable> {
         let options = &tool.options;
-        let everything = !REPORTS.iter().any(|report| options.has(report));
-        let overridden = self.configs.iter().any(|config| !config.is_default());
-        if everything && (!options.has("topics-with-overrides") || overridden) {
+        let is_unfiltered = !PARTITION_FILTERS.iter().any(|filter| options.has(filter));
+        let has_overrides = self.configs.iter().any(|config| !config.is_default());
+        if is_unfiltered && (!options.has("topics-with-overrides") || has_overrides) {
             let first = self.topic.partitions.first();
             let factor = first.map_or(0, |p| replication_factor(p, self.reassignment(p)));
             out.line(topic_line(&self.topic.name, self.topic.id, self.topic.partitions.len(), factor, &self.configs));
@@ -115,35 +115,35 @@ impl TopicReport<'_> {
         if options.has("topics-with-overrides") {
             return Ok(());
         }
-        for p in &self.topic.partitions {
-            if everything || self.is_reported(p, tool)? {
-                out.line(partition_line(&self.topic.name, p, self.reassignment(p)));
+        for partition in &self.topic.partitions {
+            if is_unfiltered || self.matches_filter(partition, tool)? {
+                out.line(partition_line(&self.topic.name, partition, self.reassignment(partition)));
             }
         }
         Ok(())
     }
 
-    fn reassignment(&self, p: &TopicPartitionInfo) -> Option<&Reassignment> {
-        self.reassignments.get(&TopicPartition::new(self.topic.name.as_str(), p.partition))
+    fn reassignment(&self, partition: &TopicPartitionInfo) -> Option<&Reassignment> {
+        self.reassignments.get(&TopicPartition::new(self.topic.name.as_str(), partition.partition))
     }
 
-    fn is_reported(&self, p: &TopicPartitionInfo, tool: &Topics) -> Result<bool, Throwable> {
-        let has = |report: &str| tool.options.has(report);
-        let missing = replication_factor(p, self.reassignment(p)) as i64 - p.isr.len() as i64;
-        let reported = has("under-replicated-partitions") && missing > 0;
-        let unavailable = p.leader.is_none_or(|leader| !self.live.contains(&leader));
-        if reported || (has("unavailable-partitions") && unavailable) {
+    fn matches_filter(&self, partition: &TopicPartitionInfo, tool: &Topics) -> Result<bool, Throwable> {
+        let has = |filter: &str| tool.options.has(filter);
+        let missing = replication_factor(partition, self.reassignment(partition)) as i64 - partition.isr.len() as i64;
+        let report_under_replicated = has("under-replicated-partitions") && missing > 0;
+        let is_unavailable = partition.leader.is_none_or(|leader| !self.live_brokers.contains(&leader));
+        if report_under_replicated || (has("unavailable-partitions") && is_unavailable) {
             return Ok(true);
         }
-        let under = has("under-min-isr-partitions");
-        if under && p.leader.is_none() {
+        let report_under_min_isr = has("under-min-isr-partitions");
+        if report_under_min_isr && partition.leader.is_none() {
             return Ok(true);
         }
-        if !under && !has("at-min-isr-partitions") {
+        if !report_under_min_isr && !has("at-min-isr-partitions") {
             return Ok(false);
         }
         let min_isr = self.min_isr()?;
-        Ok((under && p.isr.len() < min_isr) || (has("at-min-isr-partitions") && p.isr.len() == min_isr))
+        Ok((report_under_min_isr && partition.isr.len() < min_isr) || (has("at-min-isr-partitions") && partition.isr.len() == min_isr))
     }
 
     fn min_isr(&self) -> Result<usize, Throwable> {
@@ -154,12 +154,12 @@ impl TopicReport<'_> {
 }
 
 /// Returns a partition's replication factor, not counting replicas that a reassignment is adding.
-fn replication_factor(p: &TopicPartitionInfo, reassignment: Option<&Reassignment>) -> usize {
+fn replication_factor(partition: &TopicPartitionInfo, reassignment: Option<&Reassignment>) -> usize {
     match reassignment {
-        Some(r) if p.replicas.iter().any(|id| r.adding.contains(id) || r.removing.contains(id)) => {
+        Some(r) if partition.replicas.iter().any(|id| r.adding.contains(id) || r.removing.contains(id)) => {
             r.replicas.len() - r.adding.len()
         }
-        _ => p.replicas.len(),
+        _ => partition.replicas.len(),
     }
 }
 
@@ -168,23 +168,23 @@ fn topic_line(name: &str, id: Uuid, partitions: usize, factor: usize, configs: &
     let id = if id.is_nil() { String::new() } else { format!("\tTopicId: {}", uuid_text(id)) };
     // `Config` stores its entries in a `HashMap`.
     let all = hash_order(configs.iter().map(|config| (config.name.clone(), config)).collect());
-    let set = all.into_iter().map(|(_, config)| config).filter(|config| !config.is_default());
+    let overrides = all.into_iter().map(|(_, config)| config).filter(|config| !config.is_default());
     let configs: Vec<String> =
-        set.map(|config| format!("{}={}", config.name, config.value.as_deref().unwrap_or("null"))).collect();
+        overrides.map(|config| format!("{}={}", config.name, config.value.as_deref().unwrap_or("null"))).collect();
     let counts = format!("PartitionCount: {partitions}\tReplicationFactor: {factor}");
     format!("Topic: {name}{id}\t{counts}\tConfigs: {}", configs.join(","))
 }
 
 /// `PartitionDescription.printDescription`.
-fn partition_line(topic: &str, p: &TopicPartitionInfo, reassignment: Option<&Reassignment>) -> String {
+fn partition_line(topic: &str, partition: &TopicPartitionInfo, reassignment: Option<&Reassignment>) -> String {
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
-    let leader = p.leader.map_or("none".to_owned(), |leader| leader.to_string());
-    let mut line = format!("\tTopic: {topic}\tPartition: {}\tLeader: {leader}", p.partition);
-    let _ = write!(line, "\tReplicas: {}\tIsr: {}", ids(&p.replicas), ids(&p.isr));
+    let leader = partition.leader.map_or("none".to_owned(), |leader| leader.to_string());
+    let mut line = format!("\tTopic: {topic}\tPartition: {}\tLeader: {leader}", partition.partition);
+    let _ = write!(line, "\tReplicas: {}\tIsr: {}", ids(&partition.replicas), ids(&partition.isr));
     if let Some(r) = reassignment {
         let _ = write!(line, "\tAdding Replicas: {}\tRemoving Replicas: {}", ids(&r.adding), ids(&r.removing));
     }
-    let known = |list: &Option<Vec<i32>>| list.as_deref().map_or("N/A".to_owned(), ids);
-    let _ = write!(line, "\tElr: {}\tLastKnownElr: {}", known(&p.elr), known(&p.last_known_elr));
+    let ids_if_known = |list: &Option<Vec<i32>>| list.as_deref().map_or("N/A".to_owned(), ids);
+    let _ = write!(line, "\tElr: {}\tLastKnownElr: {}", ids_if_known(&partition.elr), ids_if_known(&partition.last_known_elr));
     line
 }

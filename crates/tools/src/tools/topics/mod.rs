@@ -3,15 +3,15 @@
 mod create;
 mod describe;
 
-use super::files::{Files, command_config, set_up};
+use super::files::{Files, command_config, apply_configs};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::{NO_CLIENT, NotBuilt, Program, Refusal};
+use super::{CLIENT_CREATION_FAILED, UnsimulatedFeature, AdminTool, Rejection};
 use crate::base::Sort;
 use crate::client::admin::{Admin, AdminConfig, Step, Stop, Throwable};
-use crate::cluster::config_defs::is_built_for_topics;
+use crate::cluster::config_defs::is_simulated_topic_config;
 use std::sync::Arc;
 
 const OPTIONS: &[Spec] = &[
@@ -60,14 +60,14 @@ const OPTIONS: &[Spec] = &[
 const ABOUT: &str = "This tool helps to create, delete, describe, or change a topic.";
 const ACTIONS: [&str; 5] = ["create", "list", "alter", "describe", "delete"];
 /// The order in which actions are checked for conflicts with an option.
-const ACTIONS_CHECKED: [&str; 5] = ["alter", "create", "describe", "list", "delete"];
-const CONFIGS_ELSEWHERE: &str = " (To alter topic configurations, the kafka-configs tool can be used.)";
+const ACTION_CHECK_ORDER: [&str; 5] = ["alter", "create", "describe", "list", "delete"];
+const KAFKA_CONFIGS_HINT: &str = " (To alter topic configurations, the kafka-configs tool can be used.)";
 
 /// The default limit on partitions per response (`DescribeTopicsOptions`).
 pub(super) const PARTITION_LIMIT: i32 = 2_000;
 
 /// Kafka's internal topics (`Topic.isInternal`).
-const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 #[derive(Debug)]
 struct Topics {
@@ -75,25 +75,25 @@ struct Topics {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(unreadable)?;
-    check(&options)?;
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    let options = Options::parse(OPTIONS, args).map_err(parse_failure)?;
+    check_args(&options)?;
     Ok(Arc::new(Topics { options, files: files.clone() }))
 }
 
 /// Converts a parse error for a tool that doesn't handle it specially: prints the message and the stack trace.
-pub(super) fn unreadable(why: OptionParseError) -> Refusal {
-    match why {
-        OptionParseError::Unbuilt(argument, what) => Refusal::NotBuilt(NotBuilt { argument: Some(argument), what }),
-        OptionParseError::Refused(thrown) => {
+pub(super) fn parse_failure(error: OptionParseError) -> Rejection {
+    match error {
+        OptionParseError::Unsimulated(argument, what) => Rejection::Unsimulated(UnsimulatedFeature { argument: Some(argument), what }),
+        OptionParseError::Rejected(thrown) => {
             let stderr = format!("{}\n{}\n", thrown.message(), thrown.stack_trace());
-            Refusal::Ends(ToolOutput { stdout: String::new(), stderr, exit: 1 })
+            Rejection::Exit(ToolOutput { stdout: String::new(), stderr, exit: 1 })
         }
     }
 }
 
 /// Validates the combination of options (`TopicCommandOptions.checkArgs`).
-fn check(options: &Options) -> Result<(), ToolOutput> {
+fn check_args(options: &Options) -> Result<(), ToolOutput> {
     if options.is_empty() {
         return Err(options.usage("Create, delete, describe, or change a topic."));
     }
@@ -106,76 +106,76 @@ fn check(options: &Options) -> Result<(), ToolOutput> {
         return Err(options.usage("--topic or --topic-id is required to describe a topic"));
     }
     if !options.has("list") && !options.has("describe") {
-        options.required(&["topic"])?;
+        options.check_required(&["topic"])?;
     }
     if options.has("alter") {
         if options.has("config") {
-            let both = "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\"";
-            return Err(options.usage(&format!("{both}{CONFIGS_ELSEWHERE}")));
+            let conflict = "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\"";
+            return Err(options.usage(&format!("{conflict}{KAFKA_CONFIGS_HINT}")));
         }
-        options.required(&["partitions"])?;
+        options.check_required(&["partitions"])?;
     }
-    check_invalid(options)
+    check_invalid_args(options)
 }
 
-fn check_invalid(options: &Options) -> Result<(), ToolOutput> {
-    let only_with = |used: &str, actions: &[&str], more: &[&str]| {
-        let others = ACTIONS_CHECKED.iter().filter(|action| !actions.contains(action));
-        let others: Vec<&str> = others.chain(more).copied().collect();
-        options.invalid(used, &others)
+fn check_invalid_args(options: &Options) -> Result<(), ToolOutput> {
+    let only_with = |option: &str, actions: &[&str], also_conflicting: &[&str]| {
+        let others = ACTION_CHECK_ORDER.iter().filter(|action| !actions.contains(action));
+        let others: Vec<&str> = others.chain(also_conflicting).copied().collect();
+        options.check_not_combined(option, &others)
     };
     only_with("config", &["alter", "create"], &[])?;
     only_with("partitions", &["alter", "create"], &[])?;
     only_with("replication-factor", &["create"], &[])?;
     only_with("replica-assignment", &["alter", "create"], &[])?;
     if options.has("create") {
-        options.invalid("replica-assignment", &["partitions", "replication-factor"])?;
+        options.check_not_combined("replica-assignment", &["partitions", "replication-factor"])?;
     }
-    let reports =
+    let filters =
         ["under-replicated-partitions", "under-min-isr-partitions", "at-min-isr-partitions", "unavailable-partitions"];
-    for report in reports {
-        only_with(report, &["describe"], &["topics-with-overrides"])?;
+    for filter in filters {
+        only_with(filter, &["describe"], &["topics-with-overrides"])?;
     }
-    only_with("topics-with-overrides", &["describe"], &reports)?;
+    only_with("topics-with-overrides", &["describe"], &filters)?;
     only_with("if-exists", &["alter", "delete", "describe"], &[])?;
     only_with("if-not-exists", &["create"], &[])?;
     only_with("exclude-internal", &["list", "describe"], &[])
 }
 
-impl Program for Topics {
+impl AdminTool for Topics {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &command_config(&self.options, "command-config", &self.files)?)
+        apply_configs(config, &command_config(&self.options, "command-config", &self.files)?)
     }
 
     fn ignored_configs(&self) -> Vec<String> {
-        let names = self.options.all("config").filter_map(|config| config.split('=').next());
-        names.map(|name| name.trim().to_owned()).filter(|name| !is_built_for_topics(name)).collect()
+        let names = self.options.values_of("config").filter_map(|config| config.split('=').next());
+        names.map(|name| name.trim().to_owned()).filter(|name| !is_simulated_topic_config(name)).collect()
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         if self.options.has("delete-config") {
-            let what = "delete-config option is no longer supported and deprecated since version 4.0.";
-            out.error_line(format_args!("{what} The config will be fully removed in future releases."));
+            let prefix = "delete-config option is no longer supported and deprecated since version 4.0.";
+            out.error_line(format_args!("{prefix} The config will be fully removed in future releases."));
         }
         if self.options.has("create") {
             create::create(&self.options, admin, out)?;
         } else if self.options.has("alter") {
             create::alter(&self.options, admin)?;
         } else if self.options.has("list") {
-            let topics = self.topics(admin)?;
+            let topics = self.matching_topics(admin)?;
             out.line(topics.join("\n"));
         } else if self.options.has("describe") {
             describe::describe(self, admin, out)?;
         } else {
-            let topics = self.topics(admin)?;
+            let topics = self.matching_topics(admin)?;
             self.ensure_exists(&topics)?;
             admin.delete_topics(&topics)?;
         }
         Ok(0)
     }
 
-    fn failed(&self, thrown: &Throwable, wall_clock_ms: i64, out: &mut Out) -> i32 {
-        if thrown.message() == NO_CLIENT {
+    fn report_failure(&self, thrown: &Throwable, wall_clock_ms: i64, out: &mut Out) -> i32 {
+        if thrown.message() == CLIENT_CREATION_FAILED {
             out.error_line(thrown.message());
             out.error_line(thrown.stack_trace());
             return 1;
@@ -188,8 +188,8 @@ impl Program for Topics {
 
 impl Topics {
     /// Returns the sorted names of the topics that match `--topic`.
-    fn topics(&self, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
-        topics(&self.options, admin)
+    fn matching_topics(&self, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
+        matching_topics(&self.options, admin)
     }
 
     /// Checks that the requested topic exists, unless `--if-exists` is set.
@@ -198,22 +198,22 @@ impl Topics {
     }
 }
 
-fn topics(options: &Options, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
-    let without_internal = options.has("exclude-internal");
-    let pattern = options.one("topic")?;
-    let listed = admin.list_topics(!without_internal)?;
+fn matching_topics(options: &Options, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
+    let exclude_internal = options.has("exclude-internal");
+    let pattern = options.value_of("topic")?;
+    let listed = admin.list_topics(!exclude_internal)?;
     let filter = pattern.map(TopicFilter::new).transpose()?;
-    let allowed = |name: &String| {
-        let internal = without_internal && INTERNAL.contains(&name.as_str());
-        !internal && filter.as_ref().is_none_or(|filter| filter.allows(name))
+    let is_allowed = |name: &String| {
+        let is_excluded = exclude_internal && INTERNAL_TOPICS.contains(&name.as_str());
+        !is_excluded && filter.as_ref().is_none_or(|filter| filter.allows(name))
     };
-    let mut names: Vec<String> = listed.into_iter().map(|topic| topic.name).filter(allowed).collect();
+    let mut names: Vec<String> = listed.into_iter().map(|topic| topic.name).filter(is_allowed).collect();
     names.order();
     Ok(names)
 }
 
 fn ensure_exists(options: &Options, found: &[String]) -> Step<()> {
-    match options.one("topic")? {
+    match options.value_of("topic")? {
         Some(topic) if !topic.is_empty() && !options.has("if-exists") && found.is_empty() => {
             let message = format!("Topic '{topic}' does not exist as expected");
             Err(Stop::Failed(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)))

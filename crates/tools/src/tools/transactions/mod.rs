@@ -3,9 +3,9 @@
 mod hanging;
 
 use super::arguments::{Argument, Arguments, Grammar, Parser, int, long, text};
-use super::files::{Files, set_up};
+use super::files::{Files, apply_configs};
 use super::out::Out;
-use super::{Program, Refusal};
+use super::{AdminTool, Rejection};
 use crate::base::{SortedSet, TopicPartition};
 use crate::client::admin::{
     AbortedProducer, ActiveProducer, Admin, AdminConfig, Step, Stop, Throwable, TransactionFilter, TransactionListing,
@@ -13,7 +13,7 @@ use crate::client::admin::{
 };
 use std::sync::Arc;
 
-const CONNECTION: [Argument; 2] = [
+const CONNECTION_ARGUMENTS: [Argument; 2] = [
     text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
     text(&["--command-config"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text."),
 ];
@@ -26,9 +26,9 @@ const GRAMMAR: Grammar = Grammar {
         name: "",
         usage: "kafka-transactions.sh [-h] [-v] [--command-config FILE]
                              --bootstrap-server host:port COMMAND ...",
-        about: "Inspects and aborts transactions, and shows their producers.",
-        arguments: &CONNECTION,
-        built: true,
+        help: "Inspects and aborts transactions, and shows their producers.",
+        arguments: &CONNECTION_ARGUMENTS,
+        is_simulated: true,
     },
     commands: &[
         Parser {
@@ -36,7 +36,7 @@ const GRAMMAR: Grammar = Grammar {
             usage: "kafka-transactions.sh --bootstrap-server host:port list [-h]
                              [--duration-filter DURATION_FILTER]
                              [--transactional-id-pattern TRANSACTIONAL_ID_PATTERN]",
-            about: "List transactions.",
+            help: "List transactions.",
             arguments: &[
                 long(
                     &["--duration-filter"],
@@ -47,15 +47,15 @@ const GRAMMAR: Grammar = Grammar {
                     "Show only transactional IDs that match this regular expression.",
                 ),
             ],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "describe",
             usage: "kafka-transactions.sh --bootstrap-server host:port describe [-h]
                              --transactional-id TRANSACTIONAL_ID",
-            about: "Show a transaction's state.",
+            help: "Show a transaction's state.",
             arguments: &[text(&["--transactional-id"], "Transactional ID to describe.").required()],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "describe-producers",
@@ -63,9 +63,9 @@ const GRAMMAR: Grammar = Grammar {
                              describe-producers [-h]
                              [--broker-id BROKER_ID] --topic TOPIC
                              --partition PARTITION",
-            about: "Show the producers that write to a partition.",
+            help: "Show the producers that write to a partition.",
             arguments: &[int(&["--broker-id"], "Broker to query (default: the leader)."), PARTITION, TOPIC],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "abort",
@@ -75,7 +75,7 @@ const GRAMMAR: Grammar = Grammar {
                              [--producer-id PRODUCER_ID]
                              [--producer-epoch PRODUCER_EPOCH]
                              [--coordinator-epoch COORDINATOR_EPOCH]",
-            about: "Abort a hanging transaction in one partition.",
+            help: "Abort a hanging transaction in one partition.",
             arguments: &[
                 PARTITION,
                 TOPIC,
@@ -84,7 +84,7 @@ const GRAMMAR: Grammar = Grammar {
                 int(&["--producer-epoch"], "Producer epoch."),
                 int(&["--coordinator-epoch"], "Coordinator epoch of the last marker."),
             ],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "find-hanging",
@@ -92,23 +92,23 @@ const GRAMMAR: Grammar = Grammar {
                              [--broker-id BROKER_ID]
                              [--max-transaction-timeout MAX_TRANSACTION_TIMEOUT]
                              [--topic TOPIC] [--partition PARTITION]",
-            about: "Find hanging transactions, which no coordinator will complete.",
+            help: "Find hanging transactions, which no coordinator will complete.",
             arguments: &[
                 int(&["--broker-id"], "Broker to search."),
                 int(&["--max-transaction-timeout"], "Longest expected transaction, in minutes (default: 15)."),
                 text(&["--topic"], "Topic to search."),
                 int(&["--partition"], "Partition to search."),
             ],
-            built: true,
+            is_simulated: true,
         },
         Parser {
             name: "forceTerminateTransaction",
             usage: "kafka-transactions.sh --bootstrap-server host:port
                              forceTerminateTransaction [-h]
                              --transactionalId TRANSACTIONALID",
-            about: "Tell the coordinator to abort a transaction.",
+            help: "Tell the coordinator to abort a transaction.",
             arguments: &[text(&["--transactionalId"], "Transactional ID to terminate.").required()],
-            built: true,
+            is_simulated: true,
         },
     ],
     help_exit: 1,
@@ -120,17 +120,17 @@ struct Transactions {
     files: Files,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    Ok(Arc::new(Transactions { arguments: GRAMMAR.read(args)?, files: files.clone() }))
+pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>, Rejection> {
+    Ok(Arc::new(Transactions { arguments: GRAMMAR.parse(args)?, files: files.clone() }))
 }
 
-impl Program for Transactions {
+impl AdminTool for Transactions {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &self.files.configs(self.arguments.one("--command-config"))?)
+        apply_configs(config, &self.files.load_configs(self.arguments.value_of("--command-config"))?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let topic = self.arguments.one("--topic").unwrap_or_default();
+        let topic = self.arguments.value_of("--topic").unwrap_or_default();
         let partition = self.arguments.number("--partition").unwrap_or_default() as i32;
         let tp = TopicPartition::new(topic, partition);
         match self.arguments.command {
@@ -148,14 +148,14 @@ impl Transactions {
     fn list(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let filter = TransactionFilter {
             duration_ms: self.arguments.number("--duration-filter"),
-            pattern: self.arguments.one("--transactional-id-pattern").map(str::to_owned),
+            pattern: self.arguments.value_of("--transactional-id-pattern").map(str::to_owned),
             ..TransactionFilter::default()
         };
         let listed = caught(admin.list_transactions(&filter))?
-            .map_err(|why| failed("Failed to list transactions", &why, out))?;
+            .map_err(|error| exit_with_cause("Failed to list transactions", &error, out))?;
         let rows = listed.into_iter().flat_map(|(coordinator, listings)| {
-            let row = move |it: TransactionListing| {
-                [it.id, coordinator.to_string(), it.producer_id.to_string(), it.state.to_owned()]
+            let row = move |listing: TransactionListing| {
+                [listing.id, coordinator.to_string(), listing.producer_id.to_string(), listing.state.to_owned()]
             };
             listings.into_iter().map(row)
         });
@@ -165,22 +165,22 @@ impl Transactions {
     }
 
     fn describe(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let id = self.arguments.one("--transactional-id").unwrap_or_default();
+        let id = self.arguments.value_of("--transactional-id").unwrap_or_default();
         let described = admin.describe_transactions(SortedSet::from([id.to_owned()]))?.remove(id);
-        let it = described.expect("every ID has a result").map_err(|why| {
-            failed(&format!("Failed to describe transaction state of transactional-id `{id}`"), &why, out)
+        let description = described.expect("every ID has a result").map_err(|error| {
+            exit_with_cause(&format!("Failed to describe transaction state of transactional-id `{id}`"), &error, out)
         })?;
         let (now_ms, none) = (admin.clock().1, || "None".to_owned());
-        let partitions: Vec<String> = it.partitions.iter().map(ToString::to_string).collect();
+        let partitions: Vec<String> = description.partitions.iter().map(ToString::to_string).collect();
         let row = [
-            it.coordinator.to_string(),
+            description.coordinator.to_string(),
             id.to_owned(),
-            it.producer_id.to_string(),
-            it.producer_epoch.to_string(),
-            it.state.to_owned(),
-            it.timeout_ms.to_string(),
-            it.start_ms.map_or_else(none, |start| start.to_string()),
-            it.start_ms.map_or_else(none, |start| (now_ms - start).to_string()),
+            description.producer_id.to_string(),
+            description.producer_epoch.to_string(),
+            description.state.to_owned(),
+            description.timeout_ms.to_string(),
+            description.start_ms.map_or_else(none, |start| start.to_string()),
+            description.start_ms.map_or_else(none, |start| (now_ms - start).to_string()),
             partitions.join(","),
         ];
         let columns = [
@@ -199,28 +199,28 @@ impl Transactions {
     }
 
     fn force_terminate(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let id = self.arguments.one("--transactionalId").unwrap_or_default();
+        let id = self.arguments.value_of("--transactionalId").unwrap_or_default();
         match caught(admin.force_terminate_transaction(id))? {
             Ok(()) => Ok(0),
-            Err(why) => Err(failed(&format!("Failed to force terminate transactionalId `{id}`"), &why, out)),
+            Err(error) => Err(exit_with_cause(&format!("Failed to force terminate transactionalId `{id}`"), &error, out)),
         }
     }
 
     fn describe_producers(&self, tp: &TopicPartition, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let broker = self.arguments.number("--broker-id").map(|id| id as i32);
-        let producers = producers(tp, broker, admin)?.map_err(|why| {
-            let asked = broker.map_or_else(|| "leader".into(), |id| format!("broker {id}"));
-            failed(&format!("Failed to describe producers for partition {tp} on {asked}"), &why, out)
+        let producers = active_producers(tp, broker, admin)?.map_err(|error| {
+            let target = broker.map_or_else(|| "leader".into(), |id| format!("broker {id}"));
+            exit_with_cause(&format!("Failed to describe producers for partition {tp} on {target}"), &error, out)
         })?;
-        let or = |value: Option<i64>, none: &str| value.map_or_else(|| none.to_owned(), |value| value.to_string());
-        let row = |it: &ActiveProducer| {
+        let text_or = |value: Option<i64>, fallback: &str| value.map_or_else(|| fallback.to_owned(), |value| value.to_string());
+        let row = |producer: &ActiveProducer| {
             [
-                it.producer_id.to_string(),
-                it.epoch.to_string(),
-                or(it.coordinator_epoch.map(i64::from), "-1"),
-                it.last_sequence.to_string(),
-                it.last_timestamp_ms.to_string(),
-                or(it.transaction_start, "None"),
+                producer.producer_id.to_string(),
+                producer.epoch.to_string(),
+                text_or(producer.coordinator_epoch.map(i64::from), "-1"),
+                producer.last_sequence.to_string(),
+                producer.last_timestamp_ms.to_string(),
+                text_or(producer.transaction_start, "None"),
             ]
         };
         let columns = [
@@ -237,24 +237,24 @@ impl Transactions {
 
     fn abort(&self, tp: &TopicPartition, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let aborted = match self.arguments.number("--start-offset") {
-            Some(start) => found(tp, start, admin, out)?,
-            None => self.named(tp, out)?,
+            Some(start) => abort_spec_from_start_offset(tp, start, admin, out)?,
+            None => self.abort_spec_from_arguments(tp, out)?,
         };
         match caught(admin.abort_transaction(&aborted))? {
             Ok(()) => Ok(0),
-            Err(why) => Err(failed(&format!("Failed to abort transaction {aborted}"), &why, out)),
+            Err(error) => Err(exit_with_cause(&format!("Failed to abort transaction {aborted}"), &error, out)),
         }
     }
 
     /// Identifies the transaction from the producer ID and epochs in the arguments.
-    fn named(&self, tp: &TopicPartition, out: &mut Out) -> Step<AbortedProducer> {
+    fn abort_spec_from_arguments(&self, tp: &TopicPartition, out: &mut Out) -> Step<AbortedProducer> {
         let Some(producer_id) = self.arguments.number("--producer-id") else {
             let message = "The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or \
                            above) or with --producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)";
-            return Err(exit(message, out));
+            return Err(exit_with_error(message, out));
         };
         let mut number = |name: &str| {
-            let missing = || exit(&format!("Missing required argument {name}"), out);
+            let missing = || exit_with_error(&format!("Missing required argument {name}"), out);
             self.arguments.number(name).ok_or_else(missing)
         };
         let epoch = number("--producer-epoch")? as i16;
@@ -266,12 +266,12 @@ impl Transactions {
 }
 
 /// Finds the open transaction that starts at offset `start`.
-fn found(tp: &TopicPartition, start: i64, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<AbortedProducer> {
-    let producers = producers(tp, None, admin)?
-        .map_err(|why| failed(&format!("Failed to validate producer state for partition {tp}"), &why, out))?;
+fn abort_spec_from_start_offset(tp: &TopicPartition, start: i64, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<AbortedProducer> {
+    let producers = active_producers(tp, None, admin)?
+        .map_err(|error| exit_with_cause(&format!("Failed to validate producer state for partition {tp}"), &error, out))?;
     let Some(open) = producers.into_iter().find(|producer| producer.transaction_start == Some(start)) else {
         let message = format!("Could not find any open transactions starting at offset {start} on partition {tp}");
-        return Err(exit(&message, out));
+        return Err(exit_with_error(&message, out));
     };
     Ok(AbortedProducer {
         partition: tp.clone(),
@@ -281,7 +281,7 @@ fn found(tp: &TopicPartition, start: i64, admin: &mut Admin<'_, '_>, out: &mut O
     })
 }
 
-fn producers(
+fn active_producers(
     tp: &TopicPartition,
     broker: Option<i32>,
     admin: &mut Admin<'_, '_>,
@@ -291,12 +291,12 @@ fn producers(
 }
 
 /// `printErrorAndExit` with a cause.
-fn failed(message: &str, why: &Throwable, out: &mut Out) -> Stop {
-    exit(&format!("{message}: {}. Enable debug logging for additional detail.", why.message()), out)
+fn exit_with_cause(message: &str, cause: &Throwable, out: &mut Out) -> Stop {
+    exit_with_error(&format!("{message}: {}. Enable debug logging for additional detail.", cause.message()), out)
 }
 
 /// `printErrorAndExit`.
-fn exit(message: &str, out: &mut Out) -> Stop {
+fn exit_with_error(message: &str, out: &mut Out) -> Stop {
     out.error_line(message);
     Stop::Exit(1)
 }

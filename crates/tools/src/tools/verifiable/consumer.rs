@@ -1,16 +1,16 @@
 //! Implements `kafka-verifiable-consumer.sh` (`VerifiableConsumer`), which reports its assignments, records, and
 //! commits.
 
-use super::{json, tell};
+use super::{json, print_event};
 use crate::base::{Endpoint, SortedMap, TopicPartition};
 use crate::client::admin::Throwable;
 use crate::client::{Commits, Consumer, ConsumerRecord, Reads};
 use crate::machine::Ctx;
 use crate::tools::arguments::{Arguments, Grammar, Parser, flag, int, text};
-use crate::tools::consuming::{Plan, Reader};
+use crate::tools::consumer_process::{ConsumerSetup, ConsumerTool};
 use crate::tools::files::Files;
 use crate::tools::out::Out;
-use crate::tools::{Refusal, servers};
+use crate::tools::{Rejection, bootstrap_servers};
 
 const GRAMMAR: Grammar = Grammar {
     tool: "verifiable-consumer",
@@ -28,12 +28,12 @@ const GRAMMAR: Grammar = Grammar {
                            [--assignment-strategy ASSIGNMENTSTRATEGY]
                            [--consumer.config CONFIG_FILE]
                            --bootstrap-server HOST1:PORT1[,HOST2:PORT2[...]]",
-        about: "Consumes a topic and reports its assignments, records, and offset commits.",
+        help: "Consumes a topic and reports its assignments, records, and offset commits.",
         arguments: &[
             text(&["--topic"], "Topic to read from.").required(),
             text(&["--group-protocol"], "Group protocol. Only classic (the default) is simulated.")
-                .of(&["classic", "CLASSIC"]),
-            text(&["--group-remote-assignor"], "Server-side assignor for the consumer group protocol.").unbuilt(),
+                .with_choices(&["classic", "CLASSIC"]),
+            text(&["--group-remote-assignor"], "Server-side assignor for the consumer group protocol.").unsimulated(),
             text(&["--group-id"], "Consumer group to join.").required(),
             text(&["--group-instance-id"], "Instance ID for static membership."),
             int(&["--max-messages"], "Number of records to read, or -1 for no limit (the default)."),
@@ -49,129 +49,129 @@ const GRAMMAR: Grammar = Grammar {
             text(&["--consumer.config"], "Old name of --command-config."),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
         ],
-        built: true,
+        is_simulated: true,
     },
     commands: &[],
     help_exit: 1,
 };
 
-const RANGE: &str = "org.apache.kafka.clients.consumer.RangeAssignor";
+const RANGE_ASSIGNOR: &str = "org.apache.kafka.clients.consumer.RangeAssignor";
 
 #[derive(Clone, Debug)]
 struct VerifiableConsumer {
     arguments: Arguments,
     files: Files,
-    has_begun: bool,
+    has_started: bool,
     assigned: Vec<TopicPartition>,
     /// Offsets that have been read but not yet reported as committed.
     uncommitted: SortedMap<TopicPartition, i64>,
 }
 
-pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
+pub(in crate::tools) fn parse(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
     if args.is_empty() {
-        return Err(GRAMMAR.help_alone().into());
+        return Err(GRAMMAR.no_args_help().into());
     }
-    let (arguments, files) = (GRAMMAR.read(args)?, files.clone());
-    GRAMMAR.one_config(&arguments, "--consumer.config")?;
+    let (arguments, files) = (GRAMMAR.parse(args)?, files.clone());
+    GRAMMAR.check_single_config(&arguments, "--consumer.config")?;
     let (assigned, uncommitted) = (Vec::new(), SortedMap::new());
-    Ok(Box::new(VerifiableConsumer { arguments, files, has_begun: false, assigned, uncommitted }))
+    Ok(Box::new(VerifiableConsumer { arguments, files, has_started: false, assigned, uncommitted }))
 }
 
 /// Formats partitions as JSON objects with extra fields.
-fn partitions<'a, T: 'a>(
-    all: impl IntoIterator<Item = (&'a TopicPartition, T)>,
+fn partitions_json<'a, T: 'a>(
+    entries: impl IntoIterator<Item = (&'a TopicPartition, T)>,
     fields: impl Fn(T) -> String,
 ) -> String {
-    let partition = |(tp, more): (&TopicPartition, T)| {
-        format!("{{\"topic\":\"{}\",\"partition\":{}{}}}", tp.topic, tp.partition, fields(more))
+    let partition = |(tp, extra): (&TopicPartition, T)| {
+        format!("{{\"topic\":\"{}\",\"partition\":{}{}}}", tp.topic, tp.partition, fields(extra))
     };
-    all.into_iter().map(partition).collect::<Vec<_>>().join(",")
+    entries.into_iter().map(partition).collect::<Vec<_>>().join(",")
 }
 
-impl Reader for VerifiableConsumer {
-    fn copy(&self) -> Box<dyn Reader> {
+impl ConsumerTool for VerifiableConsumer {
+    fn clone_box(&self) -> Box<dyn ConsumerTool> {
         Box::new(self.clone())
     }
 
-    fn plan(&self, brokers: &[Endpoint], _: u64) -> Result<Plan, Throwable> {
-        let one = |name: &str, usual: &str| self.arguments.one(name).unwrap_or(usual).to_owned();
-        let mut all = self.files.configs(self.arguments.command_config("--consumer.config"))?;
-        let by_itself = self.arguments.has("--enable-autocommit");
-        let mut set = |name: &str, value: String| all.push((name.to_owned(), value));
-        set("group.id", one("--group-id", ""));
-        set("enable.auto.commit", by_itself.to_string());
-        set("auto.offset.reset", one("--reset-policy", "earliest"));
-        set("session.timeout.ms", one("--session-timeout", "30000"));
-        set("partition.assignment.strategy", one("--assignment-strategy", RANGE));
+    fn consumer_setup(&self, brokers: &[Endpoint], _: u64) -> Result<ConsumerSetup, Throwable> {
+        let value_or = |name: &str, default: &str| self.arguments.value_of(name).unwrap_or(default).to_owned();
+        let mut properties = self.files.load_configs(self.arguments.command_config("--consumer.config"))?;
+        let auto_commit = self.arguments.has("--enable-autocommit");
+        let mut set = |name: &str, value: String| properties.push((name.to_owned(), value));
+        set("group.id", value_or("--group-id", ""));
+        set("enable.auto.commit", auto_commit.to_string());
+        set("auto.offset.reset", value_or("--reset-policy", "earliest"));
+        set("session.timeout.ms", value_or("--session-timeout", "30000"));
+        set("partition.assignment.strategy", value_or("--assignment-strategy", RANGE_ASSIGNOR));
         for (argument, config) in
             [("--group-instance-id", "group.instance.id"), ("--bootstrap-server", "bootstrap.servers")]
         {
-            self.arguments.one(argument).into_iter().for_each(|value| set(config, value.to_owned()));
+            self.arguments.value_of(argument).into_iter().for_each(|value| set(config, value.to_owned()));
         }
-        let mut config = servers::consumer_config(&all, brokers)?;
-        config.application.commits = if by_itself { Commits::Never } else { Commits::Sync };
+        let mut config = bootstrap_servers::consumer_config(&properties, brokers)?;
+        config.application.commits = if auto_commit { Commits::Never } else { Commits::Sync };
         config.application.long_polls = true;
-        let at_most = self.arguments.number("--max-messages").and_then(|most| usize::try_from(most).ok());
-        let reads = Reads::Topics(vec![one("--topic", "")]);
-        Ok(Plan { reads, config, seek: None, at_most, whole_polls: false, timeout: None })
+        let max_messages = self.arguments.number("--max-messages").and_then(|max| usize::try_from(max).ok());
+        let reads = Reads::Topics(vec![value_or("--topic", "")]);
+        Ok(ConsumerSetup { reads, config, seek: None, max_records: max_messages, finishes_last_poll: false, timeout: None })
     }
 
-    fn look(&mut self, consumer: &Consumer, ctx: &Ctx<'_>, out: &mut Out) {
-        if !std::mem::replace(&mut self.has_begun, true) {
-            tell("startup_complete", "", ctx, out);
+    fn after_input(&mut self, consumer: &Consumer, ctx: &Ctx<'_>, out: &mut Out) {
+        if !std::mem::replace(&mut self.has_started, true) {
+            print_event("startup_complete", "", ctx, out);
         }
-        if !self.uncommitted.is_empty() && !consumer.commits() && !self.arguments.has("--enable-autocommit") {
-            let offsets = partitions(&self.uncommitted, |offset| format!(",\"offset\":{offset}"));
-            tell("offsets_committed", format_args!(",\"offsets\":[{offsets}],\"success\":true"), ctx, out);
+        if !self.uncommitted.is_empty() && !consumer.is_committing() && !self.arguments.has("--enable-autocommit") {
+            let offsets = partitions_json(&self.uncommitted, |offset| format!(",\"offset\":{offset}"));
+            print_event("offsets_committed", format_args!(",\"offsets\":[{offsets}],\"success\":true"), ctx, out);
             self.uncommitted.clear();
         }
-        let now = consumer.assigned();
-        if now == self.assigned {
+        let current = consumer.assigned();
+        if current == self.assigned {
             return;
         }
-        let before = std::mem::replace(&mut self.assigned, now);
-        for (name, these, those) in
-            [("partitions_revoked", &before, &self.assigned), ("partitions_assigned", &self.assigned, &before)]
+        let previous = std::mem::replace(&mut self.assigned, current);
+        for (name, included, excluded) in
+            [("partitions_revoked", &previous, &self.assigned), ("partitions_assigned", &self.assigned, &previous)]
         {
             let changed =
-                partitions(these.iter().filter(|tp| !those.contains(tp)).map(|tp| (tp, ())), |()| String::new());
+                partitions_json(included.iter().filter(|tp| !excluded.contains(tp)).map(|tp| (tp, ())), |()| String::new());
             if !changed.is_empty() {
-                tell(name, format_args!(",\"partitions\":[{changed}]"), ctx, out);
+                print_event(name, format_args!(",\"partitions\":[{changed}]"), ctx, out);
             }
         }
     }
 
-    fn read(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
+    fn on_records(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
         let mut ranges: SortedMap<TopicPartition, (u64, i64, i64)> = SortedMap::new();
-        for read in &records {
-            let range = ranges.entry(read.partition.clone()).or_insert((0, read.offset, read.offset));
-            (range.0, range.2) = (range.0 + 1, read.offset);
-            self.uncommitted.insert(read.partition.clone(), read.offset + 1);
+        for consumed in &records {
+            let range = ranges.entry(consumed.partition.clone()).or_insert((0, consumed.offset, consumed.offset));
+            (range.0, range.2) = (range.0 + 1, consumed.offset);
+            self.uncommitted.insert(consumed.partition.clone(), consumed.offset + 1);
             if self.arguments.has("--verbose") {
-                let (key, value) = (json(read.record.key.as_deref()), json(read.record.value.as_deref()));
-                let place = partitions([(&read.partition, read.offset)], |offset| format!(",\"offset\":{offset}"));
-                let place = place.trim_matches(['{', '}']);
-                tell("record_data", format_args!(",\"key\":{key},\"value\":{value},{place}"), ctx, out);
+                let (key, value) = (json(consumed.record.key.as_deref()), json(consumed.record.value.as_deref()));
+                let position = partitions_json([(&consumed.partition, consumed.offset)], |offset| format!(",\"offset\":{offset}"));
+                let position = position.trim_matches(['{', '}']);
+                print_event("record_data", format_args!(",\"key\":{key},\"value\":{value},{position}"), ctx, out);
             }
         }
-        let parts = partitions(&ranges, |(count, min, max)| {
+        let parts = partitions_json(&ranges, |(count, min, max)| {
             format!(",\"count\":{count},\"minOffset\":{min},\"maxOffset\":{max}")
         });
-        tell("records_consumed", format_args!(",\"count\":{},\"partitions\":[{parts}]", records.len()), ctx, out);
+        print_event("records_consumed", format_args!(",\"count\":{},\"partitions\":[{parts}]", records.len()), ctx, out);
         Ok(())
     }
 
-    fn late(&mut self, _: &Ctx<'_>, _: &mut Out) {}
+    fn on_timeout(&mut self, _: &Ctx<'_>, _: &mut Out) {}
 
-    fn thrown(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
-        self.not_begun(thrown, ctx, out);
+    fn on_poll_error(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
+        self.on_startup_error(thrown, ctx, out);
     }
 
-    fn not_begun(&mut self, thrown: &Throwable, _: &Ctx<'_>, out: &mut Out) {
+    fn on_startup_error(&mut self, thrown: &Throwable, _: &Ctx<'_>, out: &mut Out) {
         out.error(format_args!("Exception in thread \"main\" {}", thrown.stack_trace()));
     }
 
-    fn ended(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
-        tell("shutdown_complete", "", ctx, out);
+    fn on_closed(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
+        print_event("shutdown_complete", "", ctx, out);
     }
 }

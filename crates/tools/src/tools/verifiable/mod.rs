@@ -10,7 +10,7 @@ use crate::machine::Ctx;
 use std::fmt::Display;
 
 /// Prints a JSON event with a name and extra fields.
-fn tell(name: &str, fields: impl Display, ctx: &Ctx<'_>, out: &mut Out) {
+fn print_event(name: &str, fields: impl Display, ctx: &Ctx<'_>, out: &mut Out) {
     out.line(format_args!("{{\"timestamp\":{},\"name\":\"{name}\"{fields}}}", ctx.wall_clock_ms()));
 }
 

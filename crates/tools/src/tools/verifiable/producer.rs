@@ -1,17 +1,17 @@
 //! Implements `kafka-verifiable-producer.sh` (`VerifiableProducer`), which produces increasing integers.
 
-use super::{json, tell};
+use super::{json, print_event};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::admin::Throwable;
 use crate::client::{Outcome, ProducerConfig, ProducerRecord};
 use crate::machine::Ctx;
 use crate::tools::arguments::{Arguments, Grammar, Parser, int, long, text};
-use crate::tools::console::died;
+use crate::tools::console::uncaught_exception;
 use crate::tools::files::Files;
 use crate::tools::out::Out;
-use crate::tools::pace::Pace;
-use crate::tools::producing::{Next, Writer};
-use crate::tools::{Refusal, servers};
+use crate::tools::throttler::ThroughputThrottler;
+use crate::tools::producer_process::{NextAction, ProducerTool};
+use crate::tools::{Rejection, bootstrap_servers};
 use crate::wire::records::Record;
 use std::fmt::Display;
 
@@ -26,12 +26,12 @@ const GRAMMAR: Grammar = Grammar {
                            [--value-prefix VALUE-PREFIX]
                            [--repeating-keys REPEATING-KEYS]
                            --bootstrap-server HOST1:PORT1[,HOST2:PORT2[...]]",
-        about: "Produces increasing numbers and reports the result of each send.",
+        help: "Produces increasing numbers and reports the result of each send.",
         arguments: &[
             text(&["--topic"], "Topic to write to.").required(),
             int(&["--max-messages"], "Number of records to send, or -1 for no limit (the default)."),
             int(&["--throughput"], "Maximum records per second, or -1 for no limit (the default)."),
-            int(&["--acks"], "Acknowledgments to wait for: 0, 1, or -1 for all.").of(&["0", "1", "-1"]),
+            int(&["--acks"], "Acknowledgments to wait for: 0, 1, or -1 for all.").with_choices(&["0", "1", "-1"]),
             text(&["--command-config"], "File of producer configs."),
             text(&["--producer.config"], "Old name of --command-config."),
             long(&["--message-create-time"], "Timestamp of the first record, in milliseconds since the Unix epoch."),
@@ -39,70 +39,70 @@ const GRAMMAR: Grammar = Grammar {
             int(&["--repeating-keys"], "Cycle through this many keys, starting at 0 (default: no keys)."),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
         ],
-        built: true,
+        is_simulated: true,
     },
     commands: &[],
     help_exit: 1,
 };
 
 /// How long an unattended tool with no message limit runs before it gets a Ctrl+C.
-const PATIENCE: SimDuration = SimDuration::from_secs(10);
+const UNATTENDED_TIMEOUT: SimDuration = SimDuration::from_secs(10);
 
 #[derive(Clone, Debug)]
 struct VerifiableProducer {
     arguments: Arguments,
     files: Files,
-    watched: bool,
-    pace: Pace,
+    is_interactive: bool,
+    pace: ThroughputThrottler,
     start_ms: i64,
     sent: u64,
     acked: u64,
 }
 
-pub(in crate::tools) fn read(args: &[String], files: &Files, typed: bool) -> Result<Box<dyn Writer>, Refusal> {
+pub(in crate::tools) fn parse(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
     if args.is_empty() {
-        return Err(GRAMMAR.help_alone().into());
+        return Err(GRAMMAR.no_args_help().into());
     }
-    let arguments = GRAMMAR.read(args)?;
-    GRAMMAR.one_config(&arguments, "--producer.config")?;
+    let arguments = GRAMMAR.parse(args)?;
+    GRAMMAR.check_single_config(&arguments, "--producer.config")?;
     if let Some(path) = arguments.command_config("--producer.config") {
-        files.read(path).map_err(|thrown| died(&thrown))?;
+        files.read(path).map_err(|thrown| uncaught_exception(&thrown))?;
     }
-    let pace = Pace::new(arguments.number("--throughput").unwrap_or(-1) as f64);
+    let pace = ThroughputThrottler::new(arguments.number("--throughput").unwrap_or(-1) as f64);
     let files = files.clone();
-    Ok(Box::new(VerifiableProducer { arguments, files, watched: typed, pace, start_ms: 0, sent: 0, acked: 0 }))
+    Ok(Box::new(VerifiableProducer { arguments, files, is_interactive: is_interactive, pace, start_ms: 0, sent: 0, acked: 0 }))
 }
 
-impl Writer for VerifiableProducer {
-    fn copy(&self) -> Box<dyn Writer> {
+impl ProducerTool for VerifiableProducer {
+    fn clone_box(&self) -> Box<dyn ProducerTool> {
         Box::new(self.clone())
     }
 
-    fn producer(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
-        let one = |name: &str, usual: &str| self.arguments.one(name).unwrap_or(usual).to_owned();
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+        let value_or = |name: &str, default: &str| self.arguments.value_of(name).unwrap_or(default).to_owned();
         // The tool reports every failure instead of retrying.
-        let mut all = vec![("acks".to_owned(), one("--acks", "-1")), ("retries".to_owned(), "0".to_owned())];
-        all.extend(self.arguments.one("--bootstrap-server").map(|at| ("bootstrap.servers".to_owned(), at.to_owned())));
-        all.extend(self.files.configs(self.arguments.command_config("--producer.config"))?);
-        Ok((one("--topic", ""), servers::producer_config(&all, brokers)?))
+        let mut properties = vec![("acks".to_owned(), value_or("--acks", "-1")), ("retries".to_owned(), "0".to_owned())];
+        properties.extend(self.arguments.value_of("--bootstrap-server").map(|address| ("bootstrap.servers".to_owned(), address.to_owned())));
+        properties.extend(self.files.load_configs(self.arguments.command_config("--producer.config"))?);
+        Ok((value_or("--topic", ""), bootstrap_servers::producer_config(&properties, brokers)?))
     }
 
-    fn next(&mut self, _: u64, ctx: &Ctx<'_>, out: &mut Out) -> Next {
+    fn next_action(&mut self, _: u64, ctx: &Ctx<'_>, out: &mut Out) -> NextAction {
         if self.start_ms == 0 {
             self.start_ms = ctx.wall_clock_ms();
-            tell("startup_complete", "", ctx, out);
+            print_event("startup_complete", "", ctx, out);
         }
-        let most = self.arguments.number("--max-messages").and_then(|most| u64::try_from(most).ok());
-        if most.is_some_and(|most| self.sent >= most) {
-            return Next::Close(0);
+        let max_messages = self.arguments.number("--max-messages").and_then(|max_messages| u64::try_from(max_messages).ok());
+        if max_messages.is_some_and(|max| self.sent >= max) {
+            return NextAction::Close(0);
         }
-        if most.is_none() && !self.watched && ctx.now() >= self.pace.start(ctx.now()) + PATIENCE {
+        if max_messages.is_none() && !self.is_interactive && ctx.now() >= self.pace.start(ctx.now()) + UNATTENDED_TIMEOUT {
             out.error_line(format_args!(
-                "No message limit is set, so the tool was stopped with Ctrl+C after {PATIENCE}."
+                "No message limit is set, so the tool was stopped with Ctrl+C after {UNATTENDED_TIMEOUT}."
             ));
-            return Next::Close(0);
+            return NextAction::Close(0);
         }
-        match self.pace.due(self.sent, ctx.now()) {
+        match self.pace.due_at(self.sent, ctx.now()) {
             Some(at) if at <= ctx.now() => {
                 let number = self.sent;
                 self.sent += 1;
@@ -110,27 +110,27 @@ impl Writer for VerifiableProducer {
                 let value = prefix.map_or_else(|| number.to_string(), |prefix| format!("{prefix}.{number}"));
                 let keys = self.arguments.number("--repeating-keys").and_then(|keys| u64::try_from(keys).ok());
                 let key = keys.map(|keys| (number % keys.max(1)).to_string().into());
-                let created = self.arguments.number("--message-create-time").filter(|created| *created >= 0);
+                let create_time = self.arguments.number("--message-create-time").filter(|create_time| *create_time >= 0);
                 let record = Record { key, value: Some(value.into()), ..Record::default() };
-                let timestamp_ms = created.map(|created| created + ctx.wall_clock_ms() - self.start_ms);
-                Next::Send(ProducerRecord { record, timestamp_ms, ..ProducerRecord::default() })
+                let timestamp_ms = create_time.map(|create_time| create_time + ctx.wall_clock_ms() - self.start_ms);
+                NextAction::Send(ProducerRecord { record, timestamp_ms, ..ProducerRecord::default() })
             }
-            until => Next::Wait(until),
+            until => NextAction::Wait(until),
         }
     }
 
-    fn told(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
+    fn on_completion(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
         let topic = &outcome.topic;
-        for (at, record) in outcome.records.iter().enumerate() {
+        for (index, record) in outcome.records.iter().enumerate() {
             let (key, value) = (json(record.key.as_deref()), json(record.value.as_deref()));
             match &outcome.result {
-                Ok((partition, first)) => {
+                Ok((partition, base_offset)) => {
                     self.acked += 1;
-                    let offset = if *first < 0 { -1 } else { first + at as i64 };
+                    let offset = if *base_offset < 0 { -1 } else { base_offset + index as i64 };
                     let fields: &dyn Display = &format_args!(
                         ",\"key\":{key},\"value\":{value},\"offset\":{offset},\"topic\":\"{topic}\",\"partition\":{partition}"
                     );
-                    tell("producer_send_success", fields, ctx, out);
+                    print_event("producer_send_success", fields, ctx, out);
                 }
                 Err((error, message)) => {
                     let thrown = Throwable::of(*error, Some(message));
@@ -138,19 +138,19 @@ impl Writer for VerifiableProducer {
                     let fields: &dyn Display = &format_args!(
                         ",\"key\":{key},\"value\":{value},\"exception\":\"class {class}\",\"message\":{message},\"topic\":\"{topic}\""
                     );
-                    tell("producer_send_error", fields, ctx, out);
+                    print_event("producer_send_error", fields, ctx, out);
                 }
             }
         }
     }
 
-    fn ended(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
-        tell("shutdown_complete", "", ctx, out);
+    fn on_closed(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
+        print_event("shutdown_complete", "", ctx, out);
         let (sent, acked, target) = (self.sent, self.acked, self.arguments.number("--throughput").unwrap_or(-1));
         let average = 1_000.0 * acked as f64 / (ctx.wall_clock_ms() - self.start_ms) as f64;
         let fields: &dyn Display = &format_args!(
             ",\"sent\":{sent},\"acked\":{acked},\"target_throughput\":{target},\"avg_throughput\":{average:?}"
         );
-        tell("tool_data", fields, ctx, out);
+        print_event("tool_data", fields, ctx, out);
     }
 }

@@ -18,11 +18,11 @@ pub(super) const COMMANDS: [(&str, &str, &str); 8] = [
 ];
 
 /// ZooKeeper's other commands, which aren't simulated.
-const NOT_BUILT: &str = "addWatch addauth close config connect delquota getAcl getAllChildrenNumber getEphemerals \
+const UNSIMULATED_COMMANDS: &str = "addWatch addauth close config connect delquota getAcl getAllChildrenNumber getEphemerals \
     history listquota printwatches reconfig redo removewatches setAcl setquota sync version whoami";
 
 /// The exit status for an unknown command.
-const NOT_FOUND: i32 = 127;
+const EXIT_NOT_FOUND: i32 = 127;
 
 /// A failed command's message and exit status.
 pub(super) type Failure = (String, i32);
@@ -36,37 +36,37 @@ pub(super) struct Command {
     path: String,
     data: Option<String>,
     /// For `ls -R` and `deleteall`: a stack of the znodes whose children haven't been read yet.
-    unread: Vec<String>,
+    unvisited: Vec<String>,
     /// For `deleteall`: the znodes found so far, each one after its parent.
     found: Vec<String>,
 }
 
 /// Splits a line into words. Quotes only count around a whole word, so JSON only needs quoting if it contains spaces.
-pub(super) fn words(line: &str) -> Vec<String> {
+pub(super) fn split_words(line: &str) -> Vec<String> {
     let (mut words, mut rest) = (Vec::new(), line.trim_start());
     while let Some(first) = rest.chars().next() {
         let quoted = matches!(first, '"' | '\'').then(|| rest[1..].split_once(first)).flatten();
-        let (word, behind) = quoted.or_else(|| rest.split_once(char::is_whitespace)).unwrap_or((rest, ""));
+        let (word, after) = quoted.or_else(|| rest.split_once(char::is_whitespace)).unwrap_or((rest, ""));
         words.push(word.to_owned());
-        rest = behind.trim_start();
+        rest = after.trim_start();
     }
     words
 }
 
-fn unknown(name: &str) -> Failure {
-    if NOT_BUILT.split(' ').any(|known| known == name) {
+fn unknown_command(name: &str) -> Failure {
+    if UNSIMULATED_COMMANDS.split(' ').any(|known| known == name) {
         return (format!("`{name}` isn't simulated yet"), 1);
     }
     let usages: String = COMMANDS.iter().map(|(name, usage, _)| format!("\t{name} {usage}\n")).collect();
-    (format!("ZooKeeper -server host:port cmd args\n{usages}Command not found: Command not found {name}"), NOT_FOUND)
+    (format!("ZooKeeper -server host:port cmd args\n{usages}Command not found: Command not found {name}"), EXIT_NOT_FOUND)
 }
 
 impl Command {
     /// Parses a command from its name and arguments.
-    pub(super) fn read(name: &str, words: &[String]) -> Result<Self, Failure> {
-        let (name, usage, _) = COMMANDS.into_iter().find(|(known, ..)| *known == name).ok_or_else(|| unknown(name))?;
-        let misused = || (format!("{name} {usage}"), 1);
-        let (mut options, mut version, mut plain) = (String::new(), ANY_VERSION, Vec::new());
+    pub(super) fn parse(name: &str, words: &[String]) -> Result<Self, Failure> {
+        let (name, usage, _) = COMMANDS.into_iter().find(|(known, ..)| *known == name).ok_or_else(|| unknown_command(name))?;
+        let usage_error = || (format!("{name} {usage}"), 1);
+        let (mut options, mut version, mut positional) = (String::new(), ANY_VERSION, Vec::new());
         let mut words = words.iter();
         while let Some(word) = words.next() {
             match word.strip_prefix('-').filter(|letters| letters.starts_with(char::is_alphabetic)) {
@@ -75,16 +75,16 @@ impl Command {
                     let error = "org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option";
                     return Err((format!("{error}: {word}"), 1));
                 }
-                Some("v") => version = words.next().and_then(|word| word.parse().ok()).ok_or_else(misused)?,
+                Some("v") => version = words.next().and_then(|word| word.parse().ok()).ok_or_else(usage_error)?,
                 Some(letters) => options += letters,
-                None => plain.push(word.clone()),
+                None => positional.push(word.clone()),
             }
         }
-        let mut plain = plain.into_iter();
-        let (path, data) = (plain.next().ok_or_else(misused)?, plain.next());
+        let mut positional = positional.into_iter();
+        let (path, data) = (positional.next().ok_or_else(usage_error)?, positional.next());
         match name {
-            "set" if data.is_none() => return Err(misused()),
-            "create" if plain.next().is_some() => {
+            "set" if data.is_none() => return Err(usage_error()),
+            "create" if positional.next().is_some() => {
                 return Err(("ACLs aren't simulated yet. If the data contains spaces, put it in quotes.".into(), 1));
             }
             // Older tutorials use the form `get path watch`.
@@ -93,19 +93,18 @@ impl Command {
         }
         // A sequential znode's name can be just its sequence number.
         let number = if name == "create" && options.contains('s') && path.ends_with('/') { "0" } else { "" };
-        check_path(&format!("{path}{number}")).map_err(|why| (why, 1))?;
-        let unread = if name == "deleteall" || options.contains('R') { vec![path.clone()] } else { Vec::new() };
-        Ok(Self { name, options, version, found: unread.clone(), unread, path, data })
+        check_path(&format!("{path}{number}")).map_err(|message| (message, 1))?;
+        let unvisited = if name == "deleteall" || options.contains('R') { vec![path.clone()] } else { Vec::new() };
+        Ok(Self { name, options, version, found: unvisited.clone(), unvisited, path, data })
     }
 
-    fn has(&self, option: char) -> bool {
+    fn has_option(&self, option: char) -> bool {
         self.options.contains(option)
     }
 
-    /// Returns the next operation to send.
-    pub(super) fn op(&self) -> Op {
-        let (path, data, version, watch) = (self.path.clone(), self.data.clone(), self.version, self.has('w'));
-        match (self.name, self.unread.last()) {
+    pub(super) fn next_op(&self) -> Op {
+        let (path, data, version, watch) = (self.path.clone(), self.data.clone(), self.version, self.has_option('w'));
+        match (self.name, self.unvisited.last()) {
             (_, Some(path)) => Op::GetChildren { path: path.clone(), watch },
             ("ls", _) => Op::GetChildren { path, watch },
             ("get", _) => Op::GetData { path, watch },
@@ -116,7 +115,7 @@ impl Command {
                 Op::Multi(self.found.iter().rev().map(|path| Op::Delete { path: path.clone(), version }).collect())
             }
             _ => {
-                let mode = match (self.has('e'), self.has('s')) {
+                let mode = match (self.has_option('e'), self.has_option('s')) {
                     (false, false) => CreateMode::Persistent,
                     (true, false) => CreateMode::Ephemeral,
                     (false, true) => CreateMode::PersistentSequential,
@@ -128,19 +127,19 @@ impl Command {
     }
 
     /// Handles the reply to the last operation. Returns `true` if the command is done.
-    pub(super) fn answered(&mut self, reply: Reply, out: &mut Out) -> Result<bool, Failure> {
-        let stat = match (self.unread.pop(), reply) {
+    pub(super) fn handle_reply(&mut self, reply: Reply, out: &mut Out) -> Result<bool, Failure> {
+        let stat = match (self.unvisited.pop(), reply) {
             (Some(parent), Ok(ZkOpResult::Children(names, _))) => return Ok(self.walk(&parent, &names, out)),
             // The znode was deleted after its parent was read.
-            (Some(path), Err(refusal)) if refusal.error == ZkError::NoNode && path != self.path => {
+            (Some(path), Err(rejection)) if rejection.error == ZkError::NoNode && path != self.path => {
                 self.found.retain(|found| *found != path);
                 return Ok(self.walk(&path, &[], out));
             }
-            (None, Err(refusal)) if self.name == "deleteall" && refusal.error != ZkError::ConnectionLoss => {
+            (None, Err(rejection)) if self.name == "deleteall" && rejection.error != ZkError::ConnectionLoss => {
                 out.error_line("Failed to delete some node(s) in the subtree!");
                 None
             }
-            (_, Err(refusal)) => return Err(self.failure(refusal.error)),
+            (_, Err(rejection)) => return Err(self.failure(rejection.error)),
             (_, Ok(ZkOpResult::Created(path))) => {
                 out.error_line(format_args!("Created {path}"));
                 None
@@ -156,7 +155,7 @@ impl Command {
             (_, Ok(ZkOpResult::Stat(stat))) => Some(stat),
             (_, Ok(ZkOpResult::Done | ZkOpResult::Multi(_))) => None,
         };
-        if let Some(stat) = stat.filter(|_| self.name == "stat" || self.has('s')) {
+        if let Some(stat) = stat.filter(|_| self.name == "stat" || self.has_option('s')) {
             print_stat(&stat, out);
         }
         Ok(true)
@@ -165,17 +164,17 @@ impl Command {
     /// Handles a znode's children during a recursive walk. Returns `true` if the command is done.
     fn walk(&mut self, parent: &str, names: &[String], out: &mut Out) -> bool {
         let paths: Vec<String> = names.iter().map(|name| format!("{}/{name}", parent.trim_end_matches('/'))).collect();
-        self.unread.extend(paths.iter().rev().cloned());
+        self.unvisited.extend(paths.iter().rev().cloned());
         if self.name == "deleteall" {
             self.found.extend(paths);
             return false;
         }
         (parent == self.path).then_some(&self.path).into_iter().chain(&paths).for_each(|path| out.line(path));
-        self.unread.is_empty()
+        self.unvisited.is_empty()
     }
 
     pub(super) fn failure(&self, error: ZkError) -> Failure {
-        let words = match error {
+        let prefix = match error {
             ZkError::NoNode => "Node does not exist:",
             ZkError::NodeExists => "Node already exists:",
             ZkError::BadVersion => "version No is not valid :",
@@ -185,7 +184,7 @@ impl Command {
             ZkError::ConnectionLoss => "KeeperErrorCode = ConnectionLoss for",
             ZkError::SessionExpired => "KeeperErrorCode = Session expired for",
         };
-        (format!("{words} {}", self.path), 1)
+        (format!("{prefix} {}", self.path), 1)
     }
 }
 

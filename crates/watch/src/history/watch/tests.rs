@@ -5,7 +5,7 @@ use crate::base::SortedMap;
 use terrarium_model::link::Question;
 use terrarium_model::playback::Player;
 
-const STORY: &str = "\
+const SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network teaching
 kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3 --config min.insync.replicas=2
 producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks=all
@@ -14,7 +14,7 @@ run 2s
 ";
 
 fn start() -> Watch {
-    Watch::start(Session::start(STORY, 3).expect("a script")).0
+    Watch::start(Session::start(SCRIPT, 3).expect("a script")).0
 }
 
 /// Plays for `seconds` and returns the position and scene after each step.
@@ -32,11 +32,11 @@ fn play(watch: &mut Watch, seconds: f64) -> SortedMap<u64, (Position, Scene)> {
     }
 }
 
-fn go(watch: &mut Watch, goal: Goal) -> SeekResult {
+fn seek(watch: &mut Watch, goal: Goal) -> SeekResult {
     watch.seek(goal);
     loop {
-        if let Some(sought) = watch.seek_on(100) {
-            return sought;
+        if let Some(seek_result) = watch.continue_seek(100) {
+            return seek_result;
         }
     }
 }
@@ -54,31 +54,31 @@ fn seeking_reproduces_every_moment_and_the_history_after_it() {
     type_line(&mut watch, "start broker 2");
     seen.extend(play(&mut watch, 3.0));
     let end = watch.position();
-    let mut picture = Player::new(watch.scene().clone(), end, watch.session.world().spec().network.typical_hop());
+    let mut player = Player::new(watch.scene().clone(), end, watch.session.world().spec().network.typical_hop());
     for (steps, (position, scene)) in seen.iter().step_by(97) {
-        let sought = go(&mut watch, Goal::Steps(*steps));
-        assert_eq!((watch.position(), watch.tip(), sought.tip), (*position, Some(end), Some(end)));
-        picture.jump(sought);
+        let seek_result = seek(&mut watch, Goal::Steps(*steps));
+        assert_eq!((watch.position(), watch.tip(), seek_result.tip), (*position, Some(end), Some(end)));
+        player.jump(seek_result);
         // Truncated records and a dead process's phase are only known to an observer that saw them happen.
-        let same = |scene: &Scene| {
-            let mut same = Scene { cuts: SortedMap::new(), ..scene.clone() };
-            for (id, broker) in same.brokers.iter_mut() {
+        let normalize = |scene: &Scene| {
+            let mut normalized = Scene { cuts: SortedMap::new(), ..scene.clone() };
+            for (id, broker) in normalized.brokers.iter_mut() {
                 if !scene.broker_process(*id).is_up() {
                     (broker.metadata_offset, broker.phase) = Default::default();
                 }
             }
-            same
+            normalized
         };
-        assert_eq!(same(watch.scene()), same(scene), "{steps}");
-        assert_eq!(same(picture.scene()), same(scene), "{steps}");
+        assert_eq!(normalize(watch.scene()), normalize(scene), "{steps}");
+        assert_eq!(normalize(player.scene()), normalize(scene), "{steps}");
     }
-    go(&mut watch, Goal::Time(SimTime(4_000_000)));
+    seek(&mut watch, Goal::Time(SimTime(4_000_000)));
     assert_eq!(watch.session.world().now(), SimTime(4_000_000));
     assert!(watch.session.is_following());
-    assert_eq!(watch.whole().log().len(), 2, "a save contains the full history");
+    assert_eq!(watch.full_session().log().len(), 2, "a save contains the full history");
     play(&mut watch, (end.at.0 - 4_000_000) as f64 / 1e6);
     assert_eq!((watch.position(), watch.tip()), (end, None));
-    assert_eq!(go(&mut watch, Goal::Time(SimTime(u64::MAX))).tip, None, "there is nothing after the end");
+    assert_eq!(seek(&mut watch, Goal::Time(SimTime(u64::MAX))).tip, None, "there is nothing after the end");
 }
 
 #[test]
@@ -88,15 +88,15 @@ fn a_command_in_the_past_requires_a_new_branch() {
     type_line(&mut watch, "crash broker 2");
     play(&mut watch, 12.0);
     let end = watch.position();
-    go(&mut watch, Goal::Time(SimTime(end.at.0 - 12_500_000)));
+    seek(&mut watch, Goal::Time(SimTime(end.at.0 - 12_500_000)));
     let here = watch.position();
-    let refused = watch.command("crash broker 3", false).expect_err("the session is in the past");
-    assert!(refused.message.contains("the past"), "{}", refused.message);
+    let error = watch.command("crash broker 3", false).expect_err("the session is in the past");
+    assert!(error.message.contains("the past"), "{}", error.message);
     let (reply, ..) = watch.command("show time()", false).expect("read-only commands work in the past");
     assert!(matches!(reply, Reply::Said(_)));
     assert_eq!((watch.position(), watch.tip()), (here, Some(end)));
-    let (_, _, left) = watch.command("crash broker 3", true).expect("a new branch is allowed");
-    assert_eq!((left, watch.tip()), (Some(here.events), None));
+    let (_, _, kept_events) = watch.command("crash broker 3", true).expect("a new branch is allowed");
+    assert_eq!((kept_events, watch.tip()), (Some(here.events), None));
     play(&mut watch, 13.0);
     let lines: Vec<&str> = watch.session.log().iter().map(|typed| typed.line.as_str()).collect();
     assert_eq!(lines, ["crash broker 3"]);
@@ -112,14 +112,14 @@ fn undo_removes_a_command_and_redo_restores_it() {
     play(&mut watch, 1.0);
     let end = watch.position();
     assert_eq!(watch.undoable(), Undoable { undo: Some("crash broker 2".into()), redo: None });
-    let sought = go(&mut watch, Goal::Undo);
-    assert_eq!((sought.undone, watch.position(), watch.tip()), (Some(before.events), before, None));
+    let seek_result = seek(&mut watch, Goal::Undo);
+    assert_eq!((seek_result.undone, watch.position(), watch.tip()), (Some(before.events), before, None));
     assert_eq!(watch.undoable(), Undoable { undo: None, redo: Some("crash broker 2".into()) });
     watch.seek(Goal::Undo);
     assert!(!watch.is_seeking(), "nothing is left to undo");
-    go(&mut watch, Goal::Redo);
+    seek(&mut watch, Goal::Redo);
     assert_eq!(watch.position(), end);
-    go(&mut watch, Goal::Undo);
+    seek(&mut watch, Goal::Undo);
     play(&mut watch, 1.0);
     assert!(watch.scene().broker_process(2).is_up());
     type_line(&mut watch, "crash broker 3");
@@ -130,40 +130,40 @@ fn undo_removes_a_command_and_redo_restores_it() {
 fn unseen_history_is_discarded_but_known_history_stays() {
     let mut watch = start();
     let from = watch.session.world().now();
-    watch.begin_stretch();
+    watch.start_batch();
     play(&mut watch, 1.0);
     let half = SimTime(from.0 + 500_000);
-    let sought = go(&mut watch, Goal::Unseen(half));
-    assert_eq!((sought.tip, watch.tip(), watch.session.world().now()), (None, None, half));
+    let seek_result = seek(&mut watch, Goal::Unseen(half));
+    assert_eq!((seek_result.tip, watch.tip(), watch.session.world().now()), (None, None, half));
     type_line(&mut watch, "crash broker 2");
     let known = watch.position();
-    go(&mut watch, Goal::Time(from));
-    watch.begin_stretch();
+    seek(&mut watch, Goal::Time(from));
+    watch.start_batch();
     play(&mut watch, 1.0);
     assert_eq!(watch.tip(), None, "computed beyond its end");
-    go(&mut watch, Goal::Unseen(SimTime(from.0 + 100_000)));
+    seek(&mut watch, Goal::Unseen(SimTime(from.0 + 100_000)));
     assert!(watch.tip().is_some_and(|tip| tip.steps >= known.steps), "the command is still to come");
-    assert_eq!(watch.whole().log().len(), 1);
+    assert_eq!(watch.full_session().log().len(), 1);
 }
 
 #[test]
 fn a_loaded_session_knows_its_whole_history() {
-    let (mut watch, begun) = Watch::start(Session::start(STORY, 3).expect("a script"));
+    let (mut watch, initial) = Watch::start(Session::start(SCRIPT, 3).expect("a script"));
     play(&mut watch, 1.0);
     type_line(&mut watch, "crash broker 2");
     play(&mut watch, 12.0);
-    let mut replay = Replay::new(&watch.whole().to_save()).expect("a save");
+    let mut replay = Replay::new(&watch.full_session().to_save()).expect("a save");
     let (mut loaded, history) = loop {
-        match replay.go_on(500).expect("the same history") {
-            ReplayProgress::Whole(whole) => break *whole,
+        match replay.advance(500).expect("the same history") {
+            ReplayProgress::Whole(finished) => break *finished,
             ReplayProgress::Part(permille) => assert!(permille <= 1_000),
         }
     };
     assert_eq!(loaded.position(), watch.position());
-    assert!(history.marks.len() > begun.marks.len() && history.marks.iter().any(|m| m.text == "crash broker 2"));
+    assert!(history.marks.len() > initial.marks.len() && history.marks.iter().any(|m| m.text == "crash broker 2"));
     assert!(history.processes.iter().any(|(broker, change)| (*broker, change.up) == (2, false)));
-    go(&mut loaded, Goal::Time(SimTime(1_000_000)));
-    go(&mut watch, Goal::Time(SimTime(1_000_000)));
+    seek(&mut loaded, Goal::Time(SimTime(1_000_000)));
+    seek(&mut watch, Goal::Time(SimTime(1_000_000)));
     assert_eq!(loaded.position(), watch.position());
 }
 
@@ -172,17 +172,17 @@ fn a_question_is_answered_for_the_moment_on_screen() {
     let mut watch = start();
     play(&mut watch, 1.0);
     type_line(&mut watch, "crash broker 2");
-    watch.begin_stretch();
+    watch.start_batch();
     let tp = crate::base::TopicPartition::new("orders", 0);
     let from = terrarium_model::inspector::From::Latest;
     let question = Question::Records(terrarium_model::inspector::Query { tp, from, filter: String::new() });
-    let moment = |watch: &Watch| watch.session.world().now();
-    let (then, there) = (moment(&watch), watch.answer(&question));
+    let now = |watch: &Watch| watch.session.world().now();
+    let (first_time, first_answer) = (now(&watch), watch.answer(&question));
     play(&mut watch, 0.5);
-    let (later, then_there) = (moment(&watch), watch.answer(&question));
+    let (later_time, later_answer) = (now(&watch), watch.answer(&question));
     play(&mut watch, 14.0);
-    assert_ne!(watch.answer(&question), there);
-    for (at, answer) in [(then, &there), (later, &then_there), (then, &there)] {
+    assert_ne!(watch.answer(&question), first_answer);
+    for (at, answer) in [(first_time, &first_answer), (later_time, &later_answer), (first_time, &first_answer)] {
         assert_eq!(watch.answer(&Question::At(at, Box::new(question.clone()))), *answer);
     }
     let end = watch.position();
@@ -196,7 +196,7 @@ fn strides_produce_the_same_history_in_fewer_frames() {
     type_line(&mut steps, "crash broker 2");
     let mut strides = steps.clone();
     let to = steps.session.world().now() + SimDuration::from_secs(12);
-    let all = |next: &mut dyn FnMut() -> (Option<Frame>, bool)| {
+    let collect_frames = |next: &mut dyn FnMut() -> (Option<Frame>, bool)| {
         let mut frames = Vec::new();
         loop {
             let (frame, arrived) = next();
@@ -206,8 +206,8 @@ fn strides_produce_the_same_history_in_fewer_frames() {
             }
         }
     };
-    let fine = all(&mut || steps.advance(to));
-    let coarse = all(&mut || strides.stride(to));
+    let fine = collect_frames(&mut || steps.advance(to));
+    let coarse = collect_frames(&mut || strides.stride(to));
     assert_eq!(steps.position(), strides.position());
     assert_eq!(steps.scene(), strides.scene());
     assert!(coarse.len() * 2 < fine.len(), "{} and {}", coarse.len(), fine.len());
@@ -215,9 +215,9 @@ fn strides_produce_the_same_history_in_fewer_frames() {
     assert_eq!(marks(&fine), marks(&coarse));
     let sent = |frames: &[Frame]| frames.iter().flat_map(|f| &f.sent).map(|packet| packet.id).collect::<Vec<_>>();
     assert_eq!(sent(&fine), sent(&coarse));
-    let news = |frames: &[Frame]| frames.iter().filter_map(|f| Some((f.position.at, f.news?))).collect::<Vec<_>>();
-    let told = |frames: &[Frame]| {
-        news(frames).into_iter().filter(|(_, news)| matches!(news, terrarium_model::playback::NotableEvent::Mark(_)))
+    let notable_events = |frames: &[Frame]| frames.iter().filter_map(|f| Some((f.position.at, f.news?))).collect::<Vec<_>>();
+    let notable_marks = |frames: &[Frame]| {
+        notable_events(frames).into_iter().filter(|(_, event)| matches!(event, terrarium_model::playback::NotableEvent::Mark(_)))
     };
-    assert!(told(&fine).eq(told(&coarse)), "a notable event ends a frame");
+    assert!(notable_marks(&fine).eq(notable_marks(&coarse)), "a notable event ends a frame");
 }

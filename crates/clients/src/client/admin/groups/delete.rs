@@ -1,8 +1,8 @@
 //! The `deleteConsumerGroups` operation.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named};
+use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named_call};
 use super::super::{Admin, Call, Route, Step, Throwable, body};
-use super::{GroupError, group_error, group_id};
+use super::{GroupError, classify_group_error, group_id};
 use crate::base::{SimDuration, SortedMap, SortedSet};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -28,38 +28,38 @@ impl Handler for DeleteGroups {
 
     const NAME: &'static str = "deleteConsumerGroups";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Group.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let request = DeleteGroupsRequest::default().with_groups_names(keys.iter().map(|g| group_id(g)).collect());
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered: BrokerResult<Self> = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+    fn handle_response(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result: BrokerResult<Self> = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         for result in &body!(DeleteGroups, response).results {
             let group = result.group_id.to_string();
             match ErrorCode(result.error_code) {
                 ErrorCode::NONE => {
-                    answered.done.insert(group, Ok(()));
+                    broker_result.done.insert(group, Ok(()));
                 }
-                error => match group_error(error) {
-                    GroupError::Again => {}
-                    GroupError::Elsewhere => {
-                        answered.unmapped.insert(group);
+                error => match classify_group_error(error) {
+                    GroupError::Retry => {}
+                    GroupError::FindCoordinator => {
+                        broker_result.unmapped.insert(group);
                     }
-                    GroupError::Failed(why) => {
-                        answered.done.insert(group, Err(why));
+                    GroupError::Failed(exception) => {
+                        broker_result.done.insert(group, Err(exception));
                     }
                 },
             }
         }
-        answered
+        broker_result
     }
 }

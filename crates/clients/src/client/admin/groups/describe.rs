@@ -1,9 +1,9 @@
 //! The `describeConsumerGroups` operation. It tries the consumer protocol (KIP-848) first, then falls back to classic
 //! groups.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named};
+use super::super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
 use super::super::{Admin, Call, Route, Step, Throwable, body};
-use super::{GroupDescription, GroupError, GroupMember, STATES, group_error, group_id, name_among};
+use super::{GroupDescription, GroupError, GroupMember, STATES, classify_group_error, group_id, canonical_name};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -40,64 +40,64 @@ impl Handler for DescribeGroups {
 
     const NAME: &'static str = "describeConsumerGroups";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Group.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
-        let (old, new): (SortedSet<String>, SortedSet<String>) =
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+        let (classic_groups, consumer_groups): (SortedSet<String>, SortedSet<String>) =
             keys.iter().cloned().partition(|group| self.classic.contains(group));
         // A broker gets one request at a time, so classic groups wait until the others are done.
-        if new.is_empty() {
-            let request = DescribeGroupsRequest::default().with_groups(old.iter().map(|g| group_id(g)).collect());
-            return (named(Self::NAME, Route::Broker(broker), request), old);
+        if consumer_groups.is_empty() {
+            let request = DescribeGroupsRequest::default().with_groups(classic_groups.iter().map(|g| group_id(g)).collect());
+            return (named_call(Self::NAME, Route::Broker(broker), request), classic_groups);
         }
-        let request = ConsumerGroupDescribeRequest::default().with_group_ids(new.iter().map(|g| group_id(g)).collect());
-        (named(Self::NAME, Route::Broker(broker), request), new)
+        let request = ConsumerGroupDescribeRequest::default().with_group_ids(consumer_groups.iter().map(|g| group_id(g)).collect());
+        (named_call(Self::NAME, Route::Broker(broker), request), consumer_groups)
     }
 
-    fn answered(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         match response {
             ResponseKind::ConsumerGroupDescribe(response) => {
                 for group in &response.groups {
-                    self.consumer_group(broker, group, &mut answered);
+                    self.handle_consumer_group(broker, group, &mut broker_result);
                 }
             }
             other => {
                 for group in &body!(DescribeGroups, other).groups {
-                    self.classic_group(broker, group, &mut answered);
+                    self.handle_classic_group(broker, group, &mut broker_result);
                 }
             }
         }
-        answered
+        broker_result
     }
 
-    fn unsupported(&mut self, keys: &SortedSet<String>) -> SortedSet<String> {
+    fn handle_unsupported_version(&mut self, keys: &SortedSet<String>) -> SortedSet<String> {
         // Fall back to the classic API. A group fails only if that is unsupported too.
         keys.iter().filter(|group| !self.classic.insert((*group).clone())).cloned().collect()
     }
 }
 
 impl DescribeGroups {
-    fn consumer_group(&mut self, coordinator: NodeId, group: &ConsumerGroup, answered: &mut BrokerResult<Self>) {
+    fn handle_consumer_group(&mut self, coordinator: NodeId, group: &ConsumerGroup, broker_result: &mut BrokerResult<Self>) {
         let name = group.group_id.to_string();
         match ErrorCode(group.error_code) {
             ErrorCode::NONE => {
                 let description = GroupDescription {
                     group_id: name.clone(),
-                    state: name_among(&STATES, &group.group_state),
+                    state: canonical_name(&STATES, &group.group_state),
                     assignor: group.assignor_name.to_string(),
                     members: group.members.iter().map(consumer_member).collect(),
                     coordinator,
                     group_epoch: Some(group.group_epoch),
                     assignment_epoch: Some(group.assignment_epoch),
                 };
-                answered.done.insert(name, Ok(description));
+                broker_result.done.insert(name, Ok(description));
             }
             ErrorCode::UNSUPPORTED_VERSION => {
                 self.classic.insert(name);
@@ -107,50 +107,50 @@ impl DescribeGroups {
                 self.not_found.insert(name.clone(), message);
                 self.classic.insert(name);
             }
-            error => refuse(name, error, group.error_message.as_ref(), answered),
+            error => handle_group_error(name, error, group.error_message.as_ref(), broker_result),
         }
     }
 
-    fn classic_group(&mut self, coordinator: NodeId, group: &ClassicGroup, answered: &mut BrokerResult<Self>) {
+    fn handle_classic_group(&mut self, coordinator: NodeId, group: &ClassicGroup, broker_result: &mut BrokerResult<Self>) {
         let name = group.group_id.to_string();
         let error = ErrorCode(group.error_code);
         if error == ErrorCode::GROUP_ID_NOT_FOUND {
-            let theirs = group.error_message.as_ref().map(|message| message.to_string());
-            let message = self.not_found.get(&name).cloned().unwrap_or(theirs);
-            let why = Throwable::of(error, message.as_deref());
-            answered.done.insert(name, Err(why));
+            let classic_message = group.error_message.as_ref().map(|message| message.to_string());
+            let message = self.not_found.get(&name).cloned().unwrap_or(classic_message);
+            let exception = Throwable::of(error, message.as_deref());
+            broker_result.done.insert(name, Err(exception));
             return;
         }
         if !error.is_ok() {
-            return refuse(name, error, group.error_message.as_ref(), answered);
+            return handle_group_error(name, error, group.error_message.as_ref(), broker_result);
         }
         let protocol = &*group.protocol_type;
         if !matches!(protocol, "consumer" | "") {
             let message = format!("GroupId {name} is not a consumer group ({protocol}).");
-            answered.done.insert(name, Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)));
+            broker_result.done.insert(name, Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)));
             return;
         }
         let description = GroupDescription {
             group_id: name.clone(),
-            state: name_among(&STATES, &group.group_state),
+            state: canonical_name(&STATES, &group.group_state),
             assignor: group.protocol_data.to_string(),
             members: group.members.iter().map(classic_member).collect(),
             coordinator,
             group_epoch: None,
             assignment_epoch: None,
         };
-        answered.done.insert(name, Ok(description));
+        broker_result.done.insert(name, Ok(description));
     }
 }
 
-fn refuse(name: String, error: ErrorCode, message: Option<&StrBytes>, answered: &mut BrokerResult<DescribeGroups>) {
-    match group_error(error) {
-        GroupError::Again => {}
-        GroupError::Elsewhere => {
-            answered.unmapped.insert(name);
+fn handle_group_error(name: String, error: ErrorCode, message: Option<&StrBytes>, broker_result: &mut BrokerResult<DescribeGroups>) {
+    match classify_group_error(error) {
+        GroupError::Retry => {}
+        GroupError::FindCoordinator => {
+            broker_result.unmapped.insert(name);
         }
         GroupError::Failed(_) => {
-            let results: &mut Results<DescribeGroups> = &mut answered.done;
+            let results: &mut Results<DescribeGroups> = &mut broker_result.done;
             results.insert(name, Err(Throwable::of(error, message.map(|message| &**message))));
         }
     }
@@ -180,7 +180,7 @@ fn classic_member(member: &DescribedGroupMember) -> GroupMember {
         instance_id: member.group_instance_id.as_ref().map(|id| id.to_string()),
         client_id: member.client_id.to_string(),
         host: member.client_host.to_string(),
-        assignment: assigned(&member.member_assignment),
+        assignment: decode_assignment(&member.member_assignment),
         target_assignment: None,
         epoch: None,
         is_upgraded: None,
@@ -189,7 +189,7 @@ fn classic_member(member: &DescribedGroupMember) -> GroupMember {
 
 /// Decodes the assignment that the group leader wrote for a member (`ConsumerProtocol`): a version, then the payload.
 /// Returns no partitions if it doesn't parse.
-fn assigned(assignment: &bytes::Bytes) -> SortedSet<TopicPartition> {
+fn decode_assignment(assignment: &bytes::Bytes) -> SortedSet<TopicPartition> {
     let mut bytes = assignment.clone();
     if bytes.len() < 2 {
         return SortedSet::new();

@@ -6,7 +6,7 @@ mod describe;
 mod offsets;
 mod share;
 
-use super::{Admin, Call, Route, Step, Throwable, body, caught, check, text};
+use super::{Admin, Call, Route, Step, Throwable, body, caught, check_error, str_bytes};
 use crate::base::{SimDuration, SortedSet};
 use crate::wire::messages::{GroupId, ListGroupsRequest, MetadataRequest};
 use crate::wire::{ErrorCode, ResponseKind};
@@ -73,36 +73,36 @@ impl Admin<'_, '_> {
     pub fn list_groups(&mut self, filter: &GroupFilter, timeout: Option<SimDuration>) -> Step<Vec<GroupListing>> {
         let request = MetadataRequest::default().with_topics(Some(Vec::new())).with_allow_auto_topic_creation(true);
         let deadline = self.deadline(timeout);
-        let call = Call::new("findAllBrokers", Route::LeastLoaded, request).until(deadline).checked(has_brokers);
+        let call = Call::new("findAllBrokers", Route::LeastLoaded, request).with_deadline(deadline).checked(check_has_brokers);
         let response = match caught(self.call(call))? {
             Ok(response) => response,
-            Err(why) => {
+            Err(exception) => {
                 let failed = Throwable::new(Throwable::KAFKA, "Failed to find brokers to send ListGroups");
-                return Err(failed.caused_by(why).into());
+                return Err(failed.caused_by(exception).into());
             }
         };
         let brokers = &body!(Metadata, &response.body).brokers;
         let request = ListGroupsRequest::default()
-            .with_states_filter(filter.states.iter().map(|state| text(state)).collect())
-            .with_types_filter(filter.kinds.iter().map(|kind| text(kind)).collect());
-        let since = match (filter.kinds.is_empty(), filter.states.is_empty()) {
+            .with_states_filter(filter.states.iter().map(|state| str_bytes(state)).collect())
+            .with_types_filter(filter.kinds.iter().map(|kind| str_bytes(kind)).collect());
+        let min_version = match (filter.kinds.is_empty(), filter.states.is_empty()) {
             (false, _) => 5,
             (true, false) => 4,
             (true, true) => 0,
         };
         let call = |broker: &crate::wire::messages::metadata_response::MetadataResponseBroker| {
             let call = Call::new("listGroups", Route::Broker(broker.node_id.0), request.clone());
-            call.since(since).until(deadline).checked(is_loaded)
+            call.since(min_version).with_deadline(deadline).checked(check_coordinator_ready)
         };
         let responses = self.call_all(brokers.iter().map(call).collect())?;
         let mut listings: Vec<GroupListing> = Vec::new();
         for (broker, response) in brokers.iter().zip(responses) {
-            let listed = response.and_then(|response| listed(&response.body));
-            for listing in listed.map_err(|why| listing_failed(broker, &why))? {
-                let counts = filter.protocol_types.is_empty() || filter.protocol_types.contains(&listing.protocol_type);
+            let listed = response.and_then(|response| to_listings(&response.body));
+            for listing in listed.map_err(|exception| listing_error(broker, &exception))? {
+                let is_match = filter.protocol_types.is_empty() || filter.protocol_types.contains(&listing.protocol_type);
                 match listings.iter_mut().find(|known| known.group_id == listing.group_id) {
-                    Some(known) if counts => *known = listing,
-                    None if counts => listings.push(listing),
+                    Some(known) if is_match => *known = listing,
+                    None if is_match => listings.push(listing),
                     _ => {}
                 }
             }
@@ -119,11 +119,11 @@ const STATES: [&str; 8] =
 const TYPES: [&str; 4] = ["Consumer", "Classic", "Share", "Streams"];
 
 /// Returns the client's spelling of a name, ignoring the broker's capitalization.
-fn name_among(names: &[&str], text: &str) -> String {
+fn canonical_name(names: &[&str], text: &str) -> String {
     names.iter().find(|name| name.eq_ignore_ascii_case(text)).unwrap_or(&"Unknown").to_string()
 }
 
-fn has_brokers(response: &ResponseKind) -> Result<(), Throwable> {
+fn check_has_brokers(response: &ResponseKind) -> Result<(), Throwable> {
     match body!(Metadata, response).brokers.is_empty() {
         // `StaleMetadataException` is an `InvalidMetadataException`, so it's retriable.
         true => {
@@ -135,7 +135,7 @@ fn has_brokers(response: &ResponseKind) -> Result<(), Throwable> {
 }
 
 /// Returns a retriable error if the coordinator is loading or unavailable.
-fn is_loaded(response: &ResponseKind) -> Result<(), Throwable> {
+fn check_coordinator_ready(response: &ResponseKind) -> Result<(), Throwable> {
     match ErrorCode(body!(ListGroups, response).error_code) {
         error @ (ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::COORDINATOR_NOT_AVAILABLE) => {
             Err(Throwable::of(error, None))
@@ -144,46 +144,46 @@ fn is_loaded(response: &ResponseKind) -> Result<(), Throwable> {
     }
 }
 
-fn listed(response: &ResponseKind) -> Result<Vec<GroupListing>, Throwable> {
+fn to_listings(response: &ResponseKind) -> Result<Vec<GroupListing>, Throwable> {
     let response = body!(ListGroups, response);
-    check(response.error_code, None)?;
-    let named = |names: &[&str], text: &str| (!text.is_empty()).then(|| name_among(names, text));
+    check_error(response.error_code, None)?;
+    let optional_name = |names: &[&str], text: &str| (!text.is_empty()).then(|| canonical_name(names, text));
     let listing = |group: &crate::wire::messages::list_groups_response::ListedGroup| GroupListing {
         group_id: group.group_id.to_string(),
         protocol_type: group.protocol_type.to_string(),
-        state: named(&STATES, &group.group_state),
-        kind: named(&TYPES, &group.group_type),
+        state: optional_name(&STATES, &group.group_state),
+        kind: optional_name(&TYPES, &group.group_type),
     };
     Ok(response.groups.iter().map(listing).collect())
 }
 
-fn listing_failed(
+fn listing_error(
     broker: &crate::wire::messages::metadata_response::MetadataResponseBroker,
-    why: &Throwable,
+    cause: &Throwable,
 ) -> Throwable {
     let rack = broker.rack.as_ref().map_or("null", |rack| rack);
     let node = format!("{}:{} (id: {} rack: {rack} isFenced: false)", &*broker.host, broker.port, broker.node_id.0);
-    let message = format!("Error listing groups on {node}: {}", why.message());
-    Throwable::of(why.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR), Some(&message))
+    let message = format!("Error listing groups on {node}: {}", cause.message());
+    Throwable::of(cause.error().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR), Some(&message))
 }
 
 /// How to handle a coordinator's error for a group.
 enum GroupError {
     /// The coordinator is still loading, so retry.
-    Again,
+    Retry,
     /// The broker isn't the coordinator, so look it up again.
-    Elsewhere,
+    FindCoordinator,
     Failed(Throwable),
 }
 
-fn group_error(error: ErrorCode) -> GroupError {
+fn classify_group_error(error: ErrorCode) -> GroupError {
     match error {
-        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => GroupError::Again,
-        ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR => GroupError::Elsewhere,
+        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => GroupError::Retry,
+        ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR => GroupError::FindCoordinator,
         error => GroupError::Failed(Throwable::of(error, None)),
     }
 }
 
 fn group_id(group: &str) -> GroupId {
-    GroupId(text(group))
+    GroupId(str_bytes(group))
 }

@@ -1,9 +1,9 @@
 //! Committed offset operations: `listConsumerGroupOffsets`, `alterConsumerGroupOffsets`, and
 //! `deleteConsumerGroupOffsets`.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named, only};
+use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named_call, single_result};
 use super::super::{Admin, Call, Route, Step, Throwable, body, topic_name};
-use super::{GroupError, group_error, group_id};
+use super::{GroupError, classify_group_error, group_id};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -29,7 +29,7 @@ impl Admin<'_, '_> {
         group: &str,
         timeout: Option<SimDuration>,
     ) -> Step<SortedMap<TopicPartition, Option<CommittedOffset>>> {
-        only(self.drive(&mut FetchOffsets, SortedSet::from([group.to_owned()]), &SortedMap::new(), timeout)?)
+        single_result(self.drive(&mut FetchOffsets, SortedSet::from([group.to_owned()]), &SortedMap::new(), timeout)?)
     }
 
     /// Sets the offsets of an empty group (`alterConsumerGroupOffsets`). Fails with the first partition's error, if
@@ -42,12 +42,12 @@ impl Admin<'_, '_> {
     ) -> Step<()> {
         let mut handler = CommitOffsets { offsets };
         let keys = SortedSet::from([group.to_owned()]);
-        let committed = only(self.drive(&mut handler, keys, &SortedMap::new(), timeout)?)?;
+        let committed = single_result(self.drive(&mut handler, keys, &SortedMap::new(), timeout)?)?;
         let failed: Vec<(&TopicPartition, &ErrorCode)> = committed.iter().filter(|(_, error)| !error.is_ok()).collect();
         let Some((_, error)) = failed.first() else { return Ok(()) };
         let partitions: Vec<String> = failed.iter().map(|(tp, _)| tp.to_string()).collect();
-        let what = "Failed altering group offsets for the following partitions";
-        Err(Throwable::of(**error, Some(&format!("{what}: [{}]", partitions.join(", ")))).into())
+        let prefix = "Failed altering group offsets for the following partitions";
+        Err(Throwable::of(**error, Some(&format!("{prefix}: [{}]", partitions.join(", ")))).into())
     }
 
     /// Deletes a group's offsets for `partitions` and returns each partition's error code
@@ -59,24 +59,24 @@ impl Admin<'_, '_> {
         timeout: Option<SimDuration>,
     ) -> Step<SortedMap<TopicPartition, ErrorCode>> {
         let mut handler = DeleteOffsets { partitions };
-        only(self.drive(&mut handler, SortedSet::from([group.to_owned()]), &SortedMap::new(), timeout)?)
+        single_result(self.drive(&mut handler, SortedSet::from([group.to_owned()]), &SortedMap::new(), timeout)?)
     }
 }
 
 /// Handles a group-level error by retrying, looking up the coordinator again, or failing the group.
-fn refuse<H: Handler<Key = String>>(group: String, error: ErrorCode, answered: &mut BrokerResult<H>) {
-    match group_error(error) {
-        GroupError::Again => {}
-        GroupError::Elsewhere => {
-            answered.unmapped.insert(group);
+fn handle_group_error<H: Handler<Key = String>>(group: String, error: ErrorCode, broker_result: &mut BrokerResult<H>) {
+    match classify_group_error(error) {
+        GroupError::Retry => {}
+        GroupError::FindCoordinator => {
+            broker_result.unmapped.insert(group);
         }
-        GroupError::Failed(why) => {
-            answered.done.insert(group, Err(why));
+        GroupError::Failed(exception) => {
+            broker_result.done.insert(group, Err(exception));
         }
     }
 }
 
-fn nothing<H: Handler>() -> BrokerResult<H> {
+fn empty_result<H: Handler>() -> BrokerResult<H> {
     BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() }
 }
 
@@ -88,44 +88,44 @@ impl Handler for FetchOffsets {
 
     const NAME: &'static str = "offsetFetch";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Group.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = |group: &String| {
             OffsetFetchRequestGroup::default().with_group_id(group_id(group)).with_member_epoch(-1).with_topics(None)
         };
         let request = OffsetFetchRequest::default().with_groups(keys.iter().map(group).collect());
-        (named(Self::NAME, Route::Broker(broker), request).since(8), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request).since(8), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut answered = nothing::<Self>();
+    fn handle_response(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+        let mut broker_result = empty_result::<Self>();
         for group in &body!(OffsetFetch, response).groups {
             let name = group.group_id.to_string();
             let error = ErrorCode(group.error_code);
             if !error.is_ok() {
-                refuse(name, error, &mut answered);
+                handle_group_error(name, error, &mut broker_result);
                 continue;
             }
             let mut offsets = SortedMap::new();
             for topic in &group.topics {
                 // Skip partitions whose offset isn't stable yet.
-                for p in topic.partitions.iter().filter(|p| p.error_code == 0) {
-                    let leader_epoch = Some(p.committed_leader_epoch).filter(|epoch| *epoch >= 0);
-                    let committed = CommittedOffset { offset: p.committed_offset, leader_epoch };
-                    let tp = TopicPartition::new(&**topic.name, p.partition_index);
+                for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
+                    let leader_epoch = Some(partition.committed_leader_epoch).filter(|epoch| *epoch >= 0);
+                    let committed = CommittedOffset { offset: partition.committed_offset, leader_epoch };
+                    let tp = TopicPartition::new(&**topic.name, partition.partition_index);
                     offsets.insert(tp, Some(committed).filter(|committed| committed.offset >= 0));
                 }
             }
-            answered.done.insert(name, Ok(offsets));
+            broker_result.done.insert(name, Ok(offsets));
         }
-        answered
+        broker_result
     }
 }
 
@@ -139,15 +139,15 @@ impl Handler for CommitOffsets<'_> {
 
     const NAME: &'static str = "offsetCommit";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Group.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
         let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
         for (tp, offset) in self.offsets {
@@ -169,33 +169,33 @@ impl Handler for CommitOffsets<'_> {
             .with_group_id(group_id(group))
             .with_generation_id_or_member_epoch(-1)
             .with_topics(topics);
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
         let group = keys.first().expect("every request has a group").clone();
-        let mut answered = nothing::<Self>();
+        let mut broker_result = empty_result::<Self>();
         let mut errors = SortedMap::new();
-        let mut again = false;
+        let mut should_retry = false;
         for topic in &body!(OffsetCommit, response).topics {
-            for p in &topic.partitions {
-                let error = ErrorCode(p.error_code);
-                match group_error(error) {
-                    _ if error == ErrorCode::REBALANCE_IN_PROGRESS => again = true,
-                    GroupError::Again => again = true,
-                    GroupError::Elsewhere => {
-                        answered.unmapped.insert(group.clone());
+            for partition in &topic.partitions {
+                let error = ErrorCode(partition.error_code);
+                match classify_group_error(error) {
+                    _ if error == ErrorCode::REBALANCE_IN_PROGRESS => should_retry = true,
+                    GroupError::Retry => should_retry = true,
+                    GroupError::FindCoordinator => {
+                        broker_result.unmapped.insert(group.clone());
                     }
                     GroupError::Failed(_) => {
-                        errors.insert(TopicPartition::new(&**topic.name, p.partition_index), error);
+                        errors.insert(TopicPartition::new(&**topic.name, partition.partition_index), error);
                     }
                 }
             }
         }
-        if !again && answered.unmapped.is_empty() {
-            answered.done.insert(group, Ok(errors));
+        if !should_retry && broker_result.unmapped.is_empty() {
+            broker_result.done.insert(group, Ok(errors));
         }
-        answered
+        broker_result
     }
 }
 
@@ -209,15 +209,15 @@ impl Handler for DeleteOffsets<'_> {
 
     const NAME: &'static str = "offsetDelete";
 
-    fn lookup(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.lookup(Self::NAME, keys)
+    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
+        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
     }
 
-    fn looked_up(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.found(response)
+    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
+        CoordinatorType::Group.handle_lookup_response(response)
     }
 
-    fn request(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
+    fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
         let mut topics: Vec<OffsetDeleteRequestTopic> = Vec::new();
         for tp in self.partitions {
@@ -232,25 +232,25 @@ impl Handler for DeleteOffsets<'_> {
             }
         }
         let request = OffsetDeleteRequest::default().with_group_id(group_id(group)).with_topics(topics);
-        (named(Self::NAME, Route::Broker(broker), request), keys.clone())
+        (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn answered(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
         let group = keys.first().expect("every request has a group").clone();
-        let mut answered = nothing::<Self>();
+        let mut broker_result = empty_result::<Self>();
         let response = body!(OffsetDelete, response);
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
-            refuse(group, error, &mut answered);
-            return answered;
+            handle_group_error(group, error, &mut broker_result);
+            return broker_result;
         }
         let mut errors = SortedMap::new();
         for topic in &response.topics {
-            for p in &topic.partitions {
-                errors.insert(TopicPartition::new(&**topic.name, p.partition_index), ErrorCode(p.error_code));
+            for partition in &topic.partitions {
+                errors.insert(TopicPartition::new(&**topic.name, partition.partition_index), ErrorCode(partition.error_code));
             }
         }
-        answered.done.insert(group, Ok(errors));
-        answered
+        broker_result.done.insert(group, Ok(errors));
+        broker_result
     }
 }

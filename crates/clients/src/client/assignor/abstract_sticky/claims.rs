@@ -19,7 +19,7 @@ pub(super) struct Claims {
     /// Slots claimed by more than one member in the same generation.
     pub(super) doubly_claimed: Vec<bool>,
     /// Whether all members subscribe to the same topics, which allows the constrained algorithm.
-    pub(super) equal_subscriptions: bool,
+    pub(super) has_equal_subscriptions: bool,
 }
 
 impl Claims {
@@ -30,8 +30,8 @@ impl Claims {
         let generation = |member: usize| generations[member].unwrap_or(DEFAULT_GENERATION);
         let max_generation = (0..data.len()).map(generation).max().unwrap_or(DEFAULT_GENERATION);
         let mut owned: Vec<Vec<usize>> = vec![Vec::new(); data.len()];
-        let mut owner: Vec<Option<usize>> = vec![None; layout.slots()];
-        let mut doubly_claimed = vec![false; layout.slots()];
+        let mut owner: Vec<Option<usize>> = vec![None; layout.slot_count()];
+        let mut doubly_claimed = vec![false; layout.slot_count()];
         for (member, slots) in claimed.iter().enumerate() {
             for slot in slots {
                 let Some(other) = owner[*slot].replace(member) else {
@@ -40,12 +40,12 @@ impl Claims {
                 };
                 // Kafka reads the other member's generation from its subscription, even when this member's comes from
                 // user data.
-                let others = layout.members[other].subscription.generation_id.unwrap_or(DEFAULT_GENERATION);
-                if generation(member) < others {
+                let other_generation = layout.members[other].subscription.generation_id.unwrap_or(DEFAULT_GENERATION);
+                if generation(member) < other_generation {
                     owner[*slot] = Some(other);
                     continue;
                 }
-                if generation(member) == others {
+                if generation(member) == other_generation {
                     doubly_claimed[*slot] = true;
                 } else {
                     owned[member].push(*slot);
@@ -54,8 +54,8 @@ impl Claims {
                 remove_first(&mut owned[other], *slot);
             }
         }
-        let equal_subscriptions = are_equal(layout);
-        Self { claimed, generations, max_generation, owned, doubly_claimed, equal_subscriptions }
+        let has_equal_subscriptions = all_subscriptions_equal(layout);
+        Self { claimed, generations, max_generation, owned, doubly_claimed, has_equal_subscriptions }
     }
 }
 
@@ -63,15 +63,15 @@ impl Claims {
 ///
 /// Like Kafka, this ignores leading members with empty subscriptions, so the constrained algorithm can give them topics
 /// that they didn't ask for. That happens to members whose pattern doesn't match anything yet.
-fn are_equal(layout: &Layout<'_>) -> bool {
-    let mut wanted = SortedSet::new();
+fn all_subscriptions_equal(layout: &Layout<'_>) -> bool {
+    let mut first_topics = SortedSet::new();
     let mut compared = SortedSet::new();
-    for (at, member) in layout.members.iter().enumerate() {
+    for (index, member) in layout.members.iter().enumerate() {
         let topics = &member.subscription.topics;
-        if wanted.is_empty() {
-            wanted.extend(topics);
-        } else if compared.insert(layout.list_of(at))
-            && !(topics.len() == wanted.len() && topics.iter().all(|topic| wanted.contains(topic)))
+        if first_topics.is_empty() {
+            first_topics.extend(topics);
+        } else if compared.insert(layout.topic_list_index(index))
+            && !(topics.len() == first_topics.len() && topics.iter().all(|topic| first_topics.contains(topic)))
         {
             return false;
         }

@@ -18,7 +18,7 @@ use crate::base::Sort;
 use crate::client::assignor::AssignError;
 use crate::client::assignor::layout::Layout;
 
-struct General<'a> {
+struct GeneralAssignmentBuilder<'a> {
     layout: &'a Layout<'a>,
     racks: &'a Racks<'a>,
     cohorts: Cohorts,
@@ -26,11 +26,10 @@ struct General<'a> {
     /// Each slot's current owner.
     owner: Vec<Option<usize>>,
     /// Each slot's most recent owner from an older generation, with that generation.
-    previous: Vec<Option<(usize, i32)>>,
-    /// The number of subscribers per topic.
-    subscribers: Vec<usize>,
+    previous_owner: Vec<Option<(usize, i32)>>,
+    subscriber_counts: Vec<usize>,
     /// Members that are at capacity and have nothing that another member could take.
-    fixed: Vec<bool>,
+    is_fixed: Vec<bool>,
     movements: Movements,
     /// Whether a claim was dropped because its owner is no longer eligible for the partition.
     revocation_required: bool,
@@ -42,17 +41,17 @@ struct General<'a> {
 
 /// Returns each member's slots.
 pub(super) fn assign(layout: &Layout<'_>, racks: &Racks<'_>, claims: &Claims) -> Result<Vec<Vec<usize>>, AssignError> {
-    let mut subscribers = vec![0; layout.topics.len()];
-    (0..layout.members.len()).flat_map(|m| layout.subscribed(m)).for_each(|topic| subscribers[*topic] += 1);
-    let mut builder = General {
+    let mut subscriber_counts = vec![0; layout.topics.len()];
+    (0..layout.members.len()).flat_map(|m| layout.subscribed(m)).for_each(|topic| subscriber_counts[*topic] += 1);
+    let mut builder = GeneralAssignmentBuilder {
         layout,
         racks,
         cohorts: Cohorts::new(layout, racks),
         assignment: claims.owned.clone(),
-        owner: vec![None; layout.slots()],
-        previous: previous_owners(layout, claims),
-        subscribers,
-        fixed: vec![false; layout.members.len()],
+        owner: vec![None; layout.slot_count()],
+        previous_owner: previous_owners(layout, claims),
+        subscriber_counts,
+        is_fixed: vec![false; layout.members.len()],
         movements: Movements::default(),
         revocation_required: false,
         balanced: None,
@@ -65,7 +64,7 @@ pub(super) fn assign(layout: &Layout<'_>, racks: &Racks<'_>, claims: &Claims) ->
 
 /// Finds each slot's most recent owner before the highest generation.
 fn previous_owners(layout: &Layout<'_>, claims: &Claims) -> Vec<Option<(usize, i32)>> {
-    let mut previous: Vec<Option<(usize, i32)>> = vec![None; layout.slots()];
+    let mut previous: Vec<Option<(usize, i32)>> = vec![None; layout.slot_count()];
     for (member, slots) in claims.claimed.iter().enumerate() {
         let generation = claims.generations[member].unwrap_or(DEFAULT_GENERATION);
         if generation >= claims.max_generation {
@@ -80,33 +79,33 @@ fn previous_owners(layout: &Layout<'_>, claims: &Claims) -> Vec<Option<(usize, i
     previous
 }
 
-impl General<'_> {
+impl GeneralAssignmentBuilder<'_> {
     /// Keeps the claims that are still valid, and adds the members to their cohorts.
     fn keep_owned(&mut self) {
         for member in 0..self.assignment.len() {
-            let (subscribed, rack) = (self.layout.subscribed(member), self.racks.of_member(member));
+            let (subscribed, rack) = (self.layout.subscribed(member), self.racks.member_rack(member));
             let slots = &mut self.assignment[member];
-            let before = slots.len();
-            slots.retain(|slot| subscribed.contains(&self.layout.topic_of(*slot)) && !self.racks.mismatch(rack, *slot));
-            self.revocation_required |= slots.len() < before;
+            let claimed_count = slots.len();
+            slots.retain(|slot| subscribed.contains(&self.layout.topic_of(*slot)) && !self.racks.is_mismatch(rack, *slot));
+            self.revocation_required |= slots.len() < claimed_count;
             slots.iter().for_each(|slot| self.owner[*slot] = Some(member));
             self.cohorts.insert(member, slots.len());
         }
     }
 
     /// Returns Kafka's sort key for a slot. Slots with the fewest eligible members come first.
-    fn order(&self, slot: usize) -> (usize, usize, i32) {
-        let (topic, index) = self.layout.at(slot);
-        (self.subscribers[topic], topic, index)
+    fn sort_key(&self, slot: usize) -> (usize, usize, i32) {
+        let (topic, index) = self.layout.topic_and_partition(slot);
+        (self.subscriber_counts[topic], topic, index)
     }
 
     /// Returns all partitions and the unowned partitions, both sorted. As in the constrained algorithm, a kept
     /// partition that doesn't exist hides the kept partitions after it.
     fn all_and_unassigned(&self) -> (Vec<usize>, Vec<usize>) {
-        let mut all: Vec<usize> = (0..self.layout.existing()).collect();
-        all.order_by_key(|slot| self.order(*slot));
+        let mut all: Vec<usize> = (0..self.layout.partition_count()).collect();
+        all.order_by_key(|slot| self.sort_key(*slot));
         let mut kept: Vec<usize> = self.assignment.iter().flatten().copied().collect();
-        kept.order_by_key(|slot| self.order(*slot));
+        kept.order_by_key(|slot| self.sort_key(*slot));
         let mut kept = kept.into_iter().peekable();
         let unassigned = all.iter().copied().filter(|slot| kept.next_if_eq(slot).is_none()).collect();
         (all, unassigned)
@@ -114,24 +113,24 @@ impl General<'_> {
 
     fn balance(&mut self) -> Result<(), AssignError> {
         let (mut all, mut unassigned) = self.all_and_unassigned();
-        let initializing = self.cohorts.extremes().is_none_or(|(_, most)| most == 0);
+        let is_initializing = self.cohorts.min_and_max_counts().is_none_or(|(_, max)| max == 0);
         let mut free = unassigned.clone();
-        if self.racks.active {
-            free.retain(|slot| !self.assign_to_first(*slot, true));
+        if self.racks.is_rack_aware {
+            free.retain(|slot| !self.assign_to_least_loaded(*slot, true));
         }
         free.into_iter().for_each(|slot| {
-            self.assign_to_first(slot, false);
+            self.assign_to_least_loaded(slot, false);
         });
-        let may_move = |slot: &usize| self.subscribers[self.layout.topic_of(*slot)] >= 2;
+        let may_move = |slot: &usize| self.subscriber_counts[self.layout.topic_of(*slot)] >= 2;
         all.retain(may_move);
         unassigned.retain(may_move);
-        self.fix_members();
+        self.mark_fixed_members();
         let before = self.assignment.clone();
         if !self.revocation_required {
             self.reassign_all(&unassigned)?;
         }
         let moved = self.reassign_all(&all)?;
-        if !initializing && moved && self.score(&self.assignment) >= self.score(&before) {
+        if !is_initializing && moved && self.balance_score(&self.assignment) >= self.balance_score(&before) {
             self.assignment = before;
         }
         Ok(())
@@ -139,9 +138,9 @@ impl General<'_> {
 
     /// Assigns a slot to the least loaded eligible member, optionally only in a matching rack. Returns `false` if there
     /// is none.
-    fn assign_to_first(&mut self, slot: usize, within_racks: bool) -> bool {
-        let suits = |rack| !within_racks || !self.racks.mismatch(rack, slot);
-        let Some(member) = self.cohorts.first(self.layout.topic_of(slot), suits) else { return false };
+    fn assign_to_least_loaded(&mut self, slot: usize, within_racks: bool) -> bool {
+        let accepts_rack = |rack| !within_racks || !self.racks.is_mismatch(rack, slot);
+        let Some(member) = self.cohorts.least_loaded(self.layout.topic_of(slot), accepts_rack) else { return false };
         self.cohorts.remove(member, self.assignment[member].len());
         self.assignment[member].push(slot);
         self.cohorts.insert(member, self.assignment[member].len());
@@ -150,20 +149,20 @@ impl General<'_> {
     }
 
     /// Excludes the members that can't give or receive any partition.
-    fn fix_members(&mut self) {
+    fn mark_fixed_members(&mut self) {
         for member in 0..self.assignment.len() {
             let slots = &self.assignment[member];
-            let shared = |slot: &usize| self.subscribers[self.layout.topic_of(*slot)] >= 2;
-            if slots.len() >= self.cohorts.capacity(member) && !slots.iter().any(shared) {
+            let is_shared = |slot: &usize| self.subscriber_counts[self.layout.topic_of(*slot)] >= 2;
+            if slots.len() >= self.cohorts.capacity(member) && !slots.iter().any(is_shared) {
                 self.cohorts.remove(member, slots.len());
-                self.fixed[member] = true;
+                self.is_fixed[member] = true;
             }
         }
     }
 
     /// Moves slots until no move improves the balance. Returns whether anything moved.
     fn reassign_all(&mut self, slots: &[usize]) -> Result<bool, AssignError> {
-        let mut any = false;
+        let mut has_moved_any = false;
         loop {
             let mut modified = false;
             for slot in slots {
@@ -172,9 +171,9 @@ impl General<'_> {
                 }
                 modified |= self.reassign(*slot)?;
             }
-            any |= modified;
+            has_moved_any |= modified;
             if !modified {
-                return Ok(any);
+                return Ok(has_moved_any);
             }
         }
     }
@@ -184,33 +183,33 @@ impl General<'_> {
     fn reassign(&mut self, slot: usize) -> Result<bool, AssignError> {
         let topic = self.layout.topic_of(slot);
         let size = self.size(self.owner[slot])?;
-        if let Some((previous, _)) = self.previous[slot]
+        if let Some((previous, _)) = self.previous_owner[slot]
             && size > self.size(Some(previous))? + 1
         {
             self.move_to(slot, topic, previous);
             return Ok(true);
         }
-        let Some(first) = self.cohorts.first(topic, |_| true) else { return Ok(false) };
-        let better = size > self.assignment[first].len() + 1;
-        if better {
-            self.move_to(slot, topic, first);
+        let Some(least_loaded) = self.cohorts.least_loaded(topic, |_| true) else { return Ok(false) };
+        let improves_balance = size > self.assignment[least_loaded].len() + 1;
+        if improves_balance {
+            self.move_to(slot, topic, least_loaded);
         }
-        Ok(better)
+        Ok(improves_balance)
     }
 
     /// Returns the slot count of a member that takes part in balancing. For any other member, Kafka throws.
     fn size(&self, member: Option<usize>) -> Result<usize, AssignError> {
-        let member = member.filter(|member| !self.fixed[*member]).ok_or(AssignError::NullPointer)?;
+        let member = member.filter(|member| !self.is_fixed[*member]).ok_or(AssignError::NullPointer)?;
         Ok(self.assignment[member].len())
     }
 
     fn move_to(&mut self, slot: usize, topic: usize, to: usize) {
         let from = self.owner[slot].expect("only owned slots are moved");
-        let slot = self.movements.actual(slot, topic, from, to);
+        let slot = self.movements.slot_to_move(slot, topic, from, to);
         let from = self.owner[slot].expect("a moved slot has an owner");
         self.cohorts.remove(from, self.assignment[from].len());
         self.cohorts.remove(to, self.assignment[to].len());
-        self.movements.moved(slot, topic, from, to);
+        self.movements.record_move(slot, topic, from, to);
         remove_first(&mut self.assignment[from], slot);
         self.assignment[to].push(slot);
         self.owner[slot] = Some(to);
@@ -221,31 +220,31 @@ impl General<'_> {
 
     /// Returns whether no member has at least two more partitions than another member that could take one of them.
     fn is_balanced(&mut self) -> bool {
-        if let Some(known) = self.balanced {
-            return known;
+        if let Some(cached) = self.balanced {
+            return cached;
         }
-        let even = self.cohorts.extremes().is_none_or(|(fewest, most)| fewest + 1 >= most);
+        let is_even = self.cohorts.min_and_max_counts().is_none_or(|(min, max)| min + 1 >= max);
         let topics = self.layout.topics.len();
-        let mut in_turn = (self.unbalanced_topic..topics).chain(0..self.unbalanced_topic);
-        let found = if even { None } else { in_turn.find(|topic| self.is_unbalanced(*topic)) };
-        self.unbalanced_topic = found.unwrap_or(self.unbalanced_topic);
-        *self.balanced.insert(found.is_none())
+        let mut scan_order = (self.unbalanced_topic..topics).chain(0..self.unbalanced_topic);
+        let unbalanced = if is_even { None } else { scan_order.find(|topic| self.is_unbalanced(*topic)) };
+        self.unbalanced_topic = unbalanced.unwrap_or(self.unbalanced_topic);
+        *self.balanced.insert(unbalanced.is_none())
     }
 
     fn is_unbalanced(&self, topic: usize) -> bool {
-        let Some(fewest) = self.cohorts.fewest_below_capacity(topic) else { return false };
+        let Some(min_count) = self.cohorts.min_count_below_capacity(topic) else { return false };
         let owners = self.layout.topics[topic].slots().filter_map(|slot| self.owner[slot]);
-        owners.into_iter().any(|owner| self.assignment[owner].len() > fewest + 1)
+        owners.into_iter().any(|owner| self.assignment[owner].len() > min_count + 1)
     }
 
     /// Sums the size differences between all pairs of participating members, so 0 is perfectly even. Wraps like Java's
     /// `int`.
-    fn score(&self, assignment: &[Vec<usize>]) -> i32 {
-        let taking_part = assignment.iter().zip(&self.fixed).filter(|(_, fixed)| !**fixed);
-        let mut sizes: Vec<i64> = taking_part.map(|(slots, _)| slots.len() as i64).collect();
+    fn balance_score(&self, assignment: &[Vec<usize>]) -> i32 {
+        let participating = assignment.iter().zip(&self.is_fixed).filter(|(_, fixed)| !**fixed);
+        let mut sizes: Vec<i64> = participating.map(|(slots, _)| slots.len() as i64).collect();
         sizes.order();
         let members = sizes.len() as i64;
-        let parts = sizes.iter().zip(0..).map(|(size, at)| size * (2 * at - members + 1));
-        parts.sum::<i64>() as i32
+        let terms = sizes.iter().zip(0..).map(|(size, index)| size * (2 * index - members + 1));
+        terms.sum::<i64>() as i32
     }
 }

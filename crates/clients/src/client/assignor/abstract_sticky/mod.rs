@@ -54,7 +54,7 @@ pub(super) fn assign(
 ) -> Result<Outcome, AssignError> {
     let claims = Claims::new(layout, data);
     let racks = Racks::new(layout, prefer_racks);
-    let (assignment, transferring) = if claims.equal_subscriptions {
+    let (assignment, transferring) = if claims.has_equal_subscriptions {
         let (assignment, transferring) = constrained::assign(layout, &racks, &claims)?;
         (assignment, Some(transferring))
     } else {

@@ -6,30 +6,30 @@
 use crate::base::{SortedMap, SortedSet};
 
 /// A move as `(from, to)` members.
-type Pair = (usize, usize);
+type MemberPair = (usize, usize);
 
 /// The moves made during one assignment.
 #[derive(Default)]
 pub(super) struct Movements {
     /// The moved slots, keyed by topic and direction.
-    by_topic: SortedMap<(usize, Pair), SortedSet<usize>>,
-    by_slot: SortedMap<usize, Pair>,
+    by_topic: SortedMap<(usize, MemberPair), SortedSet<usize>>,
+    by_slot: SortedMap<usize, MemberPair>,
 }
 
 impl Movements {
     /// Returns the slot to move: one that earlier moved in the opposite direction, or else `slot`. If there are
     /// several, Kafka takes the first in its hash set, and this takes the lowest index.
-    pub(super) fn actual(&self, slot: usize, topic: usize, from: usize, to: usize) -> usize {
+    pub(super) fn slot_to_move(&self, slot: usize, topic: usize, from: usize, to: usize) -> usize {
         let source = self.by_slot.get(&slot).map_or(from, |(source, _)| *source);
-        let back = self.by_topic.get(&(topic, (to, source)));
-        back.and_then(|slots| slots.first()).copied().unwrap_or(slot)
+        let reverse_moves = self.by_topic.get(&(topic, (to, source)));
+        reverse_moves.and_then(|slots| slots.first()).copied().unwrap_or(slot)
     }
 
     /// Records a move. A slot that moves again counts as moved from its original owner, or as unmoved if it's back
     /// there.
-    pub(super) fn moved(&mut self, slot: usize, topic: usize, from: usize, to: usize) {
-        let before = self.by_slot.remove(&slot);
-        if let Some(pair) = before {
+    pub(super) fn record_move(&mut self, slot: usize, topic: usize, from: usize, to: usize) {
+        let previous_move = self.by_slot.remove(&slot);
+        if let Some(pair) = previous_move {
             let key = (topic, pair);
             let slots = self.by_topic.get_mut(&key).expect("every moved slot is indexed by topic");
             slots.remove(&slot);
@@ -37,8 +37,8 @@ impl Movements {
                 self.by_topic.remove(&key);
             }
         }
-        let source = before.map_or(from, |(source, _)| source);
-        if before.is_none() || source != to {
+        let source = previous_move.map_or(from, |(source, _)| source);
+        if previous_move.is_none() || source != to {
             self.by_slot.insert(slot, (source, to));
             self.by_topic.entry((topic, (source, to))).or_default().insert(slot);
         }

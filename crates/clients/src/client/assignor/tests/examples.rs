@@ -38,10 +38,10 @@ fn user_data_encoding_matches_kafka() {
 #[test]
 fn sticky_accepts_old_and_malformed_user_data() {
     let topics = topics(&[("t", 4)]);
-    let mut old = again(Assignor::Sticky, &member("a", &["t"]), &partitions("t-2 t-3"), 1);
+    let mut old = rejoining(Assignor::Sticky, &member("a", &["t"]), &partitions("t-2 t-3"), 1);
     let data = old.subscription.user_data.clone().expect("the member has user data");
     old.subscription.user_data = Some(data.slice(..data.len() - 4));
-    let mut broken = again(Assignor::Sticky, &member("b", &["t"]), &partitions("t-2"), 1);
+    let mut broken = rejoining(Assignor::Sticky, &member("b", &["t"]), &partitions("t-2"), 1);
     broken.subscription.user_data = broken.subscription.user_data.map(|data| data.slice(..7));
     assert_eq!(assigned(Assignor::Sticky, &[old, broken], &topics), ["t-2 t-3", "t-0 t-1"]);
 }
@@ -62,10 +62,10 @@ fn range_splits_each_topic_and_round_robin_alternates_across_topics() {
 #[test]
 fn static_members_keep_their_partitions_with_a_new_member_id() {
     let topics = topics(&[("t", 4)]);
-    let fixed = |id: &str, instance: &str| Member { group_instance_id: Some(instance.into()), ..member(id, &["t"]) };
+    let static_member = |id: &str, instance: &str| Member { group_instance_id: Some(instance.into()), ..member(id, &["t"]) };
     for assignor in [Assignor::Range, Assignor::RoundRobin] {
-        let before = [fixed("m1", "i1"), fixed("m2", "i2"), member("a", &["t"])];
-        let after = [member("a", &["t"]), fixed("m8", "i2"), fixed("m9", "i1")];
+        let before = [static_member("m1", "i1"), static_member("m2", "i2"), member("a", &["t"])];
+        let after = [member("a", &["t"]), static_member("m8", "i2"), static_member("m9", "i1")];
         let (mut before, after) = (assigned(assignor, &before, &topics), assigned(assignor, &after, &topics));
         before.reverse();
         assert_eq!(before, after, "{assignor:?}");
@@ -95,12 +95,12 @@ fn matches_racks_up_to_each_members_share() {
 fn cooperative_sticky_moves_a_partition_in_two_rebalances() {
     let (topics, assignor) = (topics(&[("t", 3)]), Assignor::CooperativeSticky);
     let (a, b) = (member("a", &["t"]), member("b", &["t"]));
-    let first = [again(assignor, &a, &partitions("t-0 t-1 t-2"), 1), b.clone()];
+    let first = [rejoining(assignor, &a, &partitions("t-0 t-1 t-2"), 1), b.clone()];
     assert_eq!(assigned(assignor, &first, &topics), ["t-0 t-1", ""]);
-    let second = [again(assignor, &a, &partitions("t-0 t-1"), 2), again(assignor, &b, &[], 2)];
+    let second = [rejoining(assignor, &a, &partitions("t-0 t-1"), 2), rejoining(assignor, &b, &[], 2)];
     assert_eq!(assigned(assignor, &second, &topics), ["t-0 t-1", "t-2"]);
     // The eager assignor moves it immediately.
-    let first = [again(Assignor::Sticky, &a, &partitions("t-0 t-1 t-2"), 1), b];
+    let first = [rejoining(Assignor::Sticky, &a, &partitions("t-0 t-1 t-2"), 1), b];
     assert_eq!(assigned(Assignor::Sticky, &first, &topics), ["t-0 t-1", "t-2"]);
 }
 
@@ -108,7 +108,7 @@ fn cooperative_sticky_moves_a_partition_in_two_rebalances() {
 #[test]
 fn resolves_conflicting_claims_by_generation() {
     let (topics, assignor) = (topics(&[("t", 4)]), Assignor::CooperativeSticky);
-    let claim = |id: &str, had: &str, generation| again(assignor, &member(id, &["t"]), &partitions(had), generation);
+    let claim = |id: &str, owned: &str, generation| rejoining(assignor, &member(id, &["t"]), &partitions(owned), generation);
     let stale = [claim("a", "t-0 t-1", 1), claim("b", "t-1 t-3", 2)];
     assert_eq!(assigned(assignor, &stale, &topics), ["t-0 t-2", "t-1 t-3"]);
     // Whichever member really has partition 1 must revoke it first, so it isn't assigned yet.
@@ -120,7 +120,7 @@ fn resolves_conflicting_claims_by_generation() {
 #[test]
 fn reproduces_kafkas_bug_with_claims_to_deleted_partitions() {
     let (topics, assignor) = (topics(&[("s", 2), ("t", 2)]), Assignor::CooperativeSticky);
-    let claim = |id: &str, had: &str| again(assignor, &member(id, &["s", "t"]), &partitions(had), 1);
+    let claim = |id: &str, owned: &str| rejoining(assignor, &member(id, &["s", "t"]), &partitions(owned), 1);
     let kept = [claim("a", "t-5"), claim("b", "t-0 t-1")];
     assert_eq!(assigned(assignor, &kept, &topics), ["t-5 s-0 s-1", "t-0 t-1"]);
     let failing = [claim("a", "s-5 s-0"), claim("b", "s-1 t-0")];
@@ -132,9 +132,9 @@ fn reproduces_kafkas_bug_with_claims_to_deleted_partitions() {
 #[test]
 fn members_without_topics_get_partitions_if_they_come_first() {
     let topics = topics(&[("t", 4)]);
-    let (none, one) = (member("a", &[]), member("b", &["t"]));
-    assert_eq!(assigned(Assignor::Sticky, &[none.clone(), one.clone()], &topics), ["t-0 t-2", "t-1 t-3"]);
-    assert_eq!(assigned(Assignor::Sticky, &[one, none], &topics), ["t-0 t-1 t-2 t-3", ""]);
+    let (without_topics, with_topic) = (member("a", &[]), member("b", &["t"]));
+    assert_eq!(assigned(Assignor::Sticky, &[without_topics.clone(), with_topic.clone()], &topics), ["t-0 t-2", "t-1 t-3"]);
+    assert_eq!(assigned(Assignor::Sticky, &[with_topic, without_topics], &topics), ["t-0 t-1 t-2 t-3", ""]);
 }
 
 #[test]
@@ -150,14 +150,14 @@ fn leader_sorts_members_and_encodes_an_assignment_for_each() {
     assert_eq!(members.iter().map(|member| &*member.id).collect::<Vec<_>>(), ["a", "b"]);
     assert_eq!(members[1].group_instance_id.as_deref(), Some("i"));
     assert_eq!(subscribed_topics(&members), ["t".into()].into());
-    let answers = Assignor::Range.perform_assignment(&members, &topics(&[("t", 3)])).expect("range never fails");
-    let read = |answer: &SyncGroupRequestAssignment| {
-        let assignment = Assignment::decode(&answer.assignment).expect("it was just written");
-        (answer.member_id.to_string(), assignment.partitions)
+    let assignments = Assignor::Range.perform_assignment(&members, &topics(&[("t", 3)])).expect("range never fails");
+    let read = |encoded: &SyncGroupRequestAssignment| {
+        let assignment = Assignment::decode(&encoded.assignment).expect("it was just written");
+        (encoded.member_id.to_string(), assignment.partitions)
     };
     // The static member sorts first, so it gets the extra partition.
     let expected = [("a".to_owned(), partitions("t-2")), ("b".to_owned(), partitions("t-0 t-1"))];
-    assert_eq!(answers.iter().map(read).collect::<Vec<_>>(), expected);
+    assert_eq!(assignments.iter().map(read).collect::<Vec<_>>(), expected);
 
     let broken = JoinGroupResponseMember::default().with_metadata(Bytes::from_static(&[0]));
     let error = read_members(&[broken]).expect_err("one byte is too short for a version");

@@ -7,8 +7,8 @@ use super::*;
 use crate::wire::consumer_protocol::Subscription;
 
 /// Builds topics with the given partition counts and no racks.
-fn topics(lengths: &[(&str, usize)]) -> PartitionsPerTopic {
-    lengths.iter().map(|(name, length)| ((*name).into(), vec![Vec::new(); *length])).collect()
+fn topics(partition_counts: &[(&str, usize)]) -> PartitionsPerTopic {
+    partition_counts.iter().map(|(name, count)| ((*name).into(), vec![Vec::new(); *count])).collect()
 }
 
 fn member(id: &str, topics: &[&str]) -> Member {
@@ -16,13 +16,13 @@ fn member(id: &str, topics: &[&str]) -> Member {
     Member { id: id.into(), subscription: Subscription { topics, ..Subscription::default() }, ..Member::default() }
 }
 
-/// Returns `member` as it would rejoin after being assigned `had` in `generation`.
-fn again(assignor: Assignor, member: &Member, had: &[TopicPartition], generation: i32) -> Member {
+/// Returns `member` as it would rejoin after being assigned `owned` in `generation`.
+fn rejoining(assignor: Assignor, member: &Member, owned: &[TopicPartition], generation: i32) -> Member {
     let mut member = member.clone();
-    let last = LastAssignment { partitions: Some(had.to_vec()), generation };
+    let last = LastAssignment { partitions: Some(owned.to_vec()), generation };
     let cooperative = assignor.protocol() == RebalanceProtocol::Cooperative;
     member.subscription.user_data = assignor.user_data(&last);
-    member.subscription.owned_partitions = if cooperative { had.to_vec() } else { Vec::new() };
+    member.subscription.owned_partitions = if cooperative { owned.to_vec() } else { Vec::new() };
     member.subscription.generation_id = Some(generation);
     member
 }

@@ -88,7 +88,7 @@ fn assign(assignor: Assignor, group: &RandomGroup) -> Vec<Vec<TopicPartition>> {
 fn rejoined(assignor: Assignor, group: &RandomGroup, assigned: &[Vec<TopicPartition>], generation: i32) -> RandomGroup {
     let members = group.members.iter().zip(assigned);
     RandomGroup {
-        members: members.map(|(member, had)| again(assignor, member, had, generation)).collect(),
+        members: members.map(|(member, had)| rejoining(assignor, member, had, generation)).collect(),
         topics: group.topics.clone(),
         ..*group
     }
@@ -290,7 +290,7 @@ fn arbitrary_claims_give_a_deterministic_result() {
                     TopicPartition::new(name, rng.below(15) as i32 - 1)
                 };
                 let claims: Vec<TopicPartition> = (0..rng.below(8)).map(|_| tp(&mut rng)).collect();
-                *member = again(assignor, member, &claims, rng.below(3) as i32);
+                *member = rejoining(assignor, member, &claims, rng.below(3) as i32);
             }
             let once = assignor.assign(&group.members, &group.topics);
             assert_eq!(once, assignor.assign(&group.members, &group.topics), "seed {seed}");

@@ -42,10 +42,10 @@ impl ShareConfig {
         let Some(mode) = modes.iter().position(|mode| *mode == value || is_acquire && mode.eq_ignore_ascii_case(value))
         else {
             let [first, second] = modes;
-            let why = format!(
+            let reason = format!(
                 "Invalid value `{value}` for configuration {name}. The value must either be '{first}' or '{second}'."
             );
-            return Err(invalid(name, value, &why));
+            return Err(invalid(name, value, &reason));
         };
         match is_acquire {
             true => self.record_limit = mode == 1,
@@ -60,10 +60,10 @@ impl ShareConfig {
     /// Returns Kafka's message, which lists those configs.
     pub fn check_properties(properties: &[(String, String)]) -> Result<(), ConfigError> {
         let is_set = |name: &&str| properties.iter().any(|(set, _)| set == name);
-        let set: Vec<&str> = Self::NOT_ALLOWED.into_iter().filter(is_set).collect();
-        match set.is_empty() {
+        let rejected: Vec<&str> = Self::NOT_ALLOWED.into_iter().filter(is_set).collect();
+        match rejected.is_empty() {
             true => Ok(()),
-            false => Err(ConfigError(format!("{} cannot be set when using a share group.", set.join(", ")))),
+            false => Err(ConfigError(format!("{} cannot be set when using a share group.", rejected.join(", ")))),
         }
     }
 }

@@ -65,7 +65,7 @@ pub(super) struct Share {
     /// Set by a poll that finds nothing, and cleared when records arrive. So a share consumer never fetches ahead.
     wants_records: bool,
     /// With `record_limit`, the index of the assigned partition whose leader gets the next fetch.
-    turn: usize,
+    next_partition: usize,
     /// When the last commit stops retrying.
     retry_until: SimTime,
     /// When the application last received or renewed its records.
@@ -107,8 +107,8 @@ impl Consumer {
         let share = &mut self.share;
         // `max.poll.records` doesn't split a record batch.
         let rest = share.buffered.iter().skip(self.config.max_poll_records - 1);
-        let over = rest.take_while(|it| it.lock.is_some_and(|lock| !lock.ends_batch)).count();
-        let count = share.buffered.len().min(self.config.max_poll_records + over);
+        let extra = rest.take_while(|it| it.lock.is_some_and(|lock| !lock.ends_batch)).count();
+        let count = share.buffered.len().min(self.config.max_poll_records + extra);
         if count == 0 {
             share.submit(Stage::Piggybacked);
             share.wants_records = true;
@@ -117,18 +117,18 @@ impl Consumer {
         share.renewed_at = ctx.now();
         let records: Vec<PolledRecord> = share.buffered.drain(..count).collect();
         self.commit_acknowledgments(ctx);
-        let place = |it: &PolledRecord| (it.lock.map_or(0, |lock| lock.delivery_count), it.offset);
+        let count_and_offset = |record: &PolledRecord| (record.lock.map_or(0, |lock| lock.delivery_count), record.offset);
         let follows =
-            |a: &PolledRecord, b: &PolledRecord| a.partition == b.partition && place(b) == (place(a).0, a.offset + 1);
+            |a: &PolledRecord, b: &PolledRecord| a.partition == b.partition && count_and_offset(b) == (count_and_offset(a).0, a.offset + 1);
         for run in records.chunk_by(follows) {
-            let event = ShareRecordEvent::Delivered { member: self.member().owner() };
-            self.tell_records(&run[0].partition, place(&run[0]), run.len(), event, ctx);
+            let event = ShareRecordEvent::Delivered { member: self.member().owner_name() };
+            self.report_share_records(&run[0].partition, count_and_offset(&run[0]), run.len(), event, ctx);
         }
         if !self.config.acknowledges_explicitly() {
             records.iter().for_each(|record| self.share.acknowledge(record, AcknowledgeType::Accept));
         }
         self.delivered += count as u64;
-        self.hand_over(records, ctx);
+        self.deliver_records(records, ctx);
     }
 
     /// Acknowledges a record, unless the next poll or commit does that implicitly.
@@ -142,14 +142,14 @@ impl Consumer {
     pub(super) fn commit_acknowledgments(&mut self, ctx: &Ctx<'_>) {
         self.share.submit(Stage::Committed);
         self.share.retry_until = ctx.now() + self.config.default_api_timeout;
-        self.again = true;
+        self.needs_another_round = true;
     }
 
     /// Does the network thread's work, and lets `commitSync` return once its acknowledgments have completed.
     pub(super) fn drive_share_commit(&mut self, ctx: &mut Ctx<'_>) {
         self.drive_share_sessions(ctx);
-        if self.commits() && self.taken.is_none() && !self.share.is_committing() {
-            self.commit_returned(true, ctx);
+        if self.is_committing() && self.collector.is_none() && !self.share.is_committing() {
+            self.on_commit_sync_returned(true, ctx);
         }
     }
 
@@ -176,27 +176,27 @@ impl Consumer {
     }
 
     /// Removes the acknowledgments that `result` has an error code for, and reports them.
-    fn complete(&mut self, result: &dyn Fn(&Acknowledgment) -> Option<ErrorCode>, ctx: &mut Ctx<'_>) {
-        let mut done = Vec::new();
-        self.share.acknowledgments.retain(|it| result(it).map(|error| done.push((it.clone(), error))).is_none());
-        let same = |(it, error): &(Acknowledgment, ErrorCode)| (it.kind, it.lock.delivery_count, *error);
+    fn complete_acknowledgments(&mut self, result: &dyn Fn(&Acknowledgment) -> Option<ErrorCode>, ctx: &mut Ctx<'_>) {
+        let mut completed = Vec::new();
+        self.share.acknowledgments.retain(|it| result(it).map(|error| completed.push((it.clone(), error))).is_none());
+        let run_key = |(ack, error): &(Acknowledgment, ErrorCode)| (ack.kind, ack.lock.delivery_count, *error);
         let runs =
-            done.chunk_by(|a, b| same(a) == same(b) && a.0.partition == b.0.partition && a.0.offset + 1 == b.0.offset);
+            completed.chunk_by(|a, b| run_key(a) == run_key(b) && a.0.partition == b.0.partition && a.0.offset + 1 == b.0.offset);
         for run in runs {
             let (Acknowledgment { partition, offset, lock, kind, .. }, error) = &run[0];
             // Kafka reports the error to a callback or in the result of `commitSync`, and the application continues.
-            if !error.is_ok() && self.taken.is_none() {
+            if !error.is_ok() && self.collector.is_none() {
                 self.last_error = Some(error.message().into());
             }
-            let member = self.member().owner();
+            let member = self.member().owner_name();
             let event = ShareRecordEvent::AcknowledgmentCompleted { member, kind: *kind, error: *error };
-            self.tell_records(partition, (lock.delivery_count, *offset), run.len(), event, ctx);
-            self.again = true;
+            self.report_share_records(partition, (lock.delivery_count, *offset), run.len(), event, ctx);
+            self.needs_another_round = true;
         }
     }
 
     /// Reports an event for `count` consecutive records.
-    fn tell_records(
+    fn report_share_records(
         &mut self,
         partition: &TopicPartition,
         (delivery_count, first_offset): (i16, i64),
@@ -210,9 +210,9 @@ impl Consumer {
     }
 
     /// Reports the partitions that a share consumer now fetches from.
-    pub(super) fn tell_share_assignment(&mut self, owned: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+    pub(super) fn report_share_assignment(&mut self, owned: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         let member = self.member();
         let (group, epoch) = (member.group.clone(), member.generation().id);
-        ctx.fact(Fact::ShareAssigned { group, member: member.owner(), epoch, owned });
+        ctx.fact(Fact::ShareAssigned { group, member: member.owner_name(), epoch, owned });
     }
 }

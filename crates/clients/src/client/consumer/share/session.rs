@@ -5,8 +5,8 @@
 //! because the records are already available to other members.
 
 use super::super::application::PolledRecord;
-use super::super::fetcher::{ROUND, read};
-use super::super::subscription::Buffered;
+use super::super::fetcher::{MIN_LOOP_TIME, decode_batch};
+use super::super::subscription::BufferedRecord;
 use super::super::{Consumer, ConsumerRequestContext};
 use super::{Acknowledgment, Lock, Stage};
 use crate::base::{Endpoint, SimTime, Sort, TopicPartition};
@@ -21,7 +21,7 @@ use crate::wire::{ApiKey, ErrorCode, ErrorHandling, RequestKind, StrBytes, recor
 use uuid::Uuid;
 
 /// A longer run of one acknowledgment type gets its own batch, instead of a type for each offset.
-const LONGEST_LISTED_RUN: usize = 10;
+const MAX_LISTED_RUN_LEN: usize = 10;
 
 /// A partition and its topic's ID.
 type Partition = (TopicPartition, Uuid);
@@ -53,31 +53,31 @@ impl Consumer {
         if !is_committing && !self.share.wants_records && self.closing.is_none() {
             return;
         }
-        let wanted = self.share_leaders();
+        let leaders = self.share_leaders();
         let is_limited = self.config.share.record_limit;
         // With `record_limit`, the leaders take turns, so that a poll never acquires more than it can return.
         let mut chosen = None;
         if is_limited && !is_committing && self.share.sessions.iter().all(|it| it.in_flight != Some(Purpose::Fetch)) {
             let is_free = |turn: &usize| {
-                let node = wanted[turn % wanted.len()].0;
+                let node = leaders[turn % leaders.len()].0;
                 let is_idle = self.share.sessions.iter().any(|it| it.node == node && it.in_flight.is_none());
                 is_idle && self.net.can_send(node)
             };
-            chosen = (self.share.turn..self.share.turn + wanted.len()).find(is_free).map(|turn| turn % wanted.len());
+            chosen = (self.share.next_partition..self.share.next_partition + leaders.len()).find(is_free).map(|turn| turn % leaders.len());
         }
         for index in 0..self.share.sessions.len() {
             let Session { node, in_flight: None, .. } = self.share.sessions[index] else { continue };
-            let turn = chosen.filter(|turn| wanted[*turn].0 == node);
+            let turn = chosen.filter(|turn| leaders[*turn].0 == node);
             let purpose = match () {
                 () if is_committing => Purpose::Commit,
                 () if self.closing.is_some() => Purpose::Close,
                 () if is_limited && turn.is_none() => Purpose::Update,
                 () => Purpose::Fetch,
             };
-            let led = wanted.iter().filter(|(leader, _)| *leader == node).map(|(_, it)| it.clone()).collect();
-            self.drive_session(index, purpose, led, ctx);
+            let led_partitions = leaders.iter().filter(|(leader, _)| *leader == node).map(|(_, it)| it.clone()).collect();
+            self.drive_session(index, purpose, led_partitions, ctx);
             if let Some(turn) = turn.filter(|_| self.share.sessions[index].in_flight.is_some()) {
-                self.share.turn = turn + 1;
+                self.share.next_partition = turn + 1;
             }
         }
     }
@@ -89,7 +89,7 @@ impl Consumer {
 
     /// Returns the assigned partitions with their leaders, and makes sure that each leader has a session.
     fn share_leaders(&mut self) -> Vec<(i32, Partition)> {
-        let mut wanted = Vec::new();
+        let mut leaders = Vec::new();
         for (tp, _) in self.subscription.iter() {
             let metadata = self.net.metadata();
             let Some(((node, _), topic)) = metadata.leader(&tp.topic, tp.partition).zip(metadata.topic(&tp.topic))
@@ -97,49 +97,49 @@ impl Consumer {
                 self.net.metadata_mut().request_refresh();
                 continue;
             };
-            wanted.push((node, (tp.clone(), topic.id)));
+            leaders.push((node, (tp.clone(), topic.id)));
             if self.share.sessions.iter().all(|it| it.node != node) {
                 self.share.sessions.push(Session { node, ..Session::default() });
             }
         }
-        wanted
+        leaders
     }
 
-    /// Sends an idle session's next request, if it needs one. `led` has the assigned partitions that its broker leads.
-    fn drive_session(&mut self, index: usize, purpose: Purpose, led: Vec<Partition>, ctx: &mut Ctx<'_>) {
+    /// Sends an idle session's next request, if it needs one. `led_partitions` has the assigned partitions that its broker leads.
+    fn drive_session(&mut self, index: usize, purpose: Purpose, led_partitions: Vec<Partition>, ctx: &mut Ctx<'_>) {
         let Session { node, epoch, not_before, .. } = self.share.sessions[index];
         let stage = if purpose == Purpose::Commit { Stage::Committed } else { Stage::Piggybacked };
-        let is_due = |it: &Acknowledgment| it.lock.node == node && it.stage == stage;
+        let is_due = |ack: &Acknowledgment| ack.lock.node == node && ack.stage == stage;
         let metadata = self.net.metadata();
         let leads = |tp: &TopicPartition| metadata.leader(&tp.topic, tp.partition).is_none_or(|it| it.0 == node);
         let due = self.share.acknowledgments.iter().filter(|it| is_due(it));
         let moved: Vec<TopicPartition> = due.map(|it| &it.partition).filter(|tp| !leads(tp)).cloned().collect();
-        let unsendable = |it: &Acknowledgment| match is_due(it) {
-            true if moved.contains(&it.partition) => Some(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+        let unsendable = |ack: &Acknowledgment| match is_due(ack) {
+            true if moved.contains(&ack.partition) => Some(ErrorCode::NOT_LEADER_OR_FOLLOWER),
             true if epoch == OPEN_SESSION => Some(ErrorCode::NETWORK_EXCEPTION),
             _ => None,
         };
-        self.complete(&unsendable, ctx);
-        let has_news = self.share.acknowledgments.iter().any(is_due);
+        self.complete_acknowledgments(&unsendable, ctx);
+        let has_due_acknowledgments = self.share.acknowledgments.iter().any(is_due);
         let is_needed = match purpose {
-            Purpose::Commit => has_news,
+            Purpose::Commit => has_due_acknowledgments,
             Purpose::Close => epoch != OPEN_SESSION,
             Purpose::Update | Purpose::Fetch => {
-                has_news || led != self.share.sessions[index].partitions || purpose == Purpose::Fetch && !led.is_empty()
+                has_due_acknowledgments || led_partitions != self.share.sessions[index].partitions || purpose == Purpose::Fetch && !led_partitions.is_empty()
             }
         };
-        if !is_needed && (purpose != Purpose::Update || led.is_empty() || self.net.can_send(node)) {
+        if !is_needed && (purpose != Purpose::Update || led_partitions.is_empty() || self.net.can_send(node)) {
             return;
         }
-        if !self.reach(node, ctx) {
+        if !self.ensure_node_ready(node, ctx) {
             if !self.net.is_waiting(node) {
-                self.end_session(index, &is_due, ErrorCode::NETWORK_EXCEPTION, ctx);
-                self.again |= purpose == Purpose::Close;
+                self.reset_share_session(index, &is_due, ErrorCode::NETWORK_EXCEPTION, ctx);
+                self.needs_another_round |= purpose == Purpose::Close;
             }
         } else if not_before > ctx.now() {
             self.wake(not_before);
         } else if is_needed {
-            self.send_share_request(index, purpose, led, &is_due, ctx);
+            self.send_share_request(index, purpose, led_partitions, &is_due, ctx);
         }
     }
 
@@ -147,7 +147,7 @@ impl Consumer {
         &mut self,
         index: usize,
         purpose: Purpose,
-        led: Vec<Partition>,
+        led_partitions: Vec<Partition>,
         is_due: &dyn Fn(&Acknowledgment) -> bool,
         ctx: &mut Ctx<'_>,
     ) {
@@ -169,97 +169,97 @@ impl Consumer {
         // The latest acknowledgment of an offset comes last, and replaces the others.
         self.share.acknowledgments.order_by(|a, b| (&a.partition, a.offset).cmp(&(&b.partition, b.offset)));
         let mut sent: Vec<&Acknowledgment> = Vec::new();
-        for it in self.share.acknowledgments.iter_mut().filter(|it| is_due(it)) {
-            it.stage = if is_fetch { Stage::InFetch } else { Stage::InCommit };
-            sent.pop_if(|last| last.partition == it.partition && last.offset == it.offset);
-            sent.push(it);
+        for ack in self.share.acknowledgments.iter_mut().filter(|ack| is_due(ack)) {
+            ack.stage = if is_fetch { Stage::InFetch } else { Stage::InCommit };
+            sent.pop_if(|last| last.partition == ack.partition && last.offset == ack.offset);
+            sent.push(ack);
         }
         request.is_renew_ack = sent.iter().any(|it| it.kind == AcknowledgeType::Renew);
         let mut forgotten = Vec::new();
         if is_fetch {
-            for (tp, id) in led.iter().filter(|it| !session.partitions.contains(it)) {
-                entry(&mut request.topics, *id, tp.partition);
+            for (tp, id) in led_partitions.iter().filter(|it| !session.partitions.contains(it)) {
+                partition_entry(&mut request.topics, *id, tp.partition);
             }
-            forgotten = std::mem::replace(&mut session.partitions, led);
+            forgotten = std::mem::replace(&mut session.partitions, led_partitions);
             forgotten.retain(|it| !session.partitions.contains(it));
         }
         for run in sent.chunk_by(|a, b| a.partition == b.partition && a.topic_id == b.topic_id) {
             let partition = (run[0].partition.clone(), run[0].topic_id);
-            *entry(&mut request.topics, partition.1, partition.0.partition) = batches(run);
+            *partition_entry(&mut request.topics, partition.1, partition.0.partition) = to_acknowledgment_batches(run);
             // Naming a partition in a fetch adds it to the session.
             if is_fetch && !session.partitions.contains(&partition) && !forgotten.contains(&partition) {
                 forgotten.push(partition);
             }
         }
-        let forget = |(tp, topic_id): Partition| TopicPartitions { topic_id, partitions: vec![tp.partition] };
-        request.forgotten_topics_data = forgotten.into_iter().map(forget).collect();
+        let to_forgotten = |(tp, topic_id): Partition| TopicPartitions { topic_id, partitions: vec![tp.partition] };
+        request.forgotten_topics_data = forgotten.into_iter().map(to_forgotten).collect();
         (session.in_flight, session.not_before) = (Some(purpose), ctx.now());
         let (api, request) = match is_fetch {
             true => (ApiKey::ShareFetch, RequestKind::ShareFetch(request)),
             false => (ApiKey::ShareAcknowledge, RequestKind::ShareAcknowledge(request)),
         };
-        let tied = Some(ConsumerRequestContext::Share { session: index });
-        self.net.send(session.node, api, tied, ctx, |_| request);
+        let context = Some(ConsumerRequestContext::Share { session: index });
+        self.net.send(session.node, api, context, ctx, |_| request);
     }
 
     /// Handles a request that failed as a whole. The next one opens a new session.
-    pub(in super::super) fn share_request_failed(&mut self, index: usize, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    pub(in super::super) fn handle_share_request_failure(&mut self, index: usize, error: ErrorCode, ctx: &mut Ctx<'_>) {
         let session = &mut self.share.sessions[index];
-        session.not_before += ROUND;
+        session.not_before += MIN_LOOP_TIME;
         let node = session.node;
-        self.end_session(index, &|it| is_in_flight(it, node), error, ctx);
+        self.reset_share_session(index, &|it| is_in_flight(it, node), error, ctx);
     }
 
-    fn end_session(
+    fn reset_share_session(
         &mut self,
         index: usize,
-        fails: &dyn Fn(&Acknowledgment) -> bool,
+        should_fail: &dyn Fn(&Acknowledgment) -> bool,
         error: ErrorCode,
         ctx: &mut Ctx<'_>,
     ) {
         let session = &mut self.share.sessions[index];
         *session = Session { node: session.node, not_before: session.not_before, ..Session::default() };
-        self.complete(&|it| fails(it).then_some(error), ctx);
+        self.complete_acknowledgments(&|it| should_fail(it).then_some(error), ctx);
     }
 
     /// Handles a ShareFetch or ShareAcknowledge response.
-    pub(in super::super) fn share_answered(&mut self, index: usize, response: &ShareFetchResponse, ctx: &mut Ctx<'_>) {
+    pub(in super::super) fn handle_share_response(&mut self, index: usize, response: &ShareFetchResponse, ctx: &mut Ctx<'_>) {
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
-            return self.share_request_failed(index, error, ctx);
+            return self.handle_share_request_failure(index, error, ctx);
         }
         let session = &mut self.share.sessions[index];
         let (node, purpose) = (session.node, session.in_flight.take());
         session.epoch = if purpose == Some(Purpose::Close) { OPEN_SESSION } else { session.epoch % i32::MAX + 1 };
-        let answers = || response.responses.iter().flat_map(|it| it.partitions.iter().map(|p| (it.topic_id, p)));
-        if purpose == Some(Purpose::Fetch) && answers().all(|(_, it)| it.acquired_records.is_empty()) {
-            session.not_before += ROUND;
+        let partition_results = || response.responses.iter().flat_map(|it| it.partitions.iter().map(|p| (it.topic_id, p)));
+        if purpose == Some(Purpose::Fetch) && partition_results().all(|(_, it)| it.acquired_records.is_empty()) {
+            session.not_before += MIN_LOOP_TIME;
         }
-        let result = |it: &Acknowledgment| {
-            let found = answers().find(|(id, p)| (*id, p.partition_index) == (it.topic_id, it.partition.partition));
+        let result = |ack: &Acknowledgment| {
+            let found = partition_results().find(|(id, p)| (*id, p.partition_index) == (ack.topic_id, ack.partition.partition));
             let code =
-                |p: &PartitionData| if it.stage == Stage::InFetch { p.acknowledge_error_code } else { p.error_code };
+                |p: &PartitionData| if ack.stage == Stage::InFetch { p.acknowledge_error_code } else { p.error_code };
             found.map_or(ErrorCode::INVALID_RECORD_STATE, |(_, p)| ErrorCode(code(p)))
         };
         if purpose == Some(Purpose::Commit) && ctx.now() < self.share.retry_until {
-            for it in self.share.acknowledgments.iter_mut().filter(|it| is_in_flight(it, node)) {
-                if result(it).treatment() != ErrorHandling::Fatal && !has_moved(result(it)) && !result(it).is_ok() {
-                    (it.stage, session.not_before) = (Stage::Committed, ctx.now() + self.config.common.retry_backoff);
+            for ack in self.share.acknowledgments.iter_mut().filter(|ack| is_in_flight(ack, node)) {
+                if result(ack).treatment() != ErrorHandling::Fatal && !has_moved(result(ack)) && !result(ack).is_ok() {
+                    (ack.stage, session.not_before) = (Stage::Committed, ctx.now() + self.config.common.retry_backoff);
                 }
             }
         }
-        self.complete(&|it| is_in_flight(it, node).then(|| result(it)), ctx);
+        self.complete_acknowledgments(&|it| is_in_flight(it, node).then(|| result(it)), ctx);
         let mut hints = Vec::new();
-        for (topic_id, answer) in answers() {
+        for (topic_id, partition_data) in partition_results() {
             let known = self.share.sessions[index].partitions.iter().find(|(_, id)| *id == topic_id);
             let Some(topic) = known.map(|(tp, _)| tp.topic.clone()) else { continue };
-            let (partition, leader) = (answer.partition_index, &answer.current_leader);
-            match ErrorCode(answer.error_code) {
+            let (partition, leader) = (partition_data.partition_index, &partition_data.current_leader);
+            match ErrorCode(partition_data.error_code) {
                 ErrorCode::NONE => {
-                    self.buffer_acquired((TopicPartition::new(topic, partition), topic_id), node, answer)
+                    self.buffer_acquired((TopicPartition::new(topic, partition), topic_id), node, partition_data)
                 }
                 ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
-                    self.throw(exceptions::unauthorized(&topic), ctx);
+                    self.throw(exceptions::topic_authorization_exception(&topic), ctx);
                 }
                 ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH if leader.leader_id >= 0 => {
                     hints.push(LeaderHint { topic, partition, leader: leader.leader_id, epoch: leader.leader_epoch });
@@ -270,43 +270,43 @@ impl Consumer {
             }
         }
         if !hints.is_empty() {
-            let node = |it: &NodeEndpoint| (it.node_id, Endpoint { host: (*it.host).into(), port: it.port as u16 });
-            self.net.follow(hints, response.node_endpoints.iter().map(node).collect());
+            let node = |endpoint: &NodeEndpoint| (endpoint.node_id, Endpoint { host: (*endpoint.host).into(), port: endpoint.port as u16 });
+            self.net.apply_leader_hints(hints, response.node_endpoints.iter().map(node).collect());
         }
     }
 
     /// Buffers the acquired records of a response, and acknowledges the acquired offsets that have no record.
-    fn buffer_acquired(&mut self, (partition, topic_id): Partition, node: i32, answer: &PartitionData) {
+    fn buffer_acquired(&mut self, (partition, topic_id): Partition, node: i32, partition_data: &PartitionData) {
         let poison = self.config.application.poison.as_deref();
-        let mut found: Vec<(Buffered, usize)> = Vec::new();
-        let from = answer.acquired_records.first().map_or(0, |it| it.first_offset);
-        for (batch, (header, bytes)) in records::split(answer.records.clone()).unwrap_or_default().iter().enumerate() {
-            let records = read(header, bytes, poison, from).filter(|_| !header.is_control());
-            found.extend(records.into_iter().flatten().map(|record| (record, batch)));
+        let mut decoded: Vec<(BufferedRecord, usize)> = Vec::new();
+        let from = partition_data.acquired_records.first().map_or(0, |it| it.first_offset);
+        for (batch, (header, bytes)) in records::split(partition_data.records.clone()).unwrap_or_default().iter().enumerate() {
+            let records = decode_batch(header, bytes, poison, from).filter(|_| !header.is_control());
+            decoded.extend(records.into_iter().flatten().map(|record| (record, batch)));
         }
-        let (mut found, mut last_batch) = (found.into_iter().peekable(), None);
-        for acquired in &answer.acquired_records {
+        let (mut decoded, mut last_batch) = (decoded.into_iter().peekable(), None);
+        for acquired in &partition_data.acquired_records {
             let lock = Lock { node, delivery_count: acquired.delivery_count, ends_batch: true };
             for offset in acquired.first_offset..=acquired.last_offset {
-                while found.next_if(|(it, _)| it.offset < offset).is_some() {}
+                while decoded.next_if(|(it, _)| it.offset < offset).is_some() {}
                 let partition = partition.clone();
-                let Some((it, batch)) = found.next_if(|(it, _)| it.offset == offset) else {
+                let Some((record, batch)) = decoded.next_if(|(record, _)| record.offset == offset) else {
                     let (kind, stage) = (AcknowledgeType::Gap, Stage::Local);
                     self.share.acknowledgments.push(Acknowledgment { partition, topic_id, offset, lock, kind, stage });
                     continue;
                 };
-                let before = self.share.buffered.back_mut().filter(|_| last_batch == Some(batch));
-                before.and_then(|it| it.lock.as_mut()).into_iter().for_each(|lock| lock.ends_batch = false);
+                let previous = self.share.buffered.back_mut().filter(|_| last_batch == Some(batch));
+                previous.and_then(|it| it.lock.as_mut()).into_iter().for_each(|lock| lock.ends_batch = false);
                 last_batch = Some(batch);
-                self.share.buffered.push_back(PolledRecord { lock: Some(lock), ..it.polled(partition, topic_id) });
+                self.share.buffered.push_back(PolledRecord { lock: Some(lock), ..record.into_polled(partition, topic_id) });
                 self.share.wants_records = false;
             }
         }
     }
 }
 
-fn is_in_flight(it: &Acknowledgment, node: i32) -> bool {
-    it.lock.node == node && matches!(it.stage, Stage::InFetch | Stage::InCommit)
+fn is_in_flight(ack: &Acknowledgment, node: i32) -> bool {
+    ack.lock.node == node && matches!(ack.stage, Stage::InFetch | Stage::InCommit)
 }
 
 /// Returns whether an error means that the broker no longer serves the partition.
@@ -322,7 +322,7 @@ fn has_moved(error: ErrorCode) -> bool {
 }
 
 /// Adds a partition to a request unless it's there, and returns its acknowledgments.
-fn entry(topics: &mut Vec<FetchTopic>, topic_id: Uuid, partition_index: i32) -> &mut Vec<AcknowledgementBatch> {
+fn partition_entry(topics: &mut Vec<FetchTopic>, topic_id: Uuid, partition_index: i32) -> &mut Vec<AcknowledgementBatch> {
     let topic = topics.iter().position(|it| it.topic_id == topic_id).unwrap_or_else(|| {
         topics.push(FetchTopic { topic_id, partitions: Vec::new() });
         topics.len() - 1
@@ -336,11 +336,11 @@ fn entry(topics: &mut Vec<FetchTopic>, topic_id: Uuid, partition_index: i32) -> 
 }
 
 /// Encodes a partition's acknowledgments, which are sorted by offset.
-fn batches(sent: &[&Acknowledgment]) -> Vec<AcknowledgementBatch> {
+fn to_acknowledgment_batches(sent: &[&Acknowledgment]) -> Vec<AcknowledgementBatch> {
     let (mut batches, mut is_listing) = (Vec::<AcknowledgementBatch>::new(), false);
     for run in sent.chunk_by(|a, b| a.offset + 1 == b.offset && a.kind == b.kind) {
         let (first_offset, last_offset, kind) = (run[0].offset, run[run.len() - 1].offset, run[0].kind as i8);
-        let is_short = run.len() <= LONGEST_LISTED_RUN;
+        let is_short = run.len() <= MAX_LISTED_RUN_LEN;
         match batches.last_mut().filter(|last| is_listing && is_short && last.last_offset + 1 == first_offset) {
             Some(last) => {
                 let types = &mut last.acknowledge_types;

@@ -19,10 +19,10 @@ struct Lab {
 impl Lab {
     fn new() -> Self {
         let mut manager = TransactionManager::new(None, 0);
-        manager.ask_for_id();
+        manager.maybe_request_producer_id();
         let request = manager.next_request(false).expect("the producer requests an ID");
-        let answer = InitProducerIdResponse::default().with_producer_id(ProducerId(7)).with_producer_epoch(0);
-        manager.answered(request, &answer.into());
+        let response = InitProducerIdResponse::default().with_producer_id(ProducerId(7)).with_producer_epoch(0);
+        manager.handle_response(request, &response.into());
         Self { manager, batches: Batches::default() }
     }
 
@@ -30,7 +30,7 @@ impl Lab {
     fn in_transaction() -> Self {
         let mut lab = Self::new();
         lab.manager.transaction.id = Some("tx".into());
-        lab.manager.brokers_say(Some((1, 2)));
+        lab.manager.set_reported_version(Some((1, 2)));
         lab.manager.learn_version(true);
         lab.manager.begin().expect("the producer has an ID");
         lab.manager.add_partition(&tp());
@@ -43,8 +43,8 @@ impl Lab {
         let mut batch = Batch::new(tp(), codec, 1.0, 10_000, SimTime::ZERO);
         (0..records).for_each(|_| assert!(batch.try_append(&Record::default(), SimTime::ZERO)));
         let id = self.batches.add(batch);
-        assert!(!self.manager.stops(&tp(), self.batches.get(id)));
-        self.manager.number(&tp(), id, &mut self.batches);
+        assert!(!self.manager.should_stop_drain(&tp(), self.batches.get(id)));
+        self.manager.assign_sequence(&tp(), id, &mut self.batches);
         self.batches.get_mut(id).close();
         id
     }
@@ -56,14 +56,14 @@ impl Lab {
 
     fn complete(&mut self, id: BatchId) {
         let batch = self.batches.remove(id).expect("the batch exists");
-        self.manager.acknowledged(&tp(), batch.stamp(), batch.record_count(), 100);
+        self.manager.record_acknowledgment(&tp(), batch.stamp(), batch.record_count(), 100);
     }
 
-    fn fail(&mut self, batch: &Batch, error: ErrorCode, adjust: bool) {
-        self.manager.failed(batch, (error, error.message()), adjust, &mut self.batches);
+    fn fail(&mut self, batch: &Batch, error: ErrorCode, adjust_sequences: bool) {
+        self.manager.handle_failed_batch(batch, (error, error.message()), adjust_sequences, &mut self.batches);
     }
 
-    fn retries(&mut self, id: BatchId, error: ErrorCode) -> bool {
+    fn can_retry(&mut self, id: BatchId, error: ErrorCode) -> bool {
         let Self { manager, batches } = self;
         manager.can_retry(id, error, 0, batches)
     }
@@ -74,12 +74,12 @@ fn a_batch_that_overtakes_another_waits_for_it() {
     let mut lab = Lab::new();
     let ids = [lab.send(2), lab.send(3), lab.send(1)];
     assert_eq!(ids.map(|id| lab.stamp(id)), [(0, 0), (0, 2), (0, 5)]);
-    assert!(lab.retries(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
     assert!(!lab.manager.bump_if_required(&mut lab.batches), "no gap: the first was only slow");
-    assert!(lab.manager.stops(&tp(), lab.batches.get(ids[1])), "retries go one by one");
-    assert!(!lab.manager.stops(&tp(), lab.batches.get(ids[0])));
+    assert!(lab.manager.should_stop_drain(&tp(), lab.batches.get(ids[1])), "retries go one by one");
+    assert!(!lab.manager.should_stop_drain(&tp(), lab.batches.get(ids[0])));
     lab.complete(ids[0]);
-    assert!(!lab.manager.stops(&tp(), lab.batches.get(ids[1])));
+    assert!(!lab.manager.should_stop_drain(&tp(), lab.batches.get(ids[1])));
 }
 
 #[test]
@@ -88,15 +88,15 @@ fn a_gap_in_the_log_bumps_the_epoch() {
     let first = lab.send(2);
     lab.complete(first);
     let ids = [lab.send(3), lab.send(1)];
-    assert!(lab.retries(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    assert!(lab.can_retry(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
     assert!(lab.manager.bump_if_required(&mut lab.batches));
     assert_eq!(ids.map(|id| lab.stamp(id)), [(1, 0), (1, 3)]);
     assert_eq!(lab.manager.epoch(), 1);
-    let (bytes, crc) = lab.batches.get(ids[1]).packed();
+    let (bytes, crc) = lab.batches.get(ids[1]).encoded();
     let header = crate::wire::records::check_crc(&bytes).expect("the CRC is valid");
     assert_eq!((header.producer_epoch, header.base_sequence, header.crc), (1, 3, crc));
     // The second batch was sent before the bump, so its error doesn't trigger another one.
-    assert!(lab.retries(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
     assert!(!lab.manager.bump_if_required(&mut lab.batches));
 }
 
@@ -109,11 +109,11 @@ fn an_expired_retry_blocks_the_partition_until_it_is_resolved() {
     lab.manager.mark_unresolved(&batch);
     lab.manager.resolve_sequences();
     let fresh = Batch::new(tp(), Codec { compression: Compression::None, level: 0 }, 1.0, 100, SimTime::ZERO);
-    assert!(lab.manager.stops(&tp(), &fresh), "the second is still in flight");
+    assert!(lab.manager.should_stop_drain(&tp(), &fresh), "the second is still in flight");
     lab.complete(ids[1]);
     lab.manager.resolve_sequences();
     assert!(!lab.manager.bump_if_required(&mut lab.batches), "both batches were appended");
-    assert!(!lab.manager.stops(&tp(), &fresh));
+    assert!(!lab.manager.should_stop_drain(&tp(), &fresh));
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn a_new_epoch_does_not_overtake_the_old_one() {
     assert!(lab.manager.bump_if_required(&mut lab.batches));
     assert_eq!(lab.stamp(id), (0, 0), "only the partition that asked is renumbered");
     let fresh = Batch::new(tp(), Codec { compression: Compression::None, level: 0 }, 1.0, 100, SimTime::ZERO);
-    assert!(lab.manager.stops(&tp(), &fresh));
+    assert!(lab.manager.should_stop_drain(&tp(), &fresh));
     lab.complete(id);
     let next = lab.send(1);
     assert_eq!(lab.stamp(next), (1, 0));
@@ -172,8 +172,8 @@ fn a_rejected_batch_leaves_no_sequence_gap_in_a_transaction() {
 fn a_gap_in_the_log_is_not_retried_in_a_transaction() {
     let mut lab = Lab::in_transaction();
     let ids = [lab.send(2), lab.send(3)];
-    assert!(lab.retries(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER), "it overtook the first");
-    assert!(!lab.retries(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER), "it overtook the first");
+    assert!(!lab.can_retry(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
     assert!(!lab.manager.bump_if_required(&mut lab.batches), "only the coordinator can bump the epoch");
 }
 

@@ -5,10 +5,10 @@
 //! written, and the epoch is bumped at the end of every transaction. With version 1, the producer adds each partition
 //! before writing to it, and keeps its epoch. Brokers report the version in ApiVersions.
 
-mod answers;
+mod responses;
 mod requests;
 
-pub(super) use requests::Receiver;
+pub(super) use requests::Destination;
 pub use requests::TransactionalRequest;
 
 use super::transaction_manager::{ProducerState, TransactionManager};
@@ -35,7 +35,7 @@ impl TransactionError {
         Self { error, message: message.into() }
     }
 
-    pub(super) fn of(error: ErrorCode) -> Self {
+    pub(super) fn from_code(error: ErrorCode) -> Self {
         Self::new(error, error.message())
     }
 
@@ -67,9 +67,12 @@ pub struct GroupMetadata {
 
 impl GroupMetadata {
     /// Returns the metadata for committing to a group as a non-member.
-    pub fn of_nobody(group: &str) -> Self {
+    pub fn non_member(group: &str) -> Self {
         Self { group: group.into(), generation: -1, member: "".into(), instance: None }
     }
+
+    #[deprecated(note = "renamed to `non_member`")]
+    pub fn of_nobody(group: &str) -> Self { Self::non_member(group) }
 }
 
 /// An offset to commit with a transaction (`OffsetAndMetadata`).
@@ -92,7 +95,7 @@ impl TransactionOffset {
 }
 
 /// Returns the name of the Java method that blocks for this call.
-fn method(call: TransactionCall) -> &'static str {
+fn java_method_name(call: TransactionCall) -> &'static str {
     match call {
         TransactionCall::Begin => "initTransactions",
         TransactionCall::SendOffsets => "sendOffsetsToTransaction",
@@ -111,7 +114,7 @@ struct PendingCall {
     number: CallNumber,
     call: TransactionCall,
     /// The request's name in the timeout message.
-    awaits: &'static str,
+    request_name: &'static str,
 }
 
 /// A transaction and its queued requests. Without a transactional ID, it only requests a producer ID.
@@ -126,13 +129,13 @@ pub(super) struct Transaction {
     /// The finalized features epoch that `is_v2` is based on.
     features_epoch: i64,
     /// The latest features epoch and transaction version that brokers have reported.
-    said: Option<(i64, i16)>,
+    reported_version: Option<(i64, i16)>,
     /// The requests to send, in order.
     requests: Vector<TransactionalRequest>,
     coordinator: Option<NodeId>,
     group_coordinator: Option<NodeId>,
     /// The coordinator supports epoch bumps (KIP-360).
-    coordinator_bumps: bool,
+    coordinator_supports_bump: bool,
     /// Partitions that still need to be added.
     new_partitions: SortedSet<TopicPartition>,
     /// Partitions that are being added.
@@ -143,7 +146,7 @@ pub(super) struct Transaction {
     pending_offsets: SortedMap<TopicPartition, TransactionOffset>,
     /// The coordinator may know about the transaction, so it needs an EndTxn.
     started: bool,
-    calls: CallNumber,
+    last_call_number: CallNumber,
     pending_call: Option<PendingCall>,
     /// Call results that the application hasn't taken yet.
     outcomes: SortedMap<CallNumber, Result<(), TransactionError>>,
@@ -161,16 +164,16 @@ impl Transaction {
     }
 
     /// Returns whether the client has to request any epoch bump itself (`needToTriggerEpochBumpFromClient`).
-    pub(super) fn epoch_rises_by_client(&self) -> bool {
-        self.coordinator_bumps && !self.is_v2
+    pub(super) fn needs_client_epoch_bump(&self) -> bool {
+        self.coordinator_supports_bump && !self.is_v2
     }
 
     /// Returns whether the epoch can be bumped after an error (`canHandleAbortableError`).
-    pub(super) fn epoch_can_rise(&self) -> bool {
-        self.coordinator_bumps || self.is_v2
+    pub(super) fn can_bump_epoch(&self) -> bool {
+        self.coordinator_supports_bump || self.is_v2
     }
 
-    fn finish(&mut self, call: Option<CallNumber>, outcome: Result<(), TransactionError>) {
+    fn finish_call(&mut self, call: Option<CallNumber>, outcome: Result<(), TransactionError>) {
         if let Some(call) = call {
             self.outcomes.entry(call).or_insert(outcome);
         }
@@ -195,19 +198,19 @@ impl TransactionManager {
 
     /// Adopts a newly reported transaction version (`maybeUpdateTransactionV2Enabled`). A transaction ends in the
     /// version that it began with, and the first one after an upgrade needs a new epoch.
-    pub fn learn_version(&mut self, is_first: bool) {
-        let Some((features_epoch, version)) = self.transaction.said else { return };
+    pub fn learn_version(&mut self, is_initialization: bool) {
+        let Some((features_epoch, version)) = self.transaction.reported_version else { return };
         if self.transaction.features_epoch >= features_epoch {
             return;
         }
         self.transaction.features_epoch = features_epoch;
         let was_v2 = std::mem::replace(&mut self.transaction.is_v2, version >= 2);
-        self.bump_required |= !is_first && !was_v2 && version >= 2;
+        self.bump_required |= !is_initialization && !was_v2 && version >= 2;
     }
 
     /// Stores the features epoch and transaction version that brokers reported.
-    pub fn brokers_say(&mut self, said: Option<(i64, i16)>) {
-        self.transaction.said = said;
+    pub fn set_reported_version(&mut self, version: Option<(i64, i16)>) {
+        self.transaction.reported_version = version;
     }
 
     /// Returns whether initialization has finished or failed.
@@ -222,14 +225,14 @@ impl TransactionManager {
         }
         let error = self.last_error.as_ref().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |error| error.error);
         let (id, (producer_id, epoch)) = (self.transaction.id.as_deref().unwrap_or("null"), self.identity);
-        let who = format!("Producer with transactionalId '{id}' and (producerId={producer_id}, epoch={epoch})");
+        let producer = format!("Producer with transactionalId '{id}' and (producerId={producer_id}, epoch={epoch})");
         Err(match error {
             ErrorCode::PRODUCER_FENCED => TransactionError::new(
                 error,
-                format!("{who} has been fenced by another producer with the same transactionalId"),
+                format!("{producer} has been fenced by another producer with the same transactionalId"),
             ),
             ErrorCode::INVALID_PRODUCER_EPOCH => {
-                TransactionError::new(error, format!("{who} attempted to produce with an old epoch"))
+                TransactionError::new(error, format!("{producer} attempted to produce with an old epoch"))
             }
             _ => TransactionError::new(error, "Cannot execute transactional method because we are in an error state"),
         })
@@ -238,33 +241,33 @@ impl TransactionManager {
     /// Fails if a call that timed out has to be retried first (`throwIfPendingState`).
     fn check_no_pending_call(&mut self, operation: &str) -> Result<(), TransactionError> {
         let Some(pending) = self.transaction.pending_call else { return Ok(()) };
-        let before = method(pending.call);
+        let before = java_method_name(pending.call);
         Err(TransactionError::illegal_state(format!(
             "Cannot attempt operation `{operation}` because the previous call to `{before}` timed out and must be retried"
         )))
     }
 
     /// Returns the call that is still waiting, or that timed out and must be retried.
-    pub(super) fn given_up_waiting_for(&self) -> Option<TransactionCall> {
+    pub(super) fn pending_call(&self) -> Option<TransactionCall> {
         self.transaction.pending_call.map(|pending| pending.call)
     }
 
     /// Returns the number of the timed-out call that this one retries, or `None` if it's a new call
     /// (`handleCachedTransactionRequestResult`).
-    fn made_before(&mut self, call: TransactionCall) -> Result<Option<CallNumber>, TransactionError> {
+    fn retried_call_number(&mut self, call: TransactionCall) -> Result<Option<CallNumber>, TransactionError> {
         match self.transaction.pending_call {
             Some(pending) if pending.call == call => Ok(Some(pending.number)),
-            _ => self.check_no_pending_call(method(call)).map(|()| None),
+            _ => self.check_no_pending_call(java_method_name(call)).map(|()| None),
         }
     }
 
-    fn next_call(&mut self) -> CallNumber {
-        self.transaction.calls += 1;
-        self.transaction.calls
+    fn next_call_number(&mut self) -> CallNumber {
+        self.transaction.last_call_number += 1;
+        self.transaction.last_call_number
     }
 
-    fn remember(&mut self, number: CallNumber, call: TransactionCall, awaits: &'static str) -> CallNumber {
-        self.transaction.pending_call = Some(PendingCall { number, call, awaits });
+    fn set_pending_call(&mut self, number: CallNumber, call: TransactionCall, request_name: &'static str) -> CallNumber {
+        self.transaction.pending_call = Some(PendingCall { number, call, request_name });
         number
     }
 
@@ -273,20 +276,20 @@ impl TransactionManager {
     /// # Errors
     /// Fails if the call isn't valid in the current state.
     pub fn initialize(&mut self) -> Result<CallNumber, TransactionError> {
-        if let Some(number) = self.made_before(TransactionCall::Begin)? {
+        if let Some(number) = self.retried_call_number(TransactionCall::Begin)? {
             return Ok(number);
         }
         self.check_no_error()?;
-        self.call_for(ProducerState::Initializing)?;
-        let number = self.next_call();
+        self.try_transition_to(ProducerState::Initializing)?;
+        let number = self.next_call_number();
         self.enqueue(TxnRequestKind::InitProducerId { identity: (-1, -1), is_bump: false }, Some(number));
-        Ok(self.remember(number, TransactionCall::Begin, "InitProducerId"))
+        Ok(self.set_pending_call(number, TransactionCall::Begin, "InitProducerId"))
     }
 
     /// Requests a producer ID if a non-transactional producer has none.
-    pub(super) fn ask_for_id(&mut self) {
+    pub(super) fn maybe_request_producer_id(&mut self) {
         if !self.is_transactional() && !self.has_producer_id() && self.state() != ProducerState::Initializing {
-            self.go_to(ProducerState::Initializing);
+            self.transition_to(ProducerState::Initializing);
             self.enqueue(TxnRequestKind::InitProducerId { identity: (-1, -1), is_bump: false }, None);
         }
     }
@@ -298,7 +301,7 @@ impl TransactionManager {
     pub fn begin(&mut self) -> Result<(), TransactionError> {
         self.check_no_pending_call("beginTransaction")?;
         self.check_no_error()?;
-        self.call_for(ProducerState::InTransaction)
+        self.try_transition_to(ProducerState::InTransaction)
     }
 
     /// Starts `commitTransaction`.
@@ -306,12 +309,12 @@ impl TransactionManager {
     /// # Errors
     /// Fails if the call isn't valid in the current state.
     pub fn begin_commit(&mut self) -> Result<CallNumber, TransactionError> {
-        if let Some(number) = self.made_before(TransactionCall::Commit)? {
+        if let Some(number) = self.retried_call_number(TransactionCall::Commit)? {
             return Ok(number);
         }
         self.check_no_error()?;
-        self.call_for(ProducerState::CommittingTransaction)?;
-        Ok(self.complete(TransactionCall::Commit))
+        self.try_transition_to(ProducerState::CommittingTransaction)?;
+        Ok(self.begin_completing(TransactionCall::Commit))
     }
 
     /// Starts `abortTransaction`.
@@ -319,32 +322,32 @@ impl TransactionManager {
     /// # Errors
     /// Fails if the call isn't valid in the current state.
     pub fn begin_abort(&mut self) -> Result<CallNumber, TransactionError> {
-        if let Some(number) = self.made_before(TransactionCall::Abort)? {
+        if let Some(number) = self.retried_call_number(TransactionCall::Abort)? {
             return Ok(number);
         }
         if !matches!(self.state(), ProducerState::AbortableError(_)) {
             self.check_no_error()?;
         }
-        self.call_for(ProducerState::AbortingTransaction)?;
+        self.try_transition_to(ProducerState::AbortingTransaction)?;
         self.transaction.new_partitions = SortedSet::new();
-        Ok(self.complete(TransactionCall::Abort))
+        Ok(self.begin_completing(TransactionCall::Abort))
     }
 
-    fn complete(&mut self, call: TransactionCall) -> CallNumber {
+    fn begin_completing(&mut self, call: TransactionCall) -> CallNumber {
         self.add_new_partitions();
         let is_commit = call == TransactionCall::Commit;
-        let end = self.next_call();
-        let asks = TxnRequestKind::EndTxn { identity: self.identity, is_commit, is_v2: self.transaction.is_v2 };
-        self.enqueue(asks, Some(end));
+        let end = self.next_call_number();
+        let kind = TxnRequestKind::EndTxn { identity: self.identity, is_commit, is_v2: self.transaction.is_v2 };
+        self.enqueue(kind, Some(end));
         // This transaction ends in the version that it began with, but the next one can upgrade.
         self.learn_version(false);
         if !self.bump_required {
-            return self.remember(end, call, if is_commit { "EndTxn(true)" } else { "EndTxn(false)" });
+            return self.set_pending_call(end, call, if is_commit { "EndTxn(true)" } else { "EndTxn(false)" });
         }
         // The application also waits for the new epoch.
-        let bump = self.next_call();
+        let bump = self.next_call_number();
         self.enqueue(TxnRequestKind::InitProducerId { identity: self.identity, is_bump: true }, Some(bump));
-        self.remember(bump, call, "InitProducerId")
+        self.set_pending_call(bump, call, "InitProducerId")
     }
 
     /// Starts `sendOffsetsToTransaction`.
@@ -370,7 +373,7 @@ impl TransactionManager {
             let text = format!("Cannot send offsets if a transaction is not in progress (currentState= {state})");
             return Err(TransactionError::illegal_state(text));
         }
-        let number = self.next_call();
+        let number = self.next_call_number();
         let (identity, group) = (self.identity, Arc::new(group.clone()));
         if self.transaction.is_v2 {
             self.transaction.started = true;
@@ -427,35 +430,38 @@ impl TransactionManager {
     }
 
     /// Returns the error for a call that timed out.
-    pub(super) fn timed_out(&self, call: CallNumber, after: SimDuration) -> TransactionError {
+    pub(super) fn timeout_error(&self, call: CallNumber, after: SimDuration) -> TransactionError {
         let pending = self.transaction.pending_call.filter(|pending| pending.number == call);
-        let offsets = if self.transaction.is_v2 { "TxnOffsetCommitHandler" } else { "AddOffsetsToTxn" };
-        let awaits = pending.map_or(offsets, |pending| pending.awaits);
-        let text = format!("Timeout expired after {}ms while awaiting {awaits}", after.as_millis());
+        let offsets_request = if self.transaction.is_v2 { "TxnOffsetCommitHandler" } else { "AddOffsetsToTxn" };
+        let request_name = pending.map_or(offsets_request, |pending| pending.request_name);
+        let text = format!("Timeout expired after {}ms while awaiting {request_name}", after.as_millis());
         TransactionError::new(ErrorCode::REQUEST_TIMED_OUT, text)
     }
 
     /// Fails the pending state-changing call immediately.
     pub(super) fn fail_pending_call(&mut self, error: &TransactionError) {
         let pending = self.transaction.pending_call.map(|pending| pending.number);
-        self.transaction.finish(pending, Err(error.clone()));
+        self.transaction.finish_call(pending, Err(error.clone()));
     }
 
     /// Fails all the queued requests without sending them.
     pub(super) fn fail_requests(&mut self, error: &TransactionError) {
         for request in std::mem::take(&mut self.transaction.requests) {
-            self.transaction.finish(request.call, Err(error.clone()));
+            self.transaction.finish_call(request.call, Err(error.clone()));
         }
     }
 
     /// Resets the state after a transaction ends (`resetTransactionState`).
-    fn transaction_over(&mut self) {
-        let bumps = std::mem::take(&mut self.bump_required);
-        self.go_to(if bumps { ProducerState::Initializing } else { ProducerState::Ready });
+    fn reset_transaction_state(&mut self) {
+        let needs_bump = std::mem::take(&mut self.bump_required);
+        self.transition_to(if needs_bump { ProducerState::Initializing } else { ProducerState::Ready });
         let transaction = &mut self.transaction;
         transaction.started = false;
         transaction.new_partitions = SortedSet::new();
         transaction.pending_partitions = SortedSet::new();
         transaction.partitions = SortedSet::new();
     }
+
+    #[deprecated(note = "renamed to `set_reported_version`")]
+    pub fn brokers_say(&mut self, version: Option<(i64, i16)>) { self.set_reported_version(version) }
 }

@@ -2,7 +2,7 @@
 //!
 //! Only one is in flight at a time, and no batch is sent in the meantime.
 
-use super::super::sequences::Identity;
+use super::super::sequences::ProducerIdAndEpoch;
 use super::super::transaction_manager::{ProducerState, TransactionManager};
 use super::{CallNumber, GroupMetadata, TransactionOffset};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition, by_topic};
@@ -18,25 +18,25 @@ use crate::wire::{ApiKey, RequestKind, StrBytes, TopicName};
 use std::sync::Arc;
 
 /// The last request versions before `transaction.version` 2.
-const END_TXN_V1: i16 = 4;
-const TXN_OFFSET_COMMIT_V1: i16 = 4;
+const MAX_TXN_V1_END_TXN_VERSION: i16 = 4;
+const MAX_TXN_V1_OFFSET_COMMIT_VERSION: i16 = 4;
 /// The last AddPartitionsToTxn version for clients. Only partition leaders send later versions.
-const ADD_PARTITIONS_OF_CLIENTS: i16 = 3;
+const MAX_CLIENT_ADD_PARTITIONS_VERSION: i16 = 3;
 
 /// A request's type and contents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum TxnRequestKind {
     FindCoordinator(CoordinatorType, Arc<str>),
-    InitProducerId { identity: Identity, is_bump: bool },
-    AddPartitions { identity: Identity, partitions: Arc<[TopicPartition]> },
-    AddOffsets { identity: Identity, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata> },
-    CommitOffsets { identity: Identity, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata>, is_v2: bool },
-    EndTxn { identity: Identity, is_commit: bool, is_v2: bool },
+    InitProducerId { identity: ProducerIdAndEpoch, is_bump: bool },
+    AddPartitions { identity: ProducerIdAndEpoch, partitions: Arc<[TopicPartition]> },
+    AddOffsets { identity: ProducerIdAndEpoch, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata> },
+    CommitOffsets { identity: ProducerIdAndEpoch, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata>, is_v2: bool },
+    EndTxn { identity: ProducerIdAndEpoch, is_commit: bool, is_v2: bool },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionalRequest {
-    pub(super) asks: TxnRequestKind,
+    pub(super) kind: TxnRequestKind,
     /// An earlier attempt failed or couldn't be sent, so this one backs off first.
     pub(super) is_retry: bool,
     /// Overrides `retry.backoff.ms`.
@@ -49,7 +49,7 @@ impl TransactionalRequest {
     /// Returns the position in the queue order (`Priority`): coordinator lookups, the producer ID, the transaction's
     /// contents, its end, and finally an epoch bump.
     fn priority(&self) -> u8 {
-        match self.asks {
+        match self.kind {
             TxnRequestKind::FindCoordinator(..) => 0,
             TxnRequestKind::InitProducerId { is_bump: false, .. } => 1,
             TxnRequestKind::AddPartitions { .. }
@@ -61,7 +61,7 @@ impl TransactionalRequest {
     }
 
     pub fn api(&self) -> ApiKey {
-        match self.asks {
+        match self.kind {
             TxnRequestKind::FindCoordinator(..) => ApiKey::FindCoordinator,
             TxnRequestKind::InitProducerId { .. } => ApiKey::InitProducerId,
             TxnRequestKind::AddPartitions { .. } => ApiKey::AddPartitionsToTxn,
@@ -73,33 +73,33 @@ impl TransactionalRequest {
 
     /// Returns the maximum request version, or `None` to use the highest that both sides support.
     pub(in super::super) fn version_limit(&self) -> Option<i16> {
-        match self.asks {
-            TxnRequestKind::AddPartitions { .. } => Some(ADD_PARTITIONS_OF_CLIENTS),
-            TxnRequestKind::CommitOffsets { is_v2: false, .. } => Some(TXN_OFFSET_COMMIT_V1),
-            TxnRequestKind::EndTxn { is_v2: false, .. } => Some(END_TXN_V1),
+        match self.kind {
+            TxnRequestKind::AddPartitions { .. } => Some(MAX_CLIENT_ADD_PARTITIONS_VERSION),
+            TxnRequestKind::CommitOffsets { is_v2: false, .. } => Some(MAX_TXN_V1_OFFSET_COMMIT_VERSION),
+            TxnRequestKind::EndTxn { is_v2: false, .. } => Some(MAX_TXN_V1_END_TXN_VERSION),
             _ => None,
         }
     }
 
     /// Returns the delay before sending, which is at most `retry.backoff.ms`.
-    pub(in super::super) fn waits(&self, retry_backoff: SimDuration) -> SimDuration {
+    pub(in super::super) fn delay(&self, retry_backoff: SimDuration) -> SimDuration {
         match self.is_retry {
             true => self.backoff.unwrap_or(retry_backoff).min(retry_backoff),
             false => SimDuration::ZERO,
         }
     }
 
-    fn is_end(&self) -> bool {
-        matches!(self.asks, TxnRequestKind::EndTxn { .. })
+    fn is_end_txn(&self) -> bool {
+        matches!(self.kind, TxnRequestKind::EndTxn { .. })
     }
 
     /// Builds the request body with the producer's transactional ID and timeout.
     pub(in super::super) fn body(&self, id: Option<&str>, timeout_ms: i32, version: i16) -> RequestKind {
-        let id = id.map(|id| TransactionalId(text(id)));
-        let named = || id.clone().expect("only a transactional producer sends this request");
-        match &self.asks {
-            TxnRequestKind::FindCoordinator(of, key) => {
-                RequestKind::FindCoordinator(of.request_for_one(text(key), version))
+        let id = id.map(|id| TransactionalId(str_bytes(id)));
+        let required_id = || id.clone().expect("only a transactional producer sends this request");
+        match &self.kind {
+            TxnRequestKind::FindCoordinator(coordinator_type, key) => {
+                RequestKind::FindCoordinator(coordinator_type.single_key_request(str_bytes(key), version))
             }
             TxnRequestKind::InitProducerId { identity: (producer_id, epoch), .. } => RequestKind::InitProducerId(
                 InitProducerIdRequest::default()
@@ -111,7 +111,7 @@ impl TransactionalRequest {
             TxnRequestKind::AddPartitions { identity: (producer_id, epoch), partitions } => {
                 RequestKind::AddPartitionsToTxn(
                     AddPartitionsToTxnRequest::default()
-                        .with_v3_and_below_transactional_id(named())
+                        .with_v3_and_below_transactional_id(required_id())
                         .with_v3_and_below_producer_id(ProducerId(*producer_id))
                         .with_v3_and_below_producer_epoch(*epoch)
                         .with_v3_and_below_topics(topics_to_add(partitions)),
@@ -119,17 +119,17 @@ impl TransactionalRequest {
             }
             TxnRequestKind::AddOffsets { identity: (producer_id, epoch), group, .. } => RequestKind::AddOffsetsToTxn(
                 AddOffsetsToTxnRequest::default()
-                    .with_transactional_id(named())
+                    .with_transactional_id(required_id())
                     .with_producer_id(ProducerId(*producer_id))
                     .with_producer_epoch(*epoch)
-                    .with_group_id(GroupId(text(&group.group))),
+                    .with_group_id(GroupId(str_bytes(&group.group))),
             ),
             TxnRequestKind::CommitOffsets { identity, offsets, group, .. } => {
-                RequestKind::TxnOffsetCommit(commit_offsets(named(), *identity, offsets, group, version))
+                RequestKind::TxnOffsetCommit(txn_offset_commit_request(required_id(), *identity, offsets, group, version))
             }
             TxnRequestKind::EndTxn { identity: (producer_id, epoch), is_commit, .. } => RequestKind::EndTxn(
                 EndTxnRequest::default()
-                    .with_transactional_id(named())
+                    .with_transactional_id(required_id())
                     .with_producer_id(ProducerId(*producer_id))
                     .with_producer_epoch(*epoch)
                     .with_committed(*is_commit),
@@ -138,26 +138,26 @@ impl TransactionalRequest {
     }
 }
 
-fn text(text: &str) -> StrBytes {
+fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-fn topic(name: &str) -> TopicName {
-    TopicName(text(name))
+fn topic_name(name: &str) -> TopicName {
+    TopicName(str_bytes(name))
 }
 
 fn topics_to_add(partitions: &[TopicPartition]) -> Vec<AddPartitionsToTxnTopic> {
     let topics = by_topic(partitions).into_iter();
     topics
         .map(|(name, partitions)| {
-            AddPartitionsToTxnTopic::default().with_name(topic(&name)).with_partitions(partitions)
+            AddPartitionsToTxnTopic::default().with_name(topic_name(&name)).with_partitions(partitions)
         })
         .collect()
 }
 
-fn commit_offsets(
+fn txn_offset_commit_request(
     id: TransactionalId,
-    (producer_id, epoch): Identity,
+    (producer_id, epoch): ProducerIdAndEpoch,
     offsets: &[TransactionOffset],
     group: &GroupMetadata,
     version: i16,
@@ -168,15 +168,15 @@ fn commit_offsets(
             .with_partition_index(offset.partition.partition)
             .with_committed_offset(offset.offset)
             .with_committed_leader_epoch(if version >= 2 { offset.leader_epoch.unwrap_or(-1) } else { -1 })
-            .with_committed_metadata(Some(text(&offset.metadata)));
+            .with_committed_metadata(Some(str_bytes(&offset.metadata)));
         topics.entry(&offset.partition.topic).or_default().push(partition);
     }
     let topics = topics.iter().map(|(name, partitions)| {
-        TxnOffsetCommitRequestTopic::default().with_name(topic(name)).with_partitions(partitions.clone())
+        TxnOffsetCommitRequestTopic::default().with_name(topic_name(name)).with_partitions(partitions.clone())
     });
     let request = TxnOffsetCommitRequest::default()
         .with_transactional_id(id)
-        .with_group_id(GroupId(text(&group.group)))
+        .with_group_id(GroupId(str_bytes(&group.group)))
         .with_producer_id(ProducerId(producer_id))
         .with_producer_epoch(epoch)
         .with_topics(topics.collect());
@@ -184,17 +184,17 @@ fn commit_offsets(
         0..3 => request,
         _ => request
             .with_generation_id(group.generation)
-            .with_member_id(text(&group.member))
-            .with_group_instance_id(group.instance.as_deref().map(text)),
+            .with_member_id(str_bytes(&group.member))
+            .with_group_instance_id(group.instance.as_deref().map(str_bytes)),
     }
 }
 
 impl TransactionManager {
-    pub(super) fn enqueue(&mut self, asks: TxnRequestKind, call: Option<CallNumber>) {
-        self.put(TransactionalRequest { asks, is_retry: false, backoff: None, call });
+    pub(super) fn enqueue(&mut self, kind: TxnRequestKind, call: Option<CallNumber>) {
+        self.insert_by_priority(TransactionalRequest { kind, is_retry: false, backoff: None, call });
     }
 
-    fn put(&mut self, request: TransactionalRequest) {
+    fn insert_by_priority(&mut self, request: TransactionalRequest) {
         let requests = &mut self.transaction.requests;
         let at = requests.iter().take_while(|other| other.priority() <= request.priority()).count();
         requests.insert(at, request);
@@ -202,7 +202,7 @@ impl TransactionManager {
 
     /// Requeues a request for a retry.
     pub(in super::super) fn retry(&mut self, request: TransactionalRequest) {
-        self.put(TransactionalRequest { is_retry: true, ..request });
+        self.insert_by_priority(TransactionalRequest { is_retry: true, ..request });
     }
 
     /// Queues a request to add all the new partitions.
@@ -237,24 +237,24 @@ impl TransactionManager {
     pub fn next_request(&mut self, has_batches: bool) -> Option<TransactionalRequest> {
         self.add_new_partitions();
         while let Some(next) = self.transaction.requests.front() {
-            let ends = next.is_end();
-            if ends && has_batches {
+            let is_end_txn = next.is_end_txn();
+            if is_end_txn && has_batches {
                 return None;
             }
             let request = self.transaction.requests.pop_front()?;
             let is_abortable = matches!(self.state(), ProducerState::AbortableError(_));
             if let Some(error) = self.last_error.clone().filter(|_| self.has_error()) {
                 // An abort will need the coordinator.
-                if is_abortable && matches!(request.asks, TxnRequestKind::FindCoordinator(..)) {
+                if is_abortable && matches!(request.kind, TxnRequestKind::FindCoordinator(..)) {
                     return Some(request);
                 }
-                self.transaction.finish(request.call, Err(error));
-            } else if ends && !self.transaction.started {
+                self.transaction.finish_call(request.call, Err(error));
+            } else if is_end_txn && !self.transaction.started {
                 // No broker knows about the transaction, so there's nothing to send.
-                self.transaction_over();
-                self.transaction.finish(request.call, Ok(()));
-            } else if self.receiver(&request) == Receiver::Coordinator(None) {
-                self.look_up_for(&request);
+                self.reset_transaction_state();
+                self.transaction.finish_call(request.call, Ok(()));
+            } else if self.destination(&request) == Destination::Coordinator(None) {
+                self.look_up_coordinator_for(&request);
                 self.retry(request);
             } else {
                 return Some(request);
@@ -264,58 +264,56 @@ impl TransactionManager {
     }
 
     /// Returns where a request should go.
-    pub(in super::super) fn receiver(&self, request: &TransactionalRequest) -> Receiver {
-        match request.asks {
-            TxnRequestKind::FindCoordinator(..) => Receiver::Anybody,
-            TxnRequestKind::InitProducerId { .. } if !self.is_transactional() => Receiver::Anybody,
-            TxnRequestKind::CommitOffsets { .. } => Receiver::Coordinator(self.transaction.group_coordinator),
-            _ => Receiver::Coordinator(self.transaction.coordinator),
+    pub(in super::super) fn destination(&self, request: &TransactionalRequest) -> Destination {
+        match request.kind {
+            TxnRequestKind::FindCoordinator(..) => Destination::AnyBroker,
+            TxnRequestKind::InitProducerId { .. } if !self.is_transactional() => Destination::AnyBroker,
+            TxnRequestKind::CommitOffsets { .. } => Destination::Coordinator(self.transaction.group_coordinator),
+            _ => Destination::Coordinator(self.transaction.coordinator),
         }
     }
 
     /// Looks up the coordinator again after a request couldn't reach it.
-    pub(in super::super) fn look_up_for(&mut self, request: &TransactionalRequest) {
-        match &request.asks {
-            TxnRequestKind::CommitOffsets { group, .. } => self.look_up_group(&group.group.clone()),
-            _ => self.look_up(),
+    pub(in super::super) fn look_up_coordinator_for(&mut self, request: &TransactionalRequest) {
+        match &request.kind {
+            TxnRequestKind::CommitOffsets { group, .. } => self.look_up_group_coordinator(&group.group.clone()),
+            _ => self.look_up_transaction_coordinator(),
         }
     }
 
-    /// Looks up the transaction coordinator.
-    pub(super) fn look_up(&mut self) {
+    pub(super) fn look_up_transaction_coordinator(&mut self) {
         self.transaction.coordinator = None;
         if let Some(id) = self.transaction.id.clone() {
             self.enqueue(TxnRequestKind::FindCoordinator(CoordinatorType::Transaction, id), None);
         }
     }
 
-    pub(super) fn look_up_group(&mut self, group: &Arc<str>) {
+    pub(super) fn look_up_group_coordinator(&mut self, group: &Arc<str>) {
         self.transaction.group_coordinator = None;
         self.enqueue(TxnRequestKind::FindCoordinator(CoordinatorType::Group, group.clone()), None);
     }
 
     /// Records whether the transaction coordinator's API versions support epoch bumps (`handleCoordinatorReady`).
     pub fn coordinator_ready(&mut self, bumps_epochs: bool) {
-        self.transaction.coordinator_bumps = bumps_epochs;
+        self.transaction.coordinator_supports_bump = bumps_epochs;
     }
 
     /// Returns the transactional ID and the timeout in milliseconds. Without an ID, the timeout is `i32::MAX`.
-    pub(in super::super) fn names(&self) -> (Option<Arc<str>>, i32) {
+    pub(in super::super) fn id_and_timeout(&self) -> (Option<Arc<str>>, i32) {
         let transaction = &self.transaction;
         let timeout_ms = transaction.id.as_ref().map_or(i32::MAX, |_| transaction.timeout_ms);
         (transaction.id.clone(), timeout_ms)
     }
 
-    pub(super) fn clear_pending_partitions(&mut self, answered: &SortedSet<TopicPartition>) {
-        self.transaction.pending_partitions.retain(|tp| !answered.contains(tp));
+    pub(super) fn clear_pending_partitions(&mut self, responded: &SortedSet<TopicPartition>) {
+        self.transaction.pending_partitions.retain(|tp| !responded.contains(tp));
     }
 }
 
 /// A request's destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in super::super) enum Receiver {
-    /// Any broker.
-    Anybody,
+pub(in super::super) enum Destination {
+    AnyBroker,
     /// A coordinator, or `None` if it hasn't been found.
     Coordinator(Option<NodeId>),
 }

@@ -10,12 +10,12 @@ pub use racks::Racks;
 
 use super::health::Problem;
 use super::topics::{self, OFFSETS_TOPIC};
-use super::{Description, PARTITIONS, REPLICAS, TOPICS, count, error, lines};
+use super::{Description, PARTITION_LIMIT, REPLICA_LIMIT, TOPIC_LIMIT, pluralize, error, lines};
 use crate::base::reports::Outage;
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::broker::group::coordinator_partition;
 use crate::cluster::PartitionState;
-use crate::import::listed;
+use crate::import::comma_separated;
 use crate::script::Error;
 use std::sync::Arc;
 
@@ -59,9 +59,9 @@ impl Impact {
     fn add(&mut self, tp: &TopicPartition, state: &PartitionState, min_isr: usize) {
         let survivors = |ids: &[i32]| ids.iter().filter(|id| !self.brokers.contains(id)).count();
         match survivors(&state.isr) {
-            left if left == state.isr.len() => {}
+            remaining if remaining == state.isr.len() => {}
             0 => self.offline.push(tp.clone()),
-            left if left < min_isr => self.below_min_isr.push(tp.clone()),
+            remaining if remaining < min_isr => self.below_min_isr.push(tp.clone()),
             _ => {}
         }
         if survivors(&state.replicas) < min_isr {
@@ -94,7 +94,7 @@ impl Risk {
     /// # Errors
     /// Fails if the text has no partitions.
     pub fn assess(text: &str, racks: &Racks) -> Result<Self, Error> {
-        Self::of(&read(text)?, racks)
+        Self::from_description(&read(text)?, racks)
     }
 
     /// Returns whether nothing would break, or `None` if the output is too incomplete to say.
@@ -103,7 +103,7 @@ impl Risk {
         (!is_clear || self.gaps.is_empty()).then_some(is_clear)
     }
 
-    fn of(description: &Description, racks: &Racks) -> Result<Self, Error> {
+    fn from_description(description: &Description, racks: &Racks) -> Result<Self, Error> {
         let mut ids: Vec<i32> = description.topics.values().flat_map(topics::Topic::brokers).collect();
         if ids.is_empty() {
             return Err(error(1, "missing partitions: expected the output of `kafka-topics.sh --describe`"));
@@ -152,7 +152,7 @@ impl Risk {
 
 fn read(text: &str) -> Result<Description, Error> {
     let mut description = lines::read_large(text)?;
-    topics::complete_internal(&mut description.topics);
+    topics::fill_internal_topic_defaults(&mut description.topics);
     Ok(description)
 }
 
@@ -161,32 +161,32 @@ fn gaps(description: &Description) -> Vec<String> {
     let mut gaps: Vec<String> = topics.filter_map(|(name, topic)| topic.gap(name)).collect();
     gaps.extend(
         description
-            .damaged
+            .first_damaged_line
             .map(|line| format!("Line {line} is damaged or reports an error, so topics may be missing.")),
     );
     gaps
 }
 
 fn caveats(description: &Description, brokers: &[i32], racks: &Racks) -> Vec<String> {
-    let mut all = Vec::new();
-    let unplaced: Vec<_> = brokers.iter().filter(|id| racks.of(**id).is_none()).collect();
+    let mut caveats = Vec::new();
+    let unplaced: Vec<_> = brokers.iter().filter(|id| racks.rack_of(**id).is_none()).collect();
     if !racks.0.is_empty() && !unplaced.is_empty() {
-        let brokers = count(unplaced.len(), "broker");
-        all.push(format!(
+        let brokers = pluralize(unplaced.len(), "broker");
+        caveats.push(format!(
             "The racks leave out {brokers} ({}), so a rack’s outage may be worse than shown.",
-            listed(unplaced.iter())
+            comma_separated(unplaced.iter())
         ));
     }
     if let Some(first) = description.report.warnings.first() {
-        all.push(format!("Not all of the text was understood. Line {}: {}", first.line, first.message));
+        caveats.push(format!("Not all of the text was understood. Line {}: {}", first.line, first.message));
     }
     if !description.topics.contains_key(OFFSETS_TOPIC) {
-        all.push(format!("The output doesn’t include {OFFSETS_TOPIC}, so this covers only the topics that it lists."));
+        caveats.push(format!("The output doesn’t include {OFFSETS_TOPIC}, so this covers only the topics that it lists."));
     }
     if description.topics.values().all(|topic| topic.min_insync_replicas().is_none()) {
-        all.push("No topic shows min.insync.replicas, so this assumes the default of 1.".into());
+        caveats.push("No topic shows min.insync.replicas, so this assumes the default of 1.".into());
     } else if let Some((name, _)) = description.topics.iter().find(|(_, topic)| topic.min_insync_replicas().is_none()) {
-        all.push(format!(
+        caveats.push(format!(
             "For topics that don’t show min.insync.replicas, such as {name}, this assumes the default of 1."
         ));
     }
@@ -196,17 +196,17 @@ fn caveats(description: &Description, brokers: &[i32], racks: &Racks) -> Vec<Str
         .flat_map(|group| group.topics())
         .find(|name| !description.topics.contains_key(*name))
     {
-        all.push(format!(
+        caveats.push(format!(
             "A group reads {name}, which the output doesn’t describe, so this doesn’t cover every topic."
         ));
     }
     if description.groups.is_empty() {
-        all.push(
+        caveats.push(
             "To see the affected groups, add the output of kafka-consumer-groups.sh --describe --all-groups.".into(),
         );
     }
-    all.push("This doesn’t check the controller quorum, or whether the other brokers can take the extra load.".into());
-    all
+    caveats.push("This doesn’t check the controller quorum, or whether the other brokers can take the extra load.".into());
+    caveats
 }
 
 /// Returns the script of the described cluster with its racks, followed by an outage. If the cluster is too large to
@@ -216,9 +216,9 @@ fn caveats(description: &Description, brokers: &[i32], racks: &Racks) -> Vec<Str
 /// Fails if the cluster can't be imported.
 pub fn script(name: &str, text: &str, racks: &Racks, outage: Option<&Outage>) -> Result<String, Error> {
     let mut description = read(text)?;
-    let risk = Risk::of(&description, racks)?;
+    let risk = Risk::from_description(&description, racks)?;
     let impact = risk.brokers.iter().chain(&risk.racks).find(|impact| Some(&impact.outage) == outage);
-    let Some(impact) = impact else { return Ok(super::cluster(name, description, racks)?.script()) };
+    let Some(impact) = impact else { return Ok(super::import_description(name, description, racks)?.script()) };
     let (mut title, command) = match &impact.outage {
         Outage::Broker(id) => (format!("Broker {id} stops"), format!("stop broker {id}")),
         // The output doesn't say where the controllers are, so they keep running.
@@ -227,27 +227,27 @@ pub fn script(name: &str, text: &str, racks: &Racks, outage: Option<&Outage>) ->
             Vec::from_iter(impact.brokers.iter().map(|id| format!("crash broker {id}"))).join("\n"),
         ),
     };
-    if description.excess().is_some() {
-        let all = description.topics.len();
-        narrow(&mut description, impact);
-        title += &format!(" ({} of {all} topics, without groups)", description.topics.len());
+    if description.exceeded_limit().is_some() {
+        let topic_count = description.topics.len();
+        shrink_to_fit(&mut description, impact);
+        title += &format!(" ({} of {topic_count} topics, without groups)", description.topics.len());
     }
     let steps = tour::steps(&description, racks, impact).unwrap_or_default();
     // That's long enough for the controller to notice a crash.
-    Ok(format!("{}{command}\nrun 15s\n{steps}", super::cluster(&title, description, racks)?.script()))
+    Ok(format!("{}{command}\nrun 15s\n{steps}", super::import_description(&title, description, racks)?.script()))
 }
 
 /// Keeps only a part of the cluster that opens quickly, starting with the topics that the outage hurts the most.
-fn narrow(description: &mut Description, impact: &Impact) {
-    let mut all = std::mem::take(&mut description.topics);
-    let hurt = impact.offline.iter().chain(&impact.below_min_isr).map(|tp| tp.topic.to_string());
-    let hosted = all.iter().filter(|(_, topic)| topic.brokers().any(|id| impact.brokers.contains(&id)));
+fn shrink_to_fit(description: &mut Description, impact: &Impact) {
+    let mut all_topics = std::mem::take(&mut description.topics);
+    let affected = impact.offline.iter().chain(&impact.below_min_isr).map(|tp| tp.topic.to_string());
+    let hosted = all_topics.iter().filter(|(_, topic)| topic.brokers().any(|id| impact.brokers.contains(&id)));
     let (mut partitions, mut replicas) = (0, 0);
-    for name in hurt.chain(hosted.map(|(name, _)| name.clone())).collect::<Vec<_>>() {
-        let Some(topic) = all.remove(&name) else { continue };
-        let size = topic.partitions.saturating_mul(topic.most_replicas());
-        let is_full = partitions >= PARTITIONS.0 / 5 || description.topics.len() == TOPICS.0;
-        if !is_full && topic.partitions <= PARTITIONS.0 - partitions && size <= REPLICAS.0 - replicas {
+    for name in affected.chain(hosted.map(|(name, _)| name.clone())).collect::<Vec<_>>() {
+        let Some(topic) = all_topics.remove(&name) else { continue };
+        let size = topic.partitions.saturating_mul(topic.max_replicas());
+        let is_full = partitions >= PARTITION_LIMIT.0 / 5 || description.topics.len() == TOPIC_LIMIT.0;
+        if !is_full && topic.partitions <= PARTITION_LIMIT.0 - partitions && size <= REPLICA_LIMIT.0 - replicas {
             partitions += topic.partitions;
             replicas += size;
             description.topics.insert(name, topic);

@@ -1,6 +1,6 @@
 //! Parses a rack map, such as `a=1,4,7 b=2,5,8`.
 
-use super::super::number;
+use super::super::parse_non_negative;
 
 const MAX_BROKERS: usize = 2_000;
 
@@ -23,14 +23,14 @@ impl Racks {
             if words.next_if_eq(&"=").is_some() {
                 let is_name = word.starts_with(|c: char| c.is_ascii_alphanumeric())
                     && word.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
-                if !is_name || words.peek().is_none_or(|next| number(next).is_none()) {
+                if !is_name || words.peek().is_none_or(|next| parse_non_negative(next).is_none()) {
                     return Err(invalid(word));
                 }
                 current = Some(word);
                 continue;
             }
-            let (name, id) = current.zip(number(word)).ok_or_else(|| invalid(word))?;
-            match (racks.of(id), racks.0.iter().position(|(known, _)| known == name)) {
+            let (name, id) = current.zip(parse_non_negative(word)).ok_or_else(|| invalid(word))?;
+            match (racks.rack_of(id), racks.0.iter().position(|(known, _)| known == name)) {
                 (Some(other), _) if other != name => {
                     return Err(format!("cannot put broker {id} in both rack {other} and rack {name}"));
                 }
@@ -46,7 +46,7 @@ impl Racks {
         Ok(racks)
     }
 
-    pub(in crate::import) fn of(&self, broker: i32) -> Option<&str> {
+    pub(in crate::import) fn rack_of(&self, broker: i32) -> Option<&str> {
         self.0.iter().find(|(_, brokers)| brokers.contains(&broker)).map(|(name, _)| name.as_str())
     }
 

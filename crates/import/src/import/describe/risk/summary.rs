@@ -3,7 +3,7 @@
 use super::{Impact, Risk};
 use crate::base::TopicPartition;
 use crate::base::reports::{Outage, RiskRow, RiskSummary};
-use crate::import::{count, listed};
+use crate::import::{pluralize, comma_separated};
 
 /// The most reasons to give for an incomplete output.
 const MAX_GAPS: usize = 5;
@@ -19,18 +19,18 @@ impl Risk {
             [] => format!("No broker is safe to restart right now.{}", self.common_cause().unwrap_or_default()),
             _ if safe.len() == self.brokers.len() => "Every broker is safe to restart, one at a time.".into(),
             [id] => format!("Only broker {id} is safe to restart."),
-            _ => format!("These brokers are safe to restart, one at a time: {}.", listed(safe.iter())),
+            _ => format!("These brokers are safe to restart, one at a time: {}.", comma_separated(safe.iter())),
         };
         let mut notes: Vec<String> = self.gaps.iter().take(MAX_GAPS).cloned().collect();
         if self.gaps.len() > MAX_GAPS {
-            notes.push(format!("The output has {}.", count(self.gaps.len() - MAX_GAPS, "more gap")));
+            notes.push(format!("The output has {}.", pluralize(self.gaps.len() - MAX_GAPS, "more gap")));
         }
         for (state, list) in [
             ("offline", &self.offline),
             ("below min ISR", &self.below_min_isr),
             ("under-replicated", &self.under_replicated),
         ] {
-            notes.extend((!list.is_empty()).then(|| format!("Already {state}: {}.", by_topic(list))));
+            notes.extend((!list.is_empty()).then(|| format!("Already {state}: {}.", format_by_topic(list))));
         }
         notes.extend_from_slice(&self.caveats);
         RiskSummary { headline, rows: self.racks.iter().chain(&self.brokers).map(|it| self.row(it)).collect(), notes }
@@ -38,10 +38,10 @@ impl Risk {
 
     /// Names a topic that no broker can stop without hurting, even when it's fully in sync.
     fn common_cause(&self) -> Option<String> {
-        let has = |impact: &Impact, tp: &TopicPartition| {
+        let has_topic = |impact: &Impact, tp: &TopicPartition| {
             impact.badly_placed.binary_search_by(|it| it.topic.cmp(&tp.topic)).is_ok()
         };
-        let tp = self.brokers.first()?.badly_placed.iter().find(|tp| self.brokers.iter().all(|it| has(it, tp)))?;
+        let tp = self.brokers.first()?.badly_placed.iter().find(|tp| self.brokers.iter().all(|it| has_topic(it, tp)))?;
         Some(format!(" Topic {} needs all of its replicas to accept acks=all writes.", tp.topic))
     }
 
@@ -50,10 +50,10 @@ impl Risk {
         let verdict = match (impact.offline.len(), impact.below_min_isr.len()) {
             _ if is_safe.is_none() => "Unknown: nothing breaks among the listed partitions".into(),
             (0, 0) => "Safe".into(),
-            (offline, 0) => format!("Not safe: {} would go offline", count(offline, "partition")),
-            (0, below) => format!("Not safe: {} would fall below min ISR", count(below, "partition")),
+            (offline, 0) => format!("Not safe: {} would go offline", pluralize(offline, "partition")),
+            (0, below) => format!("Not safe: {} would fall below min ISR", pluralize(below, "partition")),
             (offline, below) => {
-                format!("Not safe: {} would go offline, and {below} below min ISR", count(offline, "partition"))
+                format!("Not safe: {} would go offline, and {below} below min ISR", pluralize(offline, "partition"))
             }
         };
         let placement = match impact.outage {
@@ -61,10 +61,10 @@ impl Risk {
             Outage::Rack(_) => "Too few replicas in other racks, even when all are in sync",
         };
         let lists = [
-            ("Offline (no reads or writes)", by_topic(&impact.offline)),
-            ("Below min ISR (acks=all writes fail)", by_topic(&impact.below_min_isr)),
+            ("Offline (no reads or writes)", format_by_topic(&impact.offline)),
+            ("Below min ISR (acks=all writes fail)", format_by_topic(&impact.below_min_isr)),
             ("Affected groups", impact.groups.join(", ")),
-            (placement, by_topic_up_to(&impact.badly_placed, 8)),
+            (placement, format_by_topic_up_to(&impact.badly_placed, 8)),
         ];
         let details =
             lists.into_iter().filter(|(_, list)| !list.is_empty()).map(|(heading, list)| (heading.into(), list));
@@ -73,16 +73,16 @@ impl Risk {
 }
 
 /// Lists sorted partitions, as in `ledger-3; orders (partitions 0, 4, 7)`.
-fn by_topic(partitions: &[TopicPartition]) -> String {
-    by_topic_up_to(partitions, usize::MAX)
+fn format_by_topic(partitions: &[TopicPartition]) -> String {
+    format_by_topic_up_to(partitions, usize::MAX)
 }
 
 /// Gives only a count for a topic with more than `most` partitions.
-fn by_topic_up_to(partitions: &[TopicPartition], most: usize) -> String {
-    let topics = partitions.chunk_by(|a, b| a.topic == b.topic).map(|own| match own {
+fn format_by_topic_up_to(partitions: &[TopicPartition], most: usize) -> String {
+    let topics = partitions.chunk_by(|a, b| a.topic == b.topic).map(|chunk| match chunk {
         [only] => only.to_string(),
-        _ if own.len() > most => format!("{} ({} partitions)", own[0].topic, own.len()),
-        _ => format!("{} (partitions {})", own[0].topic, listed(own.iter().map(|tp| tp.partition))),
+        _ if chunk.len() > most => format!("{} ({} partitions)", chunk[0].topic, chunk.len()),
+        _ => format!("{} (partitions {})", chunk[0].topic, comma_separated(chunk.iter().map(|tp| tp.partition))),
     });
     topics.collect::<Vec<_>>().join("; ")
 }

@@ -3,7 +3,7 @@
 use super::{Description, Impact, Racks, Risk};
 use crate::base::reports::Outage;
 use crate::base::{SortedSet, TopicPartition};
-use crate::import::{count, listed};
+use crate::import::{pluralize, comma_separated};
 
 const HEADING: &str = "\n# The page plays these steps from the start of the outage.\n";
 
@@ -13,11 +13,11 @@ pub fn is_outage_script(script: &str) -> bool {
 }
 
 /// Returns the `#:` lines, or `None` if the outage changes no partition.
-pub(super) fn steps(description: &Description, racks: &Racks, whole: &Impact) -> Option<String> {
+pub(super) fn steps(description: &Description, racks: &Racks, full_impact: &Impact) -> Option<String> {
     // The model may have fewer topics than the output.
-    let risk = Risk::of(description, racks).ok()?;
-    let impact = risk.brokers.iter().chain(&risk.racks).find(|it| it.outage == whole.outage)?;
-    let hurt = || impact.offline.iter().chain(&impact.below_min_isr);
+    let risk = Risk::from_description(description, racks).ok()?;
+    let impact = risk.brokers.iter().chain(&risk.racks).find(|it| it.outage == full_impact.outage)?;
+    let affected = || impact.offline.iter().chain(&impact.below_min_isr);
     let changed =
         description.topics.iter().filter(|(name, topic)| topic.is_imported(name)).flat_map(|(name, topic)| {
             let rows = topic
@@ -26,12 +26,12 @@ pub(super) fn steps(description: &Description, racks: &Racks, whole: &Impact) ->
                 .filter(|row| row.state.isr.iter().any(|id| impact.brokers.contains(id)));
             rows.map(|row| (TopicPartition::new(&**name, row.index as i32), &row.state))
         });
-    let (tp, state) = changed.min_by_key(|(tp, _)| (hurt().next() != Some(tp), tp.topic.starts_with("__")))?;
-    let has_changed = match listed(state.isr.iter().filter(|id| !impact.brokers.contains(id))) {
+    let (tp, state) = changed.min_by_key(|(tp, _)| (affected().next() != Some(tp), tp.topic.starts_with("__")))?;
+    let changed_condition = match comma_separated(state.isr.iter().filter(|id| !impact.brokers.contains(id))) {
         survivors if survivors.is_empty() => format!("leader({tp}) = none"),
         survivors => format!("isr({tp}) = {{{survivors}}}"),
     };
-    let topics = Vec::from_iter(hurt().chain([&tp]).map(|tp| &*tp.topic).collect::<SortedSet<_>>()).join(" ");
+    let topics = Vec::from_iter(affected().chain([&tp]).map(|tp| &*tp.topic).collect::<SortedSet<_>>()).join(" ");
     let (event, reaction) = match &impact.outage {
         Outage::Broker(id) => {
             (format!("Broker {id} **starts to shut down**."), "It hands off the leaderships that it can.")
@@ -43,16 +43,16 @@ pub(super) fn steps(description: &Description, racks: &Racks, whole: &Impact) ->
     };
     let (tone, result) = match (impact.offline.len(), impact.below_min_isr.len()) {
         (0, 0) => ("plain", "**no partition** offline or below min ISR".into()),
-        (0, below) => ("bad", format!("**{} below min ISR**", count(below, "partition"))),
-        (offline, 0) => ("bad", format!("**{} offline**", count(offline, "partition"))),
-        (offline, below) => ("bad", format!("**{} offline and {below} below min ISR**", count(offline, "partition"))),
+        (0, below) => ("bad", format!("**{} below min ISR**", pluralize(below, "partition"))),
+        (offline, 0) => ("bad", format!("**{} offline**", pluralize(offline, "partition"))),
+        (offline, below) => ("bad", format!("**{} offline and {below} below min ISR**", pluralize(offline, "partition"))),
     };
     Some(format!(
         "{HEADING}#: cast {topics} followers racks health
 #: step \"The outage\" --tone warn --if state(broker {}) != running
 #: > {event}
 #: > {reaction}
-#: step \"The result\" --tone {tone} --after 3s --if {has_changed}
+#: step \"The result\" --tone {tone} --after 3s --if {changed_condition}
 #: > The outage takes {result}.
 #: > The totals below include any partitions that were already unhealthy.
 ",

@@ -6,10 +6,10 @@
 use super::draft::Draft;
 use super::group::ConsumerGroup;
 use super::heartbeat::{
-    arrival, check_instance, dynamic_member, known_member, named_member, static_member, unknown_instance,
+    join_event, check_instance, dynamic_member, require_member, require_identified_member, static_member, unknown_instance,
 };
 use super::member::{ConsumerMember, MemberState};
-use super::refused::GroupRejection;
+use super::rejection::GroupRejection;
 use crate::base::{SortedSet, TopicPartition, uuid_text};
 use crate::broker::group::effect::{Effect, GroupResponse, Removal, RequestContext, Turn};
 use crate::broker::group::member::ParkedRequest;
@@ -38,7 +38,7 @@ pub(in crate::broker::group) struct PendingClassicResponse {
     member: ConsumerMember,
     /// `false` if this request downgraded the group to a classic group.
     is_consumer_group: bool,
-    answer: JoinOrSync,
+    response: JoinOrSync,
 }
 
 #[derive(Clone, Debug)]
@@ -57,12 +57,12 @@ impl GroupShard {
         request: &JoinGroupRequest,
         group: &Arc<ConsumerGroup>,
     ) {
-        if let Err(refused) = self.try_to_join(turn, parked, context, request, group) {
-            self.answer_join(turn, Some(parked), join::refusal("", refused.error));
+        if let Err(rejection) = self.try_join(turn, parked, context, request, group) {
+            self.respond_to_join(turn, Some(parked), join::error_response("", rejection.error));
         }
     }
 
-    fn try_to_join(
+    fn try_join(
         &mut self,
         turn: &mut Turn<'_>,
         parked: ParkedRequest,
@@ -75,56 +75,56 @@ impl GroupShard {
             true => StrBytes::from_string(uuid_text(turn.random.member_uuid())),
             false => request.member_id.clone(),
         };
-        self.check_room(group, &member_id)?;
+        self.check_group_size(group, &member_id)?;
         if !group.supports(&request.protocol_type, request.protocols.iter().map(|protocol| &protocol.name)) {
             let message = format!("Member {member_id}'s protocols are not supported.");
             return Err(GroupRejection::new(ErrorCode::INCONSISTENT_GROUP_PROTOCOL, message));
         }
         let instance = request.group_instance_id.as_ref();
         if is_new && instance.is_none() && context.api_version >= join::FIRST_VERSION_REQUIRING_MEMBER_ID {
-            let response = join::refusal(&member_id, ErrorCode::MEMBER_ID_REQUIRED);
-            self.answer_join(turn, Some(parked), response);
+            let response = join::error_response(&member_id, ErrorCode::MEMBER_ID_REQUIRED);
+            self.respond_to_join(turn, Some(parked), response);
             return Ok(());
         }
         let mut draft = Draft::new(ConsumerGroup::clone(group));
-        let arrival = arrival(group, &member_id, context, instance);
+        let join_event = join_event(group, &member_id, context, instance);
         let member = match instance {
             None => dynamic_member(group, &member_id, true)?,
             Some(instance) => static_member(&mut draft, &member_id, instance, is_new, true)?,
         };
         let replaced = instance.and_then(|instance| group.static_member(instance));
         let downgrades = replaced
-            .is_some_and(|old| !old.is_classic() && self.may_downgrade(group, std::slice::from_ref(&old.member_id), 1));
-        let (updated, subscription) = said(&member, context, request)?;
-        let bump = self.subscribe(turn, &mut draft, &member, &updated)?;
-        self.update_epoch(turn, &mut draft, bump);
-        let owned = self.owned(&subscription.owned_partitions);
-        let mut targeted = None;
+            .is_some_and(|old| !old.is_classic() && self.should_downgrade(group, std::slice::from_ref(&old.member_id), 1));
+        let (updated, subscription) = updated_member(&member, context, request)?;
+        let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
+        self.update_epoch(turn, &mut draft, bump_epoch);
+        let owned = self.owned_by_topic_id(&subscription.owned_partitions);
+        let mut target_event = None;
         let updated = if downgrades {
             // If the subscription changed, skip reconciliation, because the classic group will rebalance anyway.
-            let updated = if bump { updated } else { self.reconcile(turn, &mut draft, &updated, Some(&owned))? };
-            self.downgrade_with(turn, &mut draft, bump);
+            let updated = if bump_epoch { updated } else { self.reconcile(turn, &mut draft, &updated, Some(&owned))? };
+            self.downgrade_after_replacement(turn, &mut draft, bump_epoch);
             updated
         } else {
-            targeted = self.update_target(&mut draft)?;
+            target_event = self.update_target(&mut draft)?;
             self.reconcile(turn, &mut draft, &updated, Some(&owned))?
         };
-        arrival.into_iter().chain(targeted).for_each(|event| turn.push(Effect::Event(event)));
+        join_event.into_iter().chain(target_event).for_each(|event| turn.push(Effect::Event(event)));
         let response = JoinGroupResponse::default()
             .with_member_id(updated.member_id.clone())
             .with_generation_id(updated.epoch)
             .with_protocol_type(Some(CONSUMER))
             .with_protocol_name(request.protocols.first().map(|protocol| protocol.name.clone()));
         let (records, replay) = draft.finish();
-        let replay = if downgrades { Replay::Not } else { replay };
-        let answer = PendingClassicResponse {
+        let replay = if downgrades { Replay::Skip } else { replay };
+        let pending = PendingClassicResponse {
             parked,
             group_id: group.group_id.clone(),
             member: updated,
             is_consumer_group: !downgrades,
-            answer: JoinOrSync::Join(response),
+            response: JoinOrSync::Join(response),
         };
-        self.append_records(turn, records, replay, true, Completion::ClassicMember(Box::new(answer)));
+        self.append_records(turn, records, replay, true, Completion::ClassicMember(Box::new(pending)));
         Ok(())
     }
 
@@ -138,29 +138,29 @@ impl GroupShard {
     ) {
         let member = match self.check_sync(turn, request, group) {
             Ok(member) => member,
-            Err(refused) => return self.answer_sync(turn, Some(parked), sync::refusal(refused.error)),
+            Err(rejection) => return self.respond_to_sync(turn, Some(parked), sync::error_response(rejection.error)),
         };
         let classic = member.classic.as_ref().expect("the member uses the classic protocol");
         // Encode the assignment with the same version as the member's subscription.
-        let version = classic.supported_protocols.first().map_or(0, |protocol| version_of(&protocol.metadata));
+        let version = classic.supported_protocols.first().map_or(0, |protocol| subscription_version(&protocol.metadata));
         let response = SyncGroupResponse::default()
             .with_protocol_type(request.protocol_type.clone())
             .with_protocol_name(request.protocol_name.clone())
             .with_assignment(self.classic_assignment(&member.assigned).encode(version));
-        let answer = PendingClassicResponse {
+        let pending = PendingClassicResponse {
             parked,
             group_id: group.group_id.clone(),
             member,
             is_consumer_group: true,
-            answer: JoinOrSync::Sync(response),
+            response: JoinOrSync::Sync(response),
         };
-        self.append_records(turn, Vec::new(), Replay::Now, true, Completion::ClassicMember(Box::new(answer)));
+        self.append_records(turn, Vec::new(), Replay::Now, true, Completion::ClassicMember(Box::new(pending)));
     }
 
     /// Converts partitions to a classic assignment, which uses topic names instead of IDs.
     pub(super) fn classic_assignment(&self, partitions: &super::partitions::Partitions) -> Assignment {
-        let named = |(topic, index)| Some(TopicPartition::new(&*self.image.name(topic)?, index));
-        Assignment { partitions: partitions.each().filter_map(named).collect(), user_data: None }
+        let with_topic_name = |(topic, index)| Some(TopicPartition::new(&*self.image.topic_name(topic)?, index));
+        Assignment { partitions: partitions.each().filter_map(with_topic_name).collect(), user_data: None }
     }
 
     fn check_sync(
@@ -169,22 +169,22 @@ impl GroupShard {
         request: &SyncGroupRequest,
         group: &ConsumerGroup,
     ) -> Result<ConsumerMember, GroupRejection> {
-        let refuse = |error| Err(GroupRejection::new(error, ""));
+        let reject = |error| Err(GroupRejection::new(error, ""));
         let member = classic_member(group, &request.member_id, request.group_instance_id.as_ref())?;
         if member.epoch != request.generation_id {
-            return refuse(ErrorCode::ILLEGAL_GENERATION);
+            return reject(ErrorCode::ILLEGAL_GENERATION);
         }
         let protocol = member.classic.iter().flat_map(|classic| &classic.supported_protocols).next();
-        let is_other_type = request.protocol_type.as_ref().is_some_and(|named| *named != CONSUMER);
+        let is_other_type = request.protocol_type.as_ref().is_some_and(|requested| *requested != CONSUMER);
         let is_other_name =
-            request.protocol_name.as_ref().is_some_and(|named| protocol.is_none_or(|protocol| protocol.name != *named));
+            request.protocol_name.as_ref().is_some_and(|requested| protocol.is_none_or(|protocol| protocol.name != *requested));
         if is_other_type || is_other_name {
-            return refuse(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+            return reject(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
         // A member with partitions to revoke has already rejoined for this rebalance.
         if group.epoch > member.epoch && member.state != MemberState::UnrevokedPartitions {
-            self.await_join(turn, &group.group_id, member);
-            return refuse(ErrorCode::REBALANCE_IN_PROGRESS);
+            self.schedule_join_timeout(turn, &group.group_id, member);
+            return reject(ErrorCode::REBALANCE_IN_PROGRESS);
         }
         Ok(member.clone())
     }
@@ -193,16 +193,16 @@ impl GroupShard {
     pub(in crate::broker::group) fn complete_classic_member(
         &mut self,
         turn: &mut Turn<'_>,
-        answer: PendingClassicResponse,
+        pending: PendingClassicResponse,
         result: Result<(), ErrorCode>,
     ) {
-        let PendingClassicResponse { parked, group_id, member, is_consumer_group, answer } = answer;
+        let PendingClassicResponse { parked, group_id, member, is_consumer_group, response } = pending;
         let id = (group_id.clone(), member.member_id.clone());
-        match (answer, result) {
+        match (response, result) {
             (JoinOrSync::Join(_), Err(error)) => self.fail_join(turn, parked, error),
             (JoinOrSync::Sync(_), Err(error)) => {
                 let error = crate::broker::group::writes::response_error(error);
-                self.answer_sync(turn, Some(parked), sync::refusal(error));
+                self.respond_to_sync(turn, Some(parked), sync::error_response(error));
             }
             (JoinOrSync::Join(response), Ok(())) => {
                 self.timers.cancel(&TimerKey::ClassicJoin(id.0.clone(), id.1.clone()));
@@ -211,42 +211,42 @@ impl GroupShard {
                     let (key, timeout_ms) = (TimerKey::ClassicSync(id.0, id.1), member.rebalance_timeout_ms.into());
                     self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Plain);
                 }
-                self.answer_join(turn, Some(parked), response);
+                self.respond_to_join(turn, Some(parked), response);
             }
             (JoinOrSync::Sync(response), Ok(())) => {
                 self.timers.cancel(&TimerKey::ClassicSync(id.0, id.1));
                 self.schedule_session(turn, &group_id, &member);
-                self.answer_sync(turn, Some(parked), response);
+                self.respond_to_sync(turn, Some(parked), response);
             }
         }
     }
 
     /// Handles a Heartbeat for a consumer group. Tells the member to rejoin if there is a new epoch, it has partitions
     /// to revoke, or the partitions it was waiting for have been released.
-    pub(in crate::broker::group) fn heartbeat_of_classic_member(
+    pub(in crate::broker::group) fn classic_member_heartbeat(
         &mut self,
         turn: &Turn<'_>,
         request: &HeartbeatRequest,
         group: &ConsumerGroup,
     ) -> Result<ErrorCode, ErrorCode> {
         let member = classic_member(group, &request.member_id, request.group_instance_id.as_ref());
-        let member = member.map_err(|refused| refused.error)?;
+        let member = member.map_err(|rejection| rejection.error)?;
         if member.epoch != request.generation_id {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
         self.schedule_session(turn, &group.group_id, member);
-        let has_news = member.epoch < group.epoch
+        let must_rejoin = member.epoch < group.epoch
             || member.state == MemberState::UnrevokedPartitions
-            || member.state == MemberState::UnreleasedPartitions && !group.waits_for_others(member);
-        if !has_news {
+            || member.state == MemberState::UnreleasedPartitions && !group.is_waiting_for_release(member);
+        if !must_rejoin {
             return Ok(ErrorCode::NONE);
         }
-        self.await_join(turn, &group.group_id, member);
+        self.schedule_join_timeout(turn, &group.group_id, member);
         Ok(ErrorCode::REBALANCE_IN_PROGRESS)
     }
 
     /// Gives a member its rebalance timeout to rejoin. Telling it to rejoin again doesn't restart the timer.
-    fn await_join(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
+    fn schedule_join_timeout(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
         let key = TimerKey::ClassicJoin(group_id.clone(), member.member_id.clone());
         if self.timers.countdown(&key).is_none() {
             self.timers.schedule(key, turn.now, member.rebalance_timeout_ms.into(), TimerTask::Plain);
@@ -262,36 +262,36 @@ impl GroupShard {
         respond: impl FnOnce(Vec<Result<(), ErrorCode>>) -> GroupResponse,
         group: &Arc<ConsumerGroup>,
     ) {
-        let mut gone = SortedSet::new();
+        let mut removed = SortedSet::new();
         let mut results = Vec::new();
         for leaving in members {
             let found = match &leaving.group_instance_id {
-                None => known_member(group, &leaving.member_id),
+                None => require_member(group, &leaving.member_id),
                 Some(instance) => {
                     let member = group.static_member(instance).ok_or_else(|| unknown_instance(instance));
                     // An admin client sends only the instance ID.
-                    let is_named = |member: &ConsumerMember| match leaving.member_id.is_empty() {
+                    let check_member_id = |member: &ConsumerMember| match leaving.member_id.is_empty() {
                         true => Ok(()),
                         false => check_instance(member, &leaving.member_id, instance),
                     };
-                    member.and_then(|member| is_named(member).map(|()| member))
+                    member.and_then(|member| check_member_id(member).map(|()| member))
                 }
             };
             results.push(match found {
                 Ok(member) => {
-                    gone.insert(member.member_id.clone());
+                    removed.insert(member.member_id.clone());
                     Ok(())
                 }
-                Err(refused) => Err(refused.error),
+                Err(rejection) => Err(rejection.error),
             });
         }
         let completion = Completion::Respond(context.token, respond(results));
-        let gone: Vec<StrBytes> = gone.into_iter().collect();
-        self.fence(turn, group, &gone, Removal::Left, completion);
+        let removed: Vec<StrBytes> = removed.into_iter().collect();
+        self.fence_members(turn, group, &removed, Removal::Left, completion);
     }
 
     /// Converts a member's owned partitions from topic names to topic IDs.
-    fn owned(&self, partitions: &[TopicPartition]) -> Vec<TopicPartitions> {
+    fn owned_by_topic_id(&self, partitions: &[TopicPartition]) -> Vec<TopicPartitions> {
         let owned = partitions.iter().filter_map(|tp| {
             let topic = self.image.topic(&tp.topic)?;
             Some(TopicPartitions::default().with_topic_id(topic.id).with_partitions(vec![tp.partition]))
@@ -301,7 +301,7 @@ impl GroupShard {
 }
 
 /// Returns the version of a classic member's encoded subscription. Its assignment must use the same version.
-pub(super) fn version_of(subscription: &[u8]) -> i16 {
+pub(super) fn subscription_version(subscription: &[u8]) -> i16 {
     subscription.get(..2).map_or(0, |version| i16::from_be_bytes([version[0], version[1]]).max(0))
 }
 
@@ -311,7 +311,7 @@ fn classic_member<'a>(
     member_id: &StrBytes,
     instance: Option<&StrBytes>,
 ) -> Result<&'a ConsumerMember, GroupRejection> {
-    let member = named_member(group, member_id, instance)?;
+    let member = require_identified_member(group, member_id, instance)?;
     match member.is_classic() {
         true => Ok(member),
         false => {
@@ -322,7 +322,7 @@ fn classic_member<'a>(
 }
 
 /// Returns the member as updated by a JoinGroup, along with its decoded subscription.
-fn said(
+fn updated_member(
     member: &ConsumerMember,
     context: &RequestContext,
     request: &JoinGroupRequest,

@@ -11,20 +11,20 @@ use crate::wire::{ErrorCode, StrBytes};
 impl GroupShard {
     /// Describes one of the groups in a ConsumerGroupDescribe request.
     pub fn describe_consumer_group(&self, group_id: &GroupId) -> DescribedGroup {
-        let known = self.timeline.committed();
-        if let Some(group) = known.consumer_group(group_id) {
-            return self.described(group);
+        let snapshot = self.timeline.committed();
+        if let Some(group) = snapshot.consumer_group(group_id) {
+            return self.to_described_group(group);
         }
-        let is_other = known.has_group(group_id);
-        let why = if is_other { "is not a consumer group" } else { "not found" };
-        let message = StrBytes::from_string(format!("Group {} {why}.", group_id.as_str()));
+        let is_other_type = snapshot.has_group(group_id);
+        let reason = if is_other_type { "is not a consumer group" } else { "not found" };
+        let message = StrBytes::from_string(format!("Group {} {reason}.", group_id.as_str()));
         DescribedGroup::default()
             .with_group_id(group_id.clone())
             .with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0)
             .with_error_message(Some(message))
     }
 
-    fn described(&self, group: &ConsumerGroup) -> DescribedGroup {
+    fn to_described_group(&self, group: &ConsumerGroup) -> DescribedGroup {
         let member = |member: &ConsumerMember| {
             Member::default()
                 .with_member_id(member.member_id.clone())
@@ -35,8 +35,8 @@ impl GroupShard {
                 .with_client_host(member.client_host.clone())
                 .with_subscribed_topic_names(member.topics.iter().cloned().map(TopicName).collect())
                 .with_subscribed_topic_regex(Some(member.regex.clone()))
-                .with_assignment(self.named(&member.assigned))
-                .with_target_assignment(self.named(&group.target(&member.member_id)))
+                .with_assignment(self.assignment_with_names(&member.assigned))
+                .with_target_assignment(self.assignment_with_names(&group.target(&member.member_id)))
                 .with_member_type(i8::from(!member.is_classic()))
         };
         DescribedGroup::default()
@@ -49,9 +49,9 @@ impl GroupShard {
     }
 
     /// Adds topic names to `partitions`, dropping topics that no longer exist.
-    fn named(&self, partitions: &Partitions) -> Assignment {
+    fn assignment_with_names(&self, partitions: &Partitions) -> Assignment {
         let topics = partitions.iter().filter_map(|(topic, partitions)| {
-            let name = TopicName(self.image.name(topic)?);
+            let name = TopicName(self.image.topic_name(topic)?);
             let partitions = partitions.iter().copied().collect();
             Some(TopicPartitions::default().with_topic_id(topic).with_topic_name(name).with_partitions(partitions))
         });

@@ -31,8 +31,7 @@ impl Draft {
         self.records.push(record);
     }
 
-    /// Bumps the group epoch.
-    pub(super) fn next_epoch(&mut self, metadata_hash: i64) {
+    pub(super) fn bump_epoch(&mut self, metadata_hash: i64) {
         self.write(epoch_record(&self.group.group_id, self.group.epoch + 1, metadata_hash));
     }
 
@@ -57,7 +56,7 @@ impl Draft {
     }
 
     /// Stages a tombstone for a regular expression that has no subscribers left.
-    pub(super) fn forget_regex(&mut self, regex: &StrBytes) {
+    pub(super) fn remove_regex(&mut self, regex: &StrBytes) {
         let key = ConsumerGroupRegularExpressionKey {
             group_id: self.group.group_id.clone(),
             regular_expression: regex.clone(),
@@ -107,13 +106,13 @@ impl ConsumerGroup {
     /// Returns the tombstones that delete the group and everything in it.
     pub(in crate::broker::group) fn tombstones(&self) -> Vec<GroupRecord> {
         let group_id = &self.group_id;
-        let of_members: Vec<[GroupRecord; 3]> =
+        let member_records: Vec<[GroupRecord; 3]> =
             self.members().map(|member| member_tombstones(group_id, &member.member_id)).collect();
-        let nth = |n: usize| of_members.iter().map(move |records| records[n].clone());
+        let nth = |n: usize| member_records.iter().map(move |records| records[n].clone());
         let mut records: Vec<GroupRecord> = nth(0).chain(nth(1)).collect();
         records.push(target_epoch_record(group_id, None));
         records.extend(nth(2));
-        records.extend(self.resolved.keys().map(|regex| {
+        records.extend(self.resolved_regexes.keys().map(|regex| {
             let key =
                 ConsumerGroupRegularExpressionKey { group_id: group_id.clone(), regular_expression: regex.clone() };
             GroupRecord::ConsumerGroupRegularExpression(key, None)

@@ -15,12 +15,12 @@ use std::sync::Arc;
 impl GroupShard {
     /// Removes members and bumps the group epoch. If only classic members remain, downgrades the group to a classic
     /// group.
-    pub(super) fn fence(
+    pub(super) fn fence_members(
         &mut self,
         turn: &mut Turn<'_>,
         group: &Arc<ConsumerGroup>,
         members: &[StrBytes],
-        why: Removal,
+        removal: Removal,
         completion: Completion,
     ) {
         if members.is_empty() {
@@ -28,19 +28,19 @@ impl GroupShard {
         }
         for member_id in members {
             let member_id = group.member(member_id).map_or_else(|| member_id.clone(), ConsumerMember::label);
-            turn.push(Effect::Event(GroupEvent::Removed { group: group.group_id.clone(), member_id, why }));
+            turn.push(Effect::Event(GroupEvent::Removed { group: group.group_id.clone(), member_id, why: removal }));
         }
-        if self.may_downgrade(group, members, 0) {
+        if self.should_downgrade(group, members, 0) {
             let records = self.downgrade_without(turn, group, members);
-            return self.append_records(turn, records, Replay::Not, true, completion);
+            return self.append_records(turn, records, Replay::Skip, true, completion);
         }
         let mut draft = Draft::new(ConsumerGroup::clone(group));
         members.iter().for_each(|member_id| draft.remove(member_id));
-        let is_unused = |regex: &&StrBytes| draft.group.subscribers_of(regex) == 0;
+        let is_unused = |regex: &&StrBytes| draft.group.regex_subscriber_count(regex) == 0;
         let unused: Vec<StrBytes> = group.regexes().filter(is_unused).cloned().collect();
-        unused.iter().for_each(|regex| draft.forget_regex(regex));
-        let hash = self.image.hash_of(draft.group.subscribed_topics(), &mut self.topic_hashes);
-        draft.next_epoch(hash);
+        unused.iter().for_each(|regex| draft.remove_regex(regex));
+        let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
+        draft.bump_epoch(hash);
         members.iter().for_each(|member_id| self.cancel_timers(&group.group_id, member_id));
         let (records, replay) = draft.finish();
         self.append_records(turn, records, replay, true, completion);
@@ -58,15 +58,15 @@ impl GroupShard {
         group_id: &StrBytes,
         member_id: &StrBytes,
         task: TimerTask,
-        why: Removal,
+        removal: Removal,
     ) {
-        let Some(group) = self.timeline.now().consumer_group(group_id).cloned() else { return };
+        let Some(group) = self.timeline.current().consumer_group(group_id).cloned() else { return };
         let Some(member) = group.member(member_id) else { return };
         // The member has moved to another epoch since the timer was set.
         if matches!(task, TimerTask::Generation(epoch) if epoch != member.epoch) {
             return;
         }
-        let reason = match why {
+        let reason = match removal {
             Removal::DidNotRevoke => Value::of(
                 "it failed to transition from epoch {} within {}ms",
                 &[&member.epoch, &member.rebalance_timeout_ms],
@@ -84,15 +84,15 @@ impl GroupShard {
             member_id,
             reason
         );
-        self.fence(turn, &group, std::slice::from_ref(member_id), why, Completion::Nothing);
+        self.fence_members(turn, &group, std::slice::from_ref(member_id), removal, Completion::Nothing);
     }
 
     /// Starts the member timers for a group that was just loaded from the log.
-    pub(in crate::broker::group) fn watch_members(&mut self, turn: &Turn<'_>, group: &ConsumerGroup) {
+    pub(in crate::broker::group) fn start_member_timers(&mut self, turn: &Turn<'_>, group: &ConsumerGroup) {
         for member in group.members() {
             // On load, Kafka uses the consumer protocol's session timeout even for classic members.
-            let session = ConsumerMember { classic: None, ..member.clone() };
-            self.schedule_session(turn, &group.group_id, &session);
+            let consumer_member = ConsumerMember { classic: None, ..member.clone() };
+            self.schedule_session(turn, &group.group_id, &consumer_member);
             if member.state == MemberState::UnrevokedPartitions {
                 self.schedule_revocation(turn, &group.group_id, member);
             }

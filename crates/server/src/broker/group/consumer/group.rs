@@ -71,10 +71,10 @@ pub struct ConsumerGroup {
     static_members: OrdMap<StrBytes, StrBytes>,
     target: OrdMap<StrBytes, Partitions>,
     /// Partitions that are assigned to a member or are still pending revocation.
-    taken: OrdSet<(Uuid, i32)>,
+    owned_partitions: OrdSet<(Uuid, i32)>,
     topics: OrdMap<StrBytes, Subscribers>,
     regexes: Counts,
-    pub(super) resolved: OrdMap<StrBytes, ResolvedRegex>,
+    pub(super) resolved_regexes: OrdMap<StrBytes, ResolvedRegex>,
     assignors: Counts,
     classic_members: usize,
     classic_protocols: Counts,
@@ -91,10 +91,10 @@ impl ConsumerGroup {
             members: OrdMap::new(),
             static_members: OrdMap::new(),
             target: OrdMap::new(),
-            taken: OrdSet::new(),
+            owned_partitions: OrdSet::new(),
             topics: OrdMap::new(),
             regexes: Counts::new(),
-            resolved: OrdMap::new(),
+            resolved_regexes: OrdMap::new(),
             assignors: Counts::new(),
             classic_members: 0,
             classic_protocols: Counts::new(),
@@ -159,12 +159,12 @@ impl ConsumerGroup {
     }
 
     /// Returns `true` if any member still owns the partition.
-    pub(super) fn is_taken(&self, topic: Uuid, partition: i32) -> bool {
-        self.taken.contains(&(topic, partition))
+    pub(super) fn is_owned(&self, topic: Uuid, partition: i32) -> bool {
+        self.owned_partitions.contains(&(topic, partition))
     }
 
     /// Returns the number of members that subscribe to a regular expression.
-    pub(super) fn subscribers_of(&self, regex: &StrBytes) -> usize {
+    pub(super) fn regex_subscriber_count(&self, regex: &StrBytes) -> usize {
         self.regexes.get(regex).copied().unwrap_or(0)
     }
 
@@ -186,9 +186,9 @@ impl ConsumerGroup {
 
     /// Returns the assignor that the most members request. Ties are broken by Java `HashMap` order.
     pub(super) fn preferred_assignor(&self) -> Option<&StrBytes> {
-        let most = self.assignors.values().max()?;
-        let first = self.assignors.iter().filter(|(_, count)| *count == most).map(|(name, _)| name);
-        first.min_by_key(|name| java_bucket(name, self.assignors.len()))
+        let max_count = self.assignors.values().max()?;
+        let winners = self.assignors.iter().filter(|(_, count)| *count == max_count).map(|(name, _)| name);
+        winners.min_by_key(|name| java_bucket(name, self.assignors.len()))
     }
 
     pub(super) fn classic_members(&self) -> usize {
@@ -198,14 +198,14 @@ impl ConsumerGroup {
     /// Returns `true` if a classic member can join, which requires a protocol that all existing classic members
     /// support.
     pub(super) fn supports<'a>(&self, protocol_type: &str, mut names: impl Iterator<Item = &'a StrBytes>) -> bool {
-        let by_all = |name: &StrBytes| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members;
-        protocol_type == "consumer" && names.any(by_all)
+        let is_supported_by_all = |name: &StrBytes| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members;
+        protocol_type == "consumer" && names.any(is_supported_by_all)
     }
 
     /// Returns `true` if `member` is waiting for a partition that another member hasn't released.
-    pub(super) fn waits_for_others(&self, member: &ConsumerMember) -> bool {
-        let is_held = |(topic, index)| !member.assigned.contains(topic, index) && self.is_taken(topic, index);
-        member.state == MemberState::UnreleasedPartitions && self.target(&member.member_id).each().any(is_held)
+    pub(super) fn is_waiting_for_release(&self, member: &ConsumerMember) -> bool {
+        let is_unreleased = |(topic, index)| !member.assigned.contains(topic, index) && self.is_owned(topic, index);
+        member.state == MemberState::UnreleasedPartitions && self.target(&member.member_id).each().any(is_unreleased)
     }
 
     /// Applies a record to the group. Returns `false` if the record deletes the group.
@@ -225,34 +225,34 @@ impl ConsumerGroup {
             }
             GroupRecord::ConsumerGroupTargetAssignmentMember(key, None) => drop(self.target.remove(&key.member_id)),
             GroupRecord::ConsumerGroupMemberMetadata(key, Some(value)) => {
-                self.change(&key.member_id, |member| member.take_metadata(value));
+                self.update_member(&key.member_id, |member| member.apply_metadata(value));
             }
             GroupRecord::ConsumerGroupMemberMetadata(key, None) => self.remove(&key.member_id),
             GroupRecord::ConsumerGroupCurrentMemberAssignment(key, Some(value)) => {
-                self.change(&key.member_id, |member| member.take_assignment(value));
+                self.update_member(&key.member_id, |member| member.apply_assignment(value));
             }
             GroupRecord::ConsumerGroupCurrentMemberAssignment(key, None) => {
                 if self.members.contains_key(&key.member_id) {
-                    self.change(&key.member_id, ConsumerMember::forget_assignment);
+                    self.update_member(&key.member_id, ConsumerMember::clear_assignment);
                 }
             }
             GroupRecord::ConsumerGroupRegularExpression(key, value) => {
-                self.resolve(&key.regular_expression, value.as_ref());
+                self.update_resolved_regex(&key.regular_expression, value.as_ref());
             }
             GroupRecord::OffsetCommit(..) | GroupRecord::GroupMetadata(..) | GroupRecord::Share(..) => {}
         }
         true
     }
 
-    fn change(&mut self, member_id: &StrBytes, change: impl FnOnce(&mut ConsumerMember)) {
+    fn update_member(&mut self, member_id: &StrBytes, change: impl FnOnce(&mut ConsumerMember)) {
         let before = self.members.get(member_id).cloned();
         let mut member = before.as_deref().cloned().unwrap_or_else(|| ConsumerMember::new(member_id.clone()));
         change(&mut member);
-        self.take(before.as_deref(), Some(&member));
+        self.update_owned_partitions(before.as_deref(), Some(&member));
         if let Some(before) = &before {
-            self.count(before, &member, -1);
+            self.update_counts(before, &member, -1);
         }
-        self.count(&member, before.as_deref().unwrap_or(&ConsumerMember::new(StrBytes::new())), 1);
+        self.update_counts(&member, before.as_deref().unwrap_or(&ConsumerMember::new(StrBytes::new())), 1);
         if let Some(instance) = &member.instance {
             self.static_members.insert(instance.clone(), member_id.clone());
         }
@@ -261,8 +261,8 @@ impl ConsumerGroup {
 
     fn remove(&mut self, member_id: &StrBytes) {
         let Some(member) = self.members.remove(member_id) else { return };
-        self.take(Some(&member), None);
-        self.count(&member, &ConsumerMember::new(StrBytes::new()), -1);
+        self.update_owned_partitions(Some(&member), None);
+        self.update_counts(&member, &ConsumerMember::new(StrBytes::new()), -1);
         // The instance ID may already belong to this member's replacement.
         let instance = member.instance.as_ref();
         if let Some(instance) = instance.filter(|instance| self.static_members.get(*instance) == Some(member_id)) {
@@ -271,8 +271,8 @@ impl ConsumerGroup {
     }
 
     /// Updates `taken` with the partitions that a member gained or lost.
-    fn take(&mut self, before: Option<&ConsumerMember>, after: Option<&ConsumerMember>) {
-        let has = |member: Option<&ConsumerMember>, (topic, index)| {
+    fn update_owned_partitions(&mut self, before: Option<&ConsumerMember>, after: Option<&ConsumerMember>) {
+        let owns = |member: Option<&ConsumerMember>, (topic, index)| {
             member.is_some_and(|it| it.assigned.contains(topic, index) || it.revoking.contains(topic, index))
         };
         if let Some((before, after)) = before.zip(after)
@@ -282,62 +282,62 @@ impl ConsumerGroup {
             return;
         }
         if let Some(before) = before {
-            let places = before.assigned.each().chain(before.revoking.each()).filter(|place| !has(after, *place));
-            places.for_each(|place| _ = self.taken.remove(&place));
+            let partitions = before.assigned.each().chain(before.revoking.each()).filter(|partition| !owns(after, *partition));
+            partitions.for_each(|partition| _ = self.owned_partitions.remove(&partition));
         }
         if let Some(after) = after {
-            let places = after.assigned.each().chain(after.revoking.each()).filter(|place| !has(before, *place));
-            places.for_each(|place| _ = self.taken.insert(place));
+            let partitions = after.assigned.each().chain(after.revoking.each()).filter(|partition| !owns(before, *partition));
+            partitions.for_each(|partition| _ = self.owned_partitions.insert(partition));
         }
     }
 
-    /// Adds `by` to the group's counts for each property in which `member` differs from `other`.
-    fn count(&mut self, member: &ConsumerMember, other: &ConsumerMember, by: isize) {
+    /// Adds `delta` to the group's counts for each property in which `member` differs from `other`.
+    fn update_counts(&mut self, member: &ConsumerMember, other: &ConsumerMember, delta: isize) {
         if member.topics != other.topics {
             for topic in &*member.topics {
-                self.count_topic(topic, |topic| topic.by_name = topic.by_name.saturating_add_signed(by));
+                self.update_subscribers(topic, |topic| topic.by_name = topic.by_name.saturating_add_signed(delta));
             }
         }
         if member.regex != other.regex && !member.regex.is_empty() {
-            count(&mut self.regexes, &member.regex, by);
+            adjust_count(&mut self.regexes, &member.regex, delta);
         }
         if member.assignor != other.assignor {
-            member.assignor.iter().for_each(|assignor| count(&mut self.assignors, assignor, by));
+            member.assignor.iter().for_each(|assignor| adjust_count(&mut self.assignors, assignor, delta));
         }
         if member.classic != other.classic {
             let protocols = member.classic.iter().flat_map(|classic| &classic.supported_protocols);
-            protocols.for_each(|protocol| count(&mut self.classic_protocols, &protocol.name, by));
+            protocols.for_each(|protocol| adjust_count(&mut self.classic_protocols, &protocol.name, delta));
             if member.is_classic() {
-                self.classic_members = self.classic_members.saturating_add_signed(by);
+                self.classic_members = self.classic_members.saturating_add_signed(delta);
             }
         }
     }
 
-    fn count_topic(&mut self, topic: &StrBytes, count: impl FnOnce(&mut Subscribers)) {
+    fn update_subscribers(&mut self, topic: &StrBytes, update: impl FnOnce(&mut Subscribers)) {
         let mut subscribers = self.topics.get(topic).copied().unwrap_or_default();
-        count(&mut subscribers);
+        update(&mut subscribers);
         match subscribers == Subscribers::default() {
             true => drop(self.topics.remove(topic)),
             false => drop(self.topics.insert(topic.clone(), subscribers)),
         }
     }
 
-    fn resolve(&mut self, regex: &StrBytes, value: Option<&ConsumerGroupRegularExpressionValue>) {
-        for topic in self.resolved.remove(regex).iter().flat_map(|before| &*before.topics) {
-            self.count_topic(topic, |topic| topic.by_regex = topic.by_regex.saturating_sub(1));
+    fn update_resolved_regex(&mut self, regex: &StrBytes, value: Option<&ConsumerGroupRegularExpressionValue>) {
+        for topic in self.resolved_regexes.remove(regex).iter().flat_map(|before| &*before.topics) {
+            self.update_subscribers(topic, |topic| topic.by_regex = topic.by_regex.saturating_sub(1));
         }
         let Some(value) = value else { return };
         let topics: SortedSet<StrBytes> = value.topics.iter().cloned().collect();
-        topics.iter().for_each(|topic| self.count_topic(topic, |topic| topic.by_regex += 1));
+        topics.iter().for_each(|topic| self.update_subscribers(topic, |topic| topic.by_regex += 1));
         let resolved =
             ResolvedRegex { topics: Arc::new(topics), version: value.version, timestamp_ms: value.timestamp };
-        self.resolved.insert(regex.clone(), resolved);
+        self.resolved_regexes.insert(regex.clone(), resolved);
     }
 }
 
-fn count(counts: &mut Counts, of: &StrBytes, by: isize) {
-    match counts.get(of).copied().unwrap_or(0).saturating_add_signed(by) {
-        0 => drop(counts.remove(of)),
-        count => drop(counts.insert(of.clone(), count)),
+fn adjust_count(counts: &mut Counts, key: &StrBytes, delta: isize) {
+    match counts.get(key).copied().unwrap_or(0).saturating_add_signed(delta) {
+        0 => drop(counts.remove(key)),
+        count => drop(counts.insert(key.clone(), count)),
     }
 }

@@ -5,7 +5,7 @@ use super::draft::Draft;
 use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
 use super::partitions::Partitions;
-use super::refused::GroupRejection;
+use super::rejection::GroupRejection;
 use crate::base::{member_name, uuid_text};
 use crate::broker::group::effect::{Effect, GroupEvent, GroupResponse, Removal, RequestContext, Turn};
 use crate::broker::group::shard::GroupShard;
@@ -20,16 +20,16 @@ use crate::wire::{ErrorCode, StrBytes};
 use std::sync::Arc;
 
 /// The member epoch that means "leave the group."
-pub(super) const LEAVE: i32 = -1;
+pub(super) const LEAVE_GROUP_EPOCH: i32 = -1;
 
 /// The member epoch that a static member sends to leave temporarily.
-pub(super) const LEAVE_FOR_A_WHILE: i32 = -2;
+pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
 
 /// The first version in which clients generate their own member IDs (KIP-1082).
-const FIRST_VERSION_WITH_OWN_ID: i16 = 1;
+const FIRST_VERSION_WITH_CLIENT_GENERATED_ID: i16 = 1;
 
 /// Builds the error response for a rejected heartbeat.
-pub(in crate::broker) fn refusal(error: ErrorCode, message: Option<StrBytes>) -> ConsumerGroupHeartbeatResponse {
+pub(in crate::broker) fn error_response(error: ErrorCode, message: Option<StrBytes>) -> ConsumerGroupHeartbeatResponse {
     ConsumerGroupHeartbeatResponse::default().with_member_id(None).with_error_code(error.0).with_error_message(message)
 }
 
@@ -41,12 +41,12 @@ impl GroupShard {
         context: &RequestContext,
         request: &ConsumerGroupHeartbeatRequest,
     ) {
-        let served = self.check_heartbeat(context.api_version, request).and_then(|()| match request.member_epoch {
-            LEAVE | LEAVE_FOR_A_WHILE => self.leave_consumer_group(turn, context, request),
-            _ => self.stay_in_consumer_group(turn, context, request),
+        let result = self.check_heartbeat(context.api_version, request).and_then(|()| match request.member_epoch {
+            LEAVE_GROUP_EPOCH | STATIC_LEAVE_EPOCH => self.leave_consumer_group(turn, context, request),
+            _ => self.join_or_heartbeat(turn, context, request),
         });
-        if let Err(refused) = served {
-            let response = GroupResponse::ConsumerHeartbeat(refusal(refused.error, refused.message()));
+        if let Err(rejection) = result {
+            let response = GroupResponse::ConsumerHeartbeat(error_response(rejection.error, rejection.message()));
             turn.push(Effect::Respond { request: context.token, response });
         }
     }
@@ -56,7 +56,7 @@ impl GroupShard {
         let invalid = |message: &str| Err(GroupRejection::new(ErrorCode::INVALID_REQUEST, message));
         let is_blank = |text: &str| text.trim().is_empty();
         let epoch = request.member_epoch;
-        let needs_id = version >= FIRST_VERSION_WITH_OWN_ID || epoch > 0 || epoch == LEAVE;
+        let needs_id = version >= FIRST_VERSION_WITH_CLIENT_GENERATED_ID || epoch > 0 || epoch == LEAVE_GROUP_EPOCH;
         if needs_id && is_blank(&request.member_id) {
             return invalid("MemberId can't be empty.");
         }
@@ -80,48 +80,48 @@ impl GroupShard {
                 let message = "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.";
                 return invalid(message);
             }
-            LEAVE_FOR_A_WHILE if request.instance_id.is_none() => return invalid("InstanceId can't be null."),
-            ..LEAVE_FOR_A_WHILE => return invalid("MemberEpoch is invalid."),
+            STATIC_LEAVE_EPOCH if request.instance_id.is_none() => return invalid("InstanceId can't be null."),
+            ..STATIC_LEAVE_EPOCH => return invalid("MemberEpoch is invalid."),
             _ => {}
         }
         let assignors = &self.config.consumer.assignors;
         match &request.server_assignor {
-            Some(wish) if !assignors.iter().any(|assignor| assignor.name == &**wish) => {
-                let known: Vec<&str> = assignors.iter().map(|assignor| assignor.name).collect();
-                let known = known.join(", ");
-                let message = format!("ServerAssignor {wish} is not supported. Supported assignors: {known}.");
+            Some(requested) if !assignors.iter().any(|assignor| assignor.name == &**requested) => {
+                let supported: Vec<&str> = assignors.iter().map(|assignor| assignor.name).collect();
+                let supported = supported.join(", ");
+                let message = format!("ServerAssignor {requested} is not supported. Supported assignors: {supported}.");
                 Err(GroupRejection::new(ErrorCode::UNSUPPORTED_ASSIGNOR, message))
             }
             _ => Ok(()),
         }
     }
 
-    fn stay_in_consumer_group(
+    fn join_or_heartbeat(
         &mut self,
         turn: &mut Turn<'_>,
         context: &RequestContext,
         request: &ConsumerGroupHeartbeatRequest,
     ) -> Result<(), GroupRejection> {
-        let joins = request.member_epoch == 0;
-        let mut draft = self.draft(turn, &request.group_id, joins)?;
-        self.check_room(&draft.group, &request.member_id)?;
+        let is_joining = request.member_epoch == 0;
+        let mut draft = self.start_draft(turn, &request.group_id, is_joining)?;
+        self.check_group_size(&draft.group, &request.member_id)?;
         let member_id = match request.member_id.is_empty() {
             true => StrBytes::from_string(uuid_text(turn.random.member_uuid())),
             false => request.member_id.clone(),
         };
         let owned = request.topic_partitions.as_deref();
-        let arrival = arrival(&draft.group, &member_id, context, request.instance_id.as_ref());
+        let joined_event = join_event(&draft.group, &member_id, context, request.instance_id.as_ref());
         let member = match &request.instance_id {
-            None => dynamic_member(&draft.group, &member_id, joins)?,
-            Some(instance) => static_member(&mut draft, &member_id, instance, joins, false)?,
+            None => dynamic_member(&draft.group, &member_id, is_joining)?,
+            Some(instance) => static_member(&mut draft, &member_id, instance, is_joining, false)?,
         };
         check_epoch(&member, request.member_epoch, owned)?;
-        let updated = said(&member, context, request);
-        let bump = self.subscribe(turn, &mut draft, &member, &updated)?;
-        self.update_epoch(turn, &mut draft, bump);
-        let targeted = self.update_target(&mut draft)?;
+        let updated = updated_member(&member, context, request);
+        let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
+        self.update_epoch(turn, &mut draft, bump_epoch);
+        let target_event = self.update_target(&mut draft)?;
         let updated = self.reconcile(turn, &mut draft, &updated, owned)?;
-        if let Some(GroupEvent::Joined { group, instance: None, .. }) = &arrival {
+        if let Some(GroupEvent::Joined { group, instance: None, .. }) = &joined_event {
             log!(
                 turn,
                 Info,
@@ -131,7 +131,7 @@ impl GroupShard {
                 member_id
             );
         }
-        if let Some(GroupEvent::Targeted { group, epoch, .. }) = &targeted {
+        if let Some(GroupEvent::Targeted { group, epoch, .. }) = &target_event {
             log!(
                 turn,
                 Info,
@@ -142,18 +142,18 @@ impl GroupShard {
                 self.assignor_of(&draft.group).name
             );
         }
-        arrival.into_iter().chain(targeted).for_each(|event| turn.push(Effect::Event(event)));
+        joined_event.into_iter().chain(target_event).for_each(|event| turn.push(Effect::Event(event)));
         let group_id = draft.group.group_id.clone();
         self.schedule_session(turn, &group_id, &updated);
-        let is_full = request.rebalance_timeout_ms != -1
+        let is_full_request = request.rebalance_timeout_ms != -1
             && (request.subscribed_topic_names.is_some() || request.subscribed_topic_regex.is_some())
             && request.topic_partitions.is_some();
-        let tells = joins || is_full || member.assigned != updated.assigned;
+        let sends_assignment = is_joining || is_full_request || member.assigned != updated.assigned;
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(updated.member_id.clone()))
             .with_member_epoch(updated.epoch)
             .with_heartbeat_interval_ms(self.heartbeat_interval_ms(&group_id))
-            .with_assignment(tells.then(|| assignment(&updated.assigned)));
+            .with_assignment(sends_assignment.then(|| to_assignment(&updated.assigned)));
         let (records, replay) = draft.finish();
         let completion = Completion::Respond(context.token, GroupResponse::ConsumerHeartbeat(response));
         self.append_records(turn, records, replay, true, completion);
@@ -166,32 +166,32 @@ impl GroupShard {
         context: &RequestContext,
         request: &ConsumerGroupHeartbeatRequest,
     ) -> Result<(), GroupRejection> {
-        let group = self.consumer_group_or_refuse(&request.group_id)?;
-        let member = named_member(&group, &request.member_id, request.instance_id.as_ref())?;
+        let group = self.require_consumer_group(&request.group_id)?;
+        let member = require_identified_member(&group, &request.member_id, request.instance_id.as_ref())?;
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(member.member_id.clone()))
             .with_member_epoch(request.member_epoch);
         let response = GroupResponse::ConsumerHeartbeat(response);
-        if request.instance_id.is_some() && request.member_epoch == LEAVE_FOR_A_WHILE {
+        if request.instance_id.is_some() && request.member_epoch == STATIC_LEAVE_EPOCH {
             // Keep the session running, so a member with the same instance ID can take over before it expires.
-            let away = ConsumerMember { epoch: LEAVE_FOR_A_WHILE, revoking: Partitions::default(), ..member.clone() };
-            let records = vec![away.assignment_record(&group.group_id)];
+            let departed = ConsumerMember { epoch: STATIC_LEAVE_EPOCH, revoking: Partitions::default(), ..member.clone() };
+            let records = vec![departed.assignment_record(&group.group_id)];
             self.append_and_respond(turn, records, context.token, response);
             return Ok(());
         }
         let (members, completion) = (vec![member.member_id.clone()], Completion::Respond(context.token, response));
         log!(turn, Info, GROUP_METADATA, "[GroupId {}] Member {} left the consumer group.", group.group_id, members[0]);
-        self.fence(turn, &group, &members, Removal::Left, completion);
+        self.fence_members(turn, &group, &members, Removal::Left, completion);
         Ok(())
     }
 
     /// Returns an existing consumer group, or fails with GROUP_ID_NOT_FOUND.
-    pub(super) fn consumer_group_or_refuse(&self, group_id: &StrBytes) -> Result<Arc<ConsumerGroup>, GroupRejection> {
-        let known = self.timeline.now();
-        if let Some(group) = known.consumer_group(group_id) {
+    pub(super) fn require_consumer_group(&self, group_id: &StrBytes) -> Result<Arc<ConsumerGroup>, GroupRejection> {
+        let snapshot = self.timeline.current();
+        if let Some(group) = snapshot.consumer_group(group_id) {
             return Ok(group.clone());
         }
-        let message = match known.has_group(group_id) {
+        let message = match snapshot.has_group(group_id) {
             true => format!("Group {group_id} is not a consumer group."),
             false => format!("Group {group_id} not found."),
         };
@@ -200,15 +200,15 @@ impl GroupShard {
 
     /// Starts a draft of the group that a heartbeat applies to. A joining member creates the group if it's missing, or
     /// upgrades it if it's a classic group.
-    fn draft(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, joins: bool) -> Result<Draft, GroupRejection> {
-        let known = self.timeline.now();
-        if let Some(group) = known.consumer_group(group_id) {
+    fn start_draft(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, is_joining: bool) -> Result<Draft, GroupRejection> {
+        let snapshot = self.timeline.current();
+        if let Some(group) = snapshot.consumer_group(group_id) {
             return Ok(Draft::new(ConsumerGroup::clone(group)));
         }
-        match known.group(group_id) {
-            Some(classic) if joins => self.upgrade(turn, classic),
-            None if joins && !known.has_group(group_id) => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
-            _ if known.has_group(group_id) => {
+        match snapshot.group(group_id) {
+            Some(classic) if is_joining => self.upgrade(turn, classic),
+            None if is_joining && !snapshot.has_group(group_id) => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
+            _ if snapshot.has_group(group_id) => {
                 let message = format!("Group {group_id} is not a consumer group.");
                 Err(GroupRejection::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
             }
@@ -220,31 +220,31 @@ impl GroupShard {
     }
 
     /// Rejects a new member if the group is full. Existing members always pass.
-    pub(super) fn check_room(&self, group: &ConsumerGroup, member_id: &StrBytes) -> Result<(), GroupRejection> {
-        let most = self.config.consumer.max_size;
-        if (group.members().len() as i64) < i64::from(most) || group.member(member_id).is_some() {
+    pub(super) fn check_group_size(&self, group: &ConsumerGroup, member_id: &StrBytes) -> Result<(), GroupRejection> {
+        let max_size = self.config.consumer.max_size;
+        if (group.members().len() as i64) < i64::from(max_size) || group.member(member_id).is_some() {
             return Ok(());
         }
-        let message = format!("The consumer group has reached its maximum capacity of {most} members.");
+        let message = format!("The consumer group has reached its maximum capacity of {max_size} members.");
         Err(GroupRejection::new(ErrorCode::GROUP_MAX_SIZE_REACHED, message))
     }
 
     /// Restarts a member's session timer.
     pub(super) fn schedule_session(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
-        let own = self.image.group_config(group_id, "consumer.session.timeout.ms");
-        let timeout_ms = member.classic_session_timeout_ms().or(own).unwrap_or(self.config.consumer.session_timeout_ms);
+        let group_override = self.image.group_config(group_id, "consumer.session.timeout.ms");
+        let timeout_ms = member.classic_session_timeout_ms().or(group_override).unwrap_or(self.config.consumer.session_timeout_ms);
         let key = TimerKey::Session(group_id.clone(), member.member_id.clone());
         self.timers.schedule(key, turn.now, timeout_ms.into(), TimerTask::Plain);
     }
 
     fn heartbeat_interval_ms(&self, group_id: &StrBytes) -> i32 {
-        let own = self.image.group_config(group_id, "consumer.heartbeat.interval.ms");
-        own.unwrap_or(self.config.consumer.heartbeat_interval_ms)
+        let group_override = self.image.group_config(group_id, "consumer.heartbeat.interval.ms");
+        group_override.unwrap_or(self.config.consumer.heartbeat_interval_ms)
     }
 }
 
 /// Returns the event to report for a joining member, or `None` if its ID is already in the group.
-pub(super) fn arrival(
+pub(super) fn join_event(
     group: &ConsumerGroup,
     member_id: &StrBytes,
     context: &RequestContext,
@@ -266,10 +266,10 @@ pub(super) fn arrival(
 pub(super) fn dynamic_member(
     group: &ConsumerGroup,
     member_id: &StrBytes,
-    joins: bool,
+    is_joining: bool,
 ) -> Result<ConsumerMember, GroupRejection> {
-    match known_member(group, member_id) {
-        Err(_) if joins => Ok(ConsumerMember::new(member_id.clone())),
+    match require_member(group, member_id) {
+        Err(_) if is_joining => Ok(ConsumerMember::new(member_id.clone())),
         member => member.cloned(),
     }
 }
@@ -280,21 +280,21 @@ pub(super) fn static_member(
     draft: &mut Draft,
     member_id: &StrBytes,
     instance: &StrBytes,
-    joins: bool,
+    is_joining: bool,
     is_classic: bool,
 ) -> Result<ConsumerMember, GroupRejection> {
     let Some(existing) = draft.group.static_member(instance) else {
-        return match joins {
+        return match is_joining {
             true => dynamic_member(&draft.group, member_id, true),
             false => Err(unknown_instance(instance)),
         };
     };
-    if !joins {
+    if !is_joining {
         check_instance(existing, member_id, instance)?;
         return Ok(existing.clone());
     }
     let old_id = existing.member_id.clone();
-    if !is_classic && !existing.is_classic() && existing.epoch != LEAVE_FOR_A_WHILE {
+    if !is_classic && !existing.is_classic() && existing.epoch != STATIC_LEAVE_EPOCH {
         let message = format!(
             "Static member {member_id} with instance id {instance} cannot join the group because the instance id is \
              owned by {old_id} member."
@@ -304,7 +304,7 @@ pub(super) fn static_member(
     Ok(draft.replace(&old_id, member_id.clone()))
 }
 
-pub(super) fn known_member<'a>(
+pub(super) fn require_member<'a>(
     group: &'a ConsumerGroup,
     member_id: &StrBytes,
 ) -> Result<&'a ConsumerMember, GroupRejection> {
@@ -313,12 +313,12 @@ pub(super) fn known_member<'a>(
 }
 
 /// Looks up the member that a request identifies, checking its instance ID if it has one.
-pub(super) fn named_member<'a>(
+pub(super) fn require_identified_member<'a>(
     group: &'a ConsumerGroup,
     member_id: &StrBytes,
     instance: Option<&StrBytes>,
 ) -> Result<&'a ConsumerMember, GroupRejection> {
-    let Some(instance) = instance else { return known_member(group, member_id) };
+    let Some(instance) = instance else { return require_member(group, member_id) };
     let member = group.static_member(instance).ok_or_else(|| unknown_instance(instance))?;
     check_instance(member, member_id, instance)?;
     Ok(member)
@@ -345,23 +345,23 @@ pub(super) fn check_instance(
 /// Checks a member's epoch against the coordinator's. The previous epoch is also accepted if the member only owns
 /// partitions assigned to it, because it may have missed a response.
 fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> Result<(), GroupRejection> {
-    let is_in_place = |topic: &Owned| topic.partitions.iter().all(|p| member.assigned.contains(topic.topic_id, *p));
-    let missed_an_answer = epoch < member.epoch
+    let is_assigned = |topic: &Owned| topic.partitions.iter().all(|p| member.assigned.contains(topic.topic_id, *p));
+    let missed_response = epoch < member.epoch
         && epoch == member.previous_epoch
-        && owned.is_some_and(|owned| owned.iter().all(is_in_place));
-    if epoch == member.epoch || missed_an_answer {
+        && owned.is_some_and(|owned| owned.iter().all(is_assigned));
+    if epoch == member.epoch || missed_response {
         return Ok(());
     }
-    let (than, known) = (if epoch > member.epoch { "greater" } else { "smaller" }, member.epoch);
+    let (comparison, current_epoch) = (if epoch > member.epoch { "greater" } else { "smaller" }, member.epoch);
     let message = format!(
-        "The consumer group member has a {than} member epoch ({epoch}) than the one known by the group coordinator \
-         ({known}). The member must abandon all its partitions and rejoin."
+        "The consumer group member has a {comparison} member epoch ({epoch}) than the one known by the group coordinator \
+         ({current_epoch}). The member must abandon all its partitions and rejoin."
     );
     Err(GroupRejection::new(ErrorCode::FENCED_MEMBER_EPOCH, message))
 }
 
 /// Returns the member as updated by a heartbeat. Fields that the heartbeat omits keep their values.
-fn said(member: &ConsumerMember, context: &RequestContext, request: &ConsumerGroupHeartbeatRequest) -> ConsumerMember {
+fn updated_member(member: &ConsumerMember, context: &RequestContext, request: &ConsumerGroupHeartbeatRequest) -> ConsumerMember {
     let timeout_ms = request.rebalance_timeout_ms;
     ConsumerMember {
         instance: request.instance_id.clone().or_else(|| member.instance.clone()),
@@ -380,7 +380,7 @@ fn said(member: &ConsumerMember, context: &RequestContext, request: &ConsumerGro
     }
 }
 
-fn assignment(partitions: &Partitions) -> Assignment {
+fn to_assignment(partitions: &Partitions) -> Assignment {
     let topics = partitions.iter().map(|(topic, partitions)| {
         TopicPartitions::default().with_topic_id(topic).with_partitions(partitions.iter().copied().collect())
     });

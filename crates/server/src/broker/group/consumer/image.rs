@@ -39,11 +39,11 @@ impl ClusterImage {
         self.topics.by_name(name)
     }
 
-    pub(in crate::broker::group) fn name(&self, id: Uuid) -> Option<StrBytes> {
+    pub(in crate::broker::group) fn topic_name(&self, id: Uuid) -> Option<StrBytes> {
         self.topics.by_id(id).map(|topic| StrBytes::from_string(topic.name.to_string()))
     }
 
-    pub(in crate::broker::group) fn partitions(&self, id: Uuid) -> Option<i32> {
+    pub(in crate::broker::group) fn partition_count(&self, id: Uuid) -> Option<i32> {
         self.topics.by_id(id).map(|topic| topic.partitions.len() as i32)
     }
 
@@ -63,18 +63,18 @@ impl ClusterImage {
     /// Returns a hash that changes when the topics' IDs, partitions, or racks do (`ModernGroup.computeMetadataHash`,
     /// KIP-1101).
     pub fn metadata_hash<'a>(&self, topics: impl Iterator<Item = &'a StrBytes>) -> i64 {
-        self.hash_of(topics, &mut TopicHashes::default())
+        self.cached_metadata_hash(topics, &mut TopicHashes::default())
     }
 
-    pub(in crate::broker::group) fn hash_of<'a>(
+    pub(in crate::broker::group) fn cached_metadata_hash<'a>(
         &self,
         topics: impl Iterator<Item = &'a StrBytes>,
-        known: &mut TopicHashes,
+        cache: &mut TopicHashes,
     ) -> i64 {
         let mut hasher = Xxh3::new();
         let mut is_empty = true;
         for topic in topics.filter_map(|name| self.topics.by_name(name)) {
-            let hash = *known.0.entry(topic.name.clone()).or_insert_with(|| self.hash_topic(topic));
+            let hash = *cache.0.entry(topic.name.clone()).or_insert_with(|| self.hash_topic(topic));
             hasher.update(&hash.to_le_bytes());
             is_empty = false;
         }
@@ -87,7 +87,7 @@ impl ClusterImage {
         hasher.update(&[0]);
         hasher.update(&high.to_le_bytes());
         hasher.update(&low.to_le_bytes());
-        put_text(&mut hasher, &topic.name);
+        hash_string(&mut hasher, &topic.name);
         hasher.update(&(topic.partitions.len() as i32).to_le_bytes());
         for (index, partition) in &topic.partitions {
             hasher.update(&index.to_le_bytes());
@@ -96,7 +96,7 @@ impl ClusterImage {
             racks.order();
             for rack in racks {
                 hasher.update(&utf16_length(rack).to_le_bytes());
-                put_text(&mut hasher, rack);
+                hash_string(&mut hasher, rack);
             }
         }
         hasher.digest()
@@ -108,8 +108,7 @@ impl ClusterImage {
 pub(in crate::broker::group) struct TopicHashes(SortedMap<Arc<str>, u64>);
 
 impl TopicHashes {
-    /// Invalidates a topic's cached hash.
-    pub(in crate::broker::group) fn forget(&mut self, topic: &str) {
+    pub(in crate::broker::group) fn invalidate(&mut self, topic: &str) {
         self.0.remove(topic);
     }
 }
@@ -119,7 +118,7 @@ fn utf16_length(text: &str) -> i32 {
 }
 
 /// Hashes a string the way Kafka's hashing library does: its UTF-16 code units, followed by their count.
-fn put_text(hasher: &mut Xxh3, text: &str) {
+fn hash_string(hasher: &mut Xxh3, text: &str) {
     text.encode_utf16().for_each(|unit| hasher.update(&unit.to_le_bytes()));
     hasher.update(&utf16_length(text).to_le_bytes());
 }

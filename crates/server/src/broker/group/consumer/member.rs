@@ -110,7 +110,7 @@ impl ConsumerMember {
         self.classic.as_ref().map(|classic| classic.session_timeout_ms)
     }
 
-    pub(super) fn take_metadata(&mut self, record: &ConsumerGroupMemberMetadataValue) {
+    pub(super) fn apply_metadata(&mut self, record: &ConsumerGroupMemberMetadataValue) {
         self.instance = record.instance_id.clone();
         self.rack = record.rack_id.clone();
         self.client_id = record.client_id.clone();
@@ -122,7 +122,7 @@ impl ConsumerMember {
         self.classic = record.classic_member_metadata.clone().map(Arc::new);
     }
 
-    pub(super) fn take_assignment(&mut self, record: &ConsumerGroupCurrentMemberAssignmentValue) {
+    pub(super) fn apply_assignment(&mut self, record: &ConsumerGroupCurrentMemberAssignmentValue) {
         self.epoch = record.member_epoch;
         self.previous_epoch = record.previous_member_epoch;
         self.state = MemberState::from_value(record.state);
@@ -131,7 +131,7 @@ impl ConsumerMember {
     }
 
     /// Clears the epochs and assignment of a member that is being removed.
-    pub(super) fn forget_assignment(&mut self) {
+    pub(super) fn clear_assignment(&mut self) {
         self.epoch = -1;
         self.previous_epoch = -1;
         self.assigned = Partitions::default();

@@ -2,11 +2,11 @@
 //!
 //! A classic group is upgraded when the first consumer-protocol member joins, and downgraded when the last one leaves.
 
-use super::classic_members::version_of;
+use super::classic_members::subscription_version;
 use super::draft::{Draft, epoch_record, target_epoch_record, target_record};
 use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
-use super::refused::GroupRejection;
+use super::rejection::GroupRejection;
 use crate::base::{SortedMap, SortedSet};
 use crate::broker::group::classic::{ClassicGroup, ClassicState};
 use crate::broker::group::effect::Turn;
@@ -23,31 +23,31 @@ use std::sync::Arc;
 impl GroupShard {
     /// Upgrades a classic group to a consumer group. Its members keep their assignments.
     pub(super) fn upgrade(&mut self, turn: &mut Turn<'_>, classic: Incarnation) -> Result<Draft, GroupRejection> {
-        let is = self.timeline.group(classic).clone();
-        let mut draft = Draft::new(ConsumerGroup::new(is.group_id().clone()));
-        if is.state() == ClassicState::Empty {
-            draft.write(is.tombstone());
+        let classic_group = self.timeline.group(classic).clone();
+        let mut draft = Draft::new(ConsumerGroup::new(classic_group.group_id().clone()));
+        if classic_group.state() == ClassicState::Empty {
+            draft.write(classic_group.tombstone());
             return Ok(draft);
         }
-        self.check_upgrade(&is)?;
+        self.check_upgrade(&classic_group)?;
         // Tell members with parked requests to rejoin, which brings them into the consumer group.
-        for member_id in is.member_ids() {
+        for member_id in classic_group.member_ids() {
             let group = self.timeline.group_mut(classic);
-            let (joins, syncs) = (group.take_join(&member_id), group.take_sync(&member_id));
+            let (parked_join, parked_sync) = (group.take_join(&member_id), group.take_sync(&member_id));
             let error = ErrorCode::REBALANCE_IN_PROGRESS;
-            self.answer_join(turn, joins, join::refusal(&member_id, error));
-            self.answer_sync(turn, syncs, sync::refusal(error));
+            self.respond_to_join(turn, parked_join, join::error_response(&member_id, error));
+            self.respond_to_sync(turn, parked_sync, sync::error_response(error));
         }
-        draft.write(is.tombstone());
-        let group_id = is.group_id();
+        draft.write(classic_group.tombstone());
+        let group_id = classic_group.group_id();
         let members: Result<Vec<ConsumerMember>, GroupRejection> =
-            is.members().map(|member| self.upgraded(&is, member)).collect();
+            classic_group.members().map(|member| self.to_consumer_member(&classic_group, member)).collect();
         let members = members?;
         members.iter().for_each(|member| draft.write(member.metadata_record(group_id)));
-        let hash = self.image.hash_of(draft.group.subscribed_topics(), &mut self.topic_hashes);
-        draft.write(epoch_record(group_id, is.generation(), hash));
+        let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
+        draft.write(epoch_record(group_id, classic_group.generation(), hash));
         members.iter().for_each(|member| draft.write(target_record(group_id, &member.member_id, &member.assigned)));
-        draft.write(target_epoch_record(group_id, Some(is.generation())));
+        draft.write(target_epoch_record(group_id, Some(classic_group.generation())));
         for member in &members {
             draft.write(member.assignment_record(group_id));
             self.schedule_session(turn, group_id, member);
@@ -56,7 +56,7 @@ impl GroupShard {
     }
 
     fn check_upgrade(&self, group: &ClassicGroup) -> Result<(), GroupRejection> {
-        let because = match () {
+        let reason = match () {
             () if !self.config.consumer.migration_policy.allows_upgrade() => "online upgrade is disabled",
             () if !group.uses_consumer_protocol() => "the group does not use the consumer embedded protocol",
             () if group.members().len() as i64 > i64::from(self.config.consumer.max_size) => {
@@ -64,11 +64,11 @@ impl GroupShard {
             }
             () => return Ok(()),
         };
-        Err(cannot_upgrade(group, because))
+        Err(cannot_upgrade(group, reason))
     }
 
     /// Converts a classic group member to a consumer group member.
-    fn upgraded(&self, group: &ClassicGroup, member: &ClassicMember) -> Result<ConsumerMember, GroupRejection> {
+    fn to_consumer_member(&self, group: &ClassicGroup, member: &ClassicMember) -> Result<ConsumerMember, GroupRejection> {
         let malformed = |_| cannot_upgrade(group, "the embedded consumer protocol is malformed");
         // A group has no protocol until its first rebalance completes. Kafka also fails in this case.
         let protocol = group.protocol_name().ok_or_else(|| GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, ""))?;
@@ -78,9 +78,9 @@ impl GroupShard {
             false => Assignment::decode(member.assignment()).map_err(malformed)?,
         };
         if assigned.user_data.is_some_and(|data| !data.is_empty()) {
-            let because = "an unsupported custom assignor is in use. Please refer to the documentation or switch to a \
+            let reason = "an unsupported custom assignor is in use. Please refer to the documentation or switch to a \
                            default assignor before re-attempting the upgrade";
-            return Err(cannot_upgrade(group, because));
+            return Err(cannot_upgrade(group, reason));
         }
         let mut topics = SortedMap::<_, SortedSet<i32>>::new();
         for tp in &assigned.partitions {
@@ -89,7 +89,7 @@ impl GroupShard {
         }
         let text = |text: &Arc<str>| StrBytes::from_string(text.to_string());
         let protocols = member.protocols().iter();
-        let protocols = protocols.map(|is| ClassicProtocol { name: is.name.clone(), metadata: is.metadata.clone() });
+        let protocols = protocols.map(|protocol| ClassicProtocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
         Ok(ConsumerMember {
             epoch: group.generation(),
             previous_epoch: group.generation(),
@@ -108,37 +108,37 @@ impl GroupShard {
         })
     }
 
-    /// Returns `true` if the group should be downgraded after the members in `going` leave and `come` classic members
+    /// Returns `true` if the group should be downgraded after the members in `leaving` leave and `joining` classic members
     /// replace them.
-    pub(super) fn may_downgrade(&self, group: &ConsumerGroup, going: &[StrBytes], come: usize) -> bool {
-        let stay = group.members().len() - going.len();
+    pub(super) fn should_downgrade(&self, group: &ConsumerGroup, leaving: &[StrBytes], joining: usize) -> bool {
+        let remaining = group.members().len() - leaving.len();
         let is_classic = |id: &&StrBytes| group.member(id).is_some_and(ConsumerMember::is_classic);
-        let classic = group.classic_members() - going.iter().filter(is_classic).count();
-        let size = stay + come;
-        classic == stay
+        let remaining_classic = group.classic_members() - leaving.iter().filter(is_classic).count();
+        let size = remaining + joining;
+        remaining_classic == remaining
             && size > 0
             && self.config.consumer.migration_policy.allows_downgrade()
             && size as i64 <= i64::from(self.config.max_size)
     }
 
-    /// Downgrades a consumer group without the members in `going`, and starts a rebalance.
+    /// Downgrades a consumer group without the members in `leaving`, and starts a rebalance.
     pub(super) fn downgrade_without(
         &mut self,
         turn: &mut Turn<'_>,
         group: &ConsumerGroup,
-        going: &[StrBytes],
+        leaving: &[StrBytes],
     ) -> Vec<GroupRecord> {
         let mut records = group.tombstones();
-        records.push(self.downgrade(turn, group, going, Some("member leaving")));
+        records.push(self.downgrade(turn, group, leaving, Some("member leaving")));
         records
     }
 
     /// Downgrades a consumer group after a classic member replaces its last consumer-protocol member. Rebalances if the
     /// replacement has a different subscription.
-    pub(super) fn downgrade_with(&mut self, turn: &mut Turn<'_>, draft: &mut Draft, rebalances: bool) {
-        let why = rebalances.then_some("static member replacement with different subscription");
+    pub(super) fn downgrade_after_replacement(&mut self, turn: &mut Turn<'_>, draft: &mut Draft, rebalances: bool) {
+        let rebalance_cause = rebalances.then_some("static member replacement with different subscription");
         draft.records.extend(draft.group.tombstones());
-        let record = self.downgrade(turn, &draft.group.clone(), &[], why);
+        let record = self.downgrade(turn, &draft.group.clone(), &[], rebalance_cause);
         draft.records.push(record);
     }
 
@@ -146,16 +146,16 @@ impl GroupShard {
         &mut self,
         turn: &mut Turn<'_>,
         group: &ConsumerGroup,
-        going: &[StrBytes],
-        why: Option<&str>,
+        leaving: &[StrBytes],
+        rebalance_cause: Option<&str>,
     ) -> GroupRecord {
-        let stay = group.members().filter(|member| !going.contains(&member.member_id));
-        let members = stay.map(|member| (downgraded(member), group.target(&member.member_id)));
+        let remaining = group.members().filter(|member| !leaving.contains(&member.member_id));
+        let members = remaining.map(|member| (to_classic_member(member), group.target(&member.member_id)));
         let mut classic =
-            ClassicGroup::stable(group.group_id.clone(), group.epoch, turn.now_ms(), members.clone().map(|it| it.0));
+            ClassicGroup::new_stable(group.group_id.clone(), group.epoch, turn.now_ms(), members.clone().map(|it| it.0));
         let protocol = classic.protocol_name().cloned().unwrap_or_default();
         for (member, target) in members {
-            let version = version_of(&member.metadata(&protocol));
+            let version = subscription_version(&member.metadata(&protocol));
             let assignment = self.classic_assignment(&target).encode(version);
             classic.member_mut(member.member_id()).expect("the member was just added").assignment = assignment;
         }
@@ -164,8 +164,8 @@ impl GroupShard {
         self.timeline.remove_consumer_group(&group.group_id);
         let incarnation = self.timeline.create(classic);
         member_ids.iter().for_each(|member_id| self.schedule_heartbeat(turn, incarnation, member_id));
-        if let Some(why) = why {
-            let reason = format!("Downgrade group {} from consumer to classic for {why}.", group.group_id);
+        if let Some(rebalance_cause) = rebalance_cause {
+            let reason = format!("Downgrade group {} from consumer to classic for {rebalance_cause}.", group.group_id);
             let write = self.prepare_rebalance(turn, incarnation, reason);
             assert!(write.is_none(), "nothing is written until the members rejoin");
         }
@@ -173,16 +173,16 @@ impl GroupShard {
     }
 }
 
-fn cannot_upgrade(group: &ClassicGroup, because: &str) -> GroupRejection {
-    let message = format!("Cannot upgrade classic group {} to consumer group because {because}.", group.group_id());
+fn cannot_upgrade(group: &ClassicGroup, reason: &str) -> GroupRejection {
+    let message = format!("Cannot upgrade classic group {} to consumer group because {reason}.", group.group_id());
     GroupRejection::new(ErrorCode::GROUP_ID_NOT_FOUND, message)
 }
 
 /// Converts a classic-protocol member of a consumer group to a classic group member.
-fn downgraded(member: &ConsumerMember) -> ClassicMember {
+fn to_classic_member(member: &ConsumerMember) -> ClassicMember {
     let classic = member.classic.as_ref().expect("only classic members remain");
     let protocols = classic.supported_protocols.iter();
-    let protocols = protocols.map(|is| Protocol { name: is.name.clone(), metadata: is.metadata.clone() });
+    let protocols = protocols.map(|protocol| Protocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
     ClassicMember {
         member_id: member.member_id.clone(),
         group_instance_id: member.instance.clone(),
@@ -195,6 +195,6 @@ fn downgraded(member: &ConsumerMember) -> ClassicMember {
         awaiting_join: None,
         awaiting_sync: None,
         is_new: false,
-        place: 0,
+        insertion_order: 0,
     }
 }

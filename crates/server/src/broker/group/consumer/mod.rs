@@ -32,7 +32,7 @@ mod migrate;
 mod offsets;
 mod partitions;
 mod reconcile;
-mod refused;
+mod rejection;
 mod regex;
 mod subscribe;
 
@@ -44,5 +44,5 @@ pub use partitions::Partitions;
 
 pub(super) use classic_members::PendingClassicResponse;
 pub(super) use config::NAMES;
-pub(in crate::broker) use heartbeat::refusal;
+pub(in crate::broker) use heartbeat::error_response;
 pub(super) use image::TopicHashes;

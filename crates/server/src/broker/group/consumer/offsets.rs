@@ -48,7 +48,7 @@ impl ConsumerGroup {
         now_ms: i64,
         retention_ms: i64,
     ) -> bool {
-        offset.is_over(offset.commit_timestamp_ms, now_ms, retention_ms) && !self.is_subscribed_to(topic)
+        offset.is_expired(offset.commit_timestamp_ms, now_ms, retention_ms) && !self.is_subscribed_to(topic)
     }
 }
 

@@ -30,9 +30,9 @@ impl Partitions {
 
     /// Returns the partitions for which `keep` returns `true`.
     pub(super) fn filter(&self, mut keep: impl FnMut(Uuid, i32) -> bool) -> Self {
-        let kept = self.iter().map(|(topic, of_topic)| {
-            let of_topic = of_topic.iter().copied().filter(|partition| keep(topic, *partition));
-            (topic, of_topic.collect())
+        let kept = self.iter().map(|(topic, partitions)| {
+            let partitions = partitions.iter().copied().filter(|partition| keep(topic, *partition));
+            (topic, partitions.collect())
         });
         kept.collect()
     }

@@ -5,7 +5,7 @@
 
 use super::member::{ConsumerMember, MemberState};
 use super::partitions::Partitions;
-use super::refused::GroupRejection;
+use super::rejection::GroupRejection;
 use crate::wire::ErrorCode;
 use crate::wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ pub(super) struct Target<'a> {
     /// The partitions that the member reports owning, or `None` if it didn't report any list.
     pub(super) owned: Option<&'a [TopicPartitions]>,
     /// Returns `true` if any member still owns the partition.
-    pub(super) is_taken: &'a dyn Fn(Uuid, i32) -> bool,
+    pub(super) is_owned: &'a dyn Fn(Uuid, i32) -> bool,
 }
 
 impl Target<'_> {
@@ -32,14 +32,14 @@ impl Target<'_> {
         match member.state {
             MemberState::Stable if member.epoch == self.epoch => Ok(member.clone()),
             MemberState::UnrevokedPartitions if self.still_owns(&member.revoking) => Ok(member.clone()),
-            MemberState::UnrevokedPartitions => Ok(self.next(member, member.epoch + 1)),
-            MemberState::Stable | MemberState::UnreleasedPartitions => Ok(self.next(member, member.epoch)),
+            MemberState::UnrevokedPartitions => Ok(self.next_assignment(member, member.epoch + 1)),
+            MemberState::Stable | MemberState::UnreleasedPartitions => Ok(self.next_assignment(member, member.epoch)),
             MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(GroupRejection::new(
                 ErrorCode::FENCED_MEMBER_EPOCH,
                 "The consumer group member is in a unknown state. The member must abandon all its partitions and \
                  rejoin.",
             )),
-            MemberState::Unknown => Ok(self.next(member, self.epoch)),
+            MemberState::Unknown => Ok(self.next_assignment(member, self.epoch)),
         }
     }
 
@@ -49,27 +49,27 @@ impl Target<'_> {
         owned.iter().any(|topic| topic.partitions.iter().any(|index| revoking.contains(topic.topic_id, *index)))
     }
 
-    fn next(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
-        let keeps = member.assigned.filter(|topic, index| self.partitions.contains(topic, index));
-        let gives = member.assigned.filter(|topic, index| !self.partitions.contains(topic, index));
+    fn next_assignment(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
+        let kept = member.assigned.filter(|topic, index| self.partitions.contains(topic, index));
+        let revoked = member.assigned.filter(|topic, index| !self.partitions.contains(topic, index));
         let mut next = member.clone();
         next.previous_epoch = member.epoch;
-        if !gives.is_empty() && self.still_owns(&gives) {
+        if !revoked.is_empty() && self.still_owns(&revoked) {
             next.epoch = epoch;
             next.state = MemberState::UnrevokedPartitions;
-            next.assigned = keeps;
-            next.revoking = gives;
+            next.assigned = kept;
+            next.revoking = revoked;
             return next;
         }
-        let mut waits = false;
-        let takes = |topic, index| {
-            let is_free = keeps.contains(topic, index) || !(self.is_taken)(topic, index);
-            waits |= !is_free;
+        let mut has_unreleased = false;
+        let can_assign = |topic, index| {
+            let is_free = kept.contains(topic, index) || !(self.is_owned)(topic, index);
+            has_unreleased |= !is_free;
             is_free
         };
-        next.assigned = self.partitions.filter(takes);
+        next.assigned = self.partitions.filter(can_assign);
         next.epoch = self.epoch;
-        next.state = if waits { MemberState::UnreleasedPartitions } else { MemberState::Stable };
+        next.state = if has_unreleased { MemberState::UnreleasedPartitions } else { MemberState::Stable };
         next.revoking = Partitions::default();
         next
     }

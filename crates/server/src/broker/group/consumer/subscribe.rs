@@ -9,7 +9,7 @@ use super::group::ConsumerGroup;
 use super::image::ClusterImage;
 use super::member::{ConsumerMember, MemberState};
 use super::reconcile::Target;
-use super::refused::GroupRejection;
+use super::rejection::GroupRejection;
 use crate::base::SortedSet;
 use crate::broker::group::effect::{GroupEvent, Turn};
 use crate::broker::group::shard::GroupShard;
@@ -24,7 +24,7 @@ const REFRESH_INTERVAL_MS: i64 = i32::MAX as i64;
 
 impl GroupShard {
     /// Writes a member's metadata if it changed. Returns `true` if the group epoch must be bumped.
-    pub(super) fn subscribe(
+    pub(super) fn update_subscription(
         &mut self,
         turn: &Turn<'_>,
         draft: &mut Draft,
@@ -32,30 +32,30 @@ impl GroupShard {
         updated: &ConsumerMember,
     ) -> Result<bool, GroupRejection> {
         // A new group always advances past epoch 0.
-        let mut bump = draft.group.epoch == 0;
+        let mut bump_epoch = draft.group.epoch == 0;
         let before = draft.group.clone();
         if updated != member {
             draft.write(updated.metadata_record(&before.group_id));
-            bump |= updated.topics != member.topics;
+            bump_epoch |= updated.topics != member.topics;
         }
-        bump |= self.subscribe_to_regex(turn, draft, &before, member, updated)?;
-        Ok(bump)
+        bump_epoch |= self.subscribe_to_regex(turn, draft, &before, member, updated)?;
+        Ok(bump_epoch)
     }
 
-    /// Bumps the group epoch if `bump` is set or the group's topics have changed.
-    pub(super) fn update_epoch(&mut self, turn: &Turn<'_>, draft: &mut Draft, bump: bool) {
+    /// Bumps the group epoch if `bump_epoch` is set or the group's topics have changed.
+    pub(super) fn update_epoch(&mut self, turn: &Turn<'_>, draft: &mut Draft, bump_epoch: bool) {
         let now_ms = turn.now_ms();
         let group_id = draft.group.group_id.clone();
         // Ignore a deadline that was set for an epoch that never made it into the log.
         let is_fresh = |(until_ms, epoch): &(i64, i32)| now_ms < *until_ms && draft.group.epoch >= *epoch;
-        if !bump && self.topics_known_until.get(&group_id).is_some_and(is_fresh) {
+        if !bump_epoch && self.metadata_refresh_deadlines.get(&group_id).is_some_and(is_fresh) {
             return;
         }
-        let hash = self.image.hash_of(draft.group.subscribed_topics(), &mut self.topic_hashes);
-        if bump || hash != draft.group.metadata_hash {
-            draft.next_epoch(hash);
+        let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
+        if bump_epoch || hash != draft.group.metadata_hash {
+            draft.bump_epoch(hash);
         }
-        self.topics_known_until.insert(group_id.clone(), (now_ms + REFRESH_INTERVAL_MS, draft.group.epoch));
+        self.metadata_refresh_deadlines.insert(group_id.clone(), (now_ms + REFRESH_INTERVAL_MS, draft.group.epoch));
         if draft.group.has_partition_metadata {
             draft.write(super::draft::partition_metadata_tombstone(&group_id));
         }
@@ -68,8 +68,8 @@ impl GroupShard {
             return Ok(None);
         }
         let assignor = self.assignor_of(&draft.group);
-        let assigned = assign(&draft.group, &self.image, assignor).map_err(|why| {
-            let message = format!("Failed to compute a new target assignment for epoch {epoch}: {why}");
+        let assigned = assign(&draft.group, &self.image, assignor).map_err(|reason| {
+            let message = format!("Failed to compute a new target assignment for epoch {epoch}: {reason}");
             GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, message)
         })?;
         let group_id = draft.group.group_id.clone();
@@ -91,8 +91,8 @@ impl GroupShard {
     /// Returns the members' preferred assignor, or else the first one configured on the broker.
     pub fn assignor_of(&self, group: &ConsumerGroup) -> ServerAssignor {
         let assignors = &self.config.consumer.assignors;
-        let wished = group.preferred_assignor().and_then(|name| assignors.iter().find(|known| *known.name == **name));
-        wished.or_else(|| assignors.first()).copied().unwrap_or(ServerAssignor::UNIFORM)
+        let preferred = group.preferred_assignor().and_then(|name| assignors.iter().find(|assignor| *assignor.name == **name));
+        preferred.or_else(|| assignors.first()).copied().unwrap_or(ServerAssignor::UNIFORM)
     }
 
     /// Moves a member one step toward its target assignment. The member has its rebalance timeout to revoke any
@@ -109,8 +109,8 @@ impl GroupShard {
             return Ok(member.clone());
         }
         let partitions = &draft.group.target(&member.member_id);
-        let is_taken = &|topic, index| draft.group.is_taken(topic, index);
-        let next = Target { epoch, partitions, owned, is_taken }.reconcile(member)?;
+        let is_owned = &|topic, index| draft.group.is_owned(topic, index);
+        let next = Target { epoch, partitions, owned, is_owned }.reconcile(member)?;
         if next == *member {
             return Ok(next);
         }
@@ -135,8 +135,8 @@ impl GroupShard {
 }
 
 /// Returns the existing topics that a member subscribes to, by name or by regular expression.
-fn topics_of(group: &ConsumerGroup, image: &ClusterImage, member: &ConsumerMember) -> Arc<SortedSet<Uuid>> {
-    let resolved = group.resolved.get(&member.regex).into_iter().flat_map(|regex| &*regex.topics);
+fn subscribed_topic_ids(group: &ConsumerGroup, image: &ClusterImage, member: &ConsumerMember) -> Arc<SortedSet<Uuid>> {
+    let resolved = group.resolved_regexes.get(&member.regex).into_iter().flat_map(|regex| &*regex.topics);
     let ids = member.topics.iter().chain(resolved).filter_map(|name| image.topic(name)).map(|topic| topic.id);
     Arc::new(ids.collect())
 }
@@ -148,16 +148,16 @@ fn assign(
     assignor: ServerAssignor,
 ) -> Result<Vec<super::partitions::Partitions>, String> {
     let is_homogeneous = group.is_homogeneous();
-    let mut of_all = None;
+    let mut shared_topics = None;
     let members = group.members().map(|member| {
-        let topics = match (&of_all, is_homogeneous) {
+        let topics = match (&shared_topics, is_homogeneous) {
             (Some(topics), true) => Arc::clone(topics),
-            _ => topics_of(group, image, member),
+            _ => subscribed_topic_ids(group, image, member),
         };
-        of_all.get_or_insert_with(|| topics.clone());
+        shared_topics.get_or_insert_with(|| topics.clone());
         let assigned = group.target(&member.member_id);
         MemberSpec { member_id: &member.member_id, instance: member.instance.as_ref(), topics, assigned }
     });
     let members: Vec<MemberSpec<'_>> = members.collect();
-    (assignor.assign)(&members, is_homogeneous, &|topic| image.partitions(topic))
+    (assignor.assign)(&members, is_homogeneous, &|topic| image.partition_count(topic))
 }

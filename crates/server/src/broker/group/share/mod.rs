@@ -8,7 +8,7 @@ mod assignor;
 mod heartbeat;
 mod state;
 
-pub(in crate::broker) use heartbeat::refusal;
+pub(in crate::broker) use heartbeat::error_response;
 pub use state::StateChange;
 
 use super::shard::GroupShard;
@@ -91,11 +91,11 @@ impl ShareGroup {
     }
 
     fn member_mut(&mut self, id: &StrBytes) -> &mut ShareMember {
-        let at = self.members.partition_point(|member| member.id < *id);
-        if self.members.get(at).is_none_or(|member| member.id != *id) {
-            self.members.insert(at, ShareMember { id: id.clone(), ..ShareMember::default() });
+        let index = self.members.partition_point(|member| member.id < *id);
+        if self.members.get(index).is_none_or(|member| member.id != *id) {
+            self.members.insert(index, ShareMember { id: id.clone(), ..ShareMember::default() });
         }
-        &mut self.members[at]
+        &mut self.members[index]
     }
 
     /// Applies a change to this copy of the group, and adds its record to `records`.
@@ -109,15 +109,15 @@ impl ShareGroup {
     }
 }
 
-/// Returns a copy of a share group, or a new one if `creates` is set. Fails if the ID belongs to another type of group.
-fn find(known: &GroupSnapshot, id: &StrBytes, creates: bool) -> Result<ShareGroup, Rejection> {
-    let why = match known.share_group(id) {
+/// Returns a copy of a share group, or a new one if `create_if_missing` is set. Fails if the ID belongs to another type of group.
+fn find_share_group(snapshot: &GroupSnapshot, id: &StrBytes, create_if_missing: bool) -> Result<ShareGroup, Rejection> {
+    let reason = match snapshot.share_group(id) {
         Some(group) => return Ok(group.clone()),
-        None if known.has_group(id) => "is not a share group",
-        None if creates => return Ok(ShareGroup::new(id.clone())),
+        None if snapshot.has_group(id) => "is not a share group",
+        None if create_if_missing => return Ok(ShareGroup::new(id.clone())),
         None => "not found",
     };
-    Err((ErrorCode::GROUP_ID_NOT_FOUND, format!("Group {id} {why}.")))
+    Err((ErrorCode::GROUP_ID_NOT_FOUND, format!("Group {id} {reason}.")))
 }
 
 impl GroupShard {
@@ -136,14 +136,14 @@ impl GroupShard {
 
     /// Describes a group from committed state. The caller fills in its ID and authorized operations.
     pub(in crate::broker) fn describe_share_group(&self, id: &StrBytes) -> DescribedGroup {
-        let group = match find(self.timeline.committed(), id, false) {
+        let group = match find_share_group(self.timeline.committed(), id, false) {
             Ok(group) => group,
-            Err((error, why)) => {
-                return DescribedGroup { error_code: error.0, error_message: Some(why.into()), ..Default::default() };
+            Err((error, message)) => {
+                return DescribedGroup { error_code: error.0, error_message: Some(message.into()), ..Default::default() };
             }
         };
-        let named = |TopicPartitions { topic_id, partitions }| {
-            Some(NamedPartitions { topic_id, topic_name: self.image.name(topic_id)?, partitions })
+        let with_topic_name = |TopicPartitions { topic_id, partitions }| {
+            Some(NamedPartitions { topic_id, topic_name: self.image.topic_name(topic_id)?, partitions })
         };
         let member = |ShareMember { id, metadata, current, .. }| DescribedMember {
             member_id: id,
@@ -153,7 +153,7 @@ impl GroupShard {
             client_host: metadata.client_host,
             subscribed_topic_names: metadata.topics,
             assignment: NamedAssignment {
-                topic_partitions: current.partitions.into_iter().filter_map(named).collect(),
+                topic_partitions: current.partitions.into_iter().filter_map(with_topic_name).collect(),
             },
         };
         DescribedGroup {
@@ -166,13 +166,13 @@ impl GroupShard {
         }
     }
 
-    fn by_name(&self, topics: &[TopicPartitions]) -> Vec<TopicPartition> {
-        let mut all = Vec::new();
+    fn to_topic_partitions(&self, topics: &[TopicPartitions]) -> Vec<TopicPartition> {
+        let mut partitions = Vec::new();
         for topic in topics {
-            let Some(name) = self.image.name(topic.topic_id) else { continue };
-            all.extend(topic.partitions.iter().map(|index| TopicPartition::new(&*name, *index)));
+            let Some(name) = self.image.topic_name(topic.topic_id) else { continue };
+            partitions.extend(topic.partitions.iter().map(|index| TopicPartition::new(&*name, *index)));
         }
-        all
+        partitions
     }
 
     /// Returns the share groups, including uncommitted changes.
@@ -182,13 +182,13 @@ impl GroupShard {
                 id: (*member.id).into(),
                 client: (*member.metadata.client_id).into(),
                 host: (*member.metadata.client_host).into(),
-                assigned: self.by_name(&member.current.partitions),
-                target: Some((member.current.epoch, self.by_name(member.target()))),
+                assigned: self.to_topic_partitions(&member.current.partitions),
+                target: Some((member.current.epoch, self.to_topic_partitions(member.target()))),
                 session: self.session(&group.id, &member.id),
                 ..MemberInfo::default()
             });
             ShareGroupInfo { id: (*group.id).into(), epoch: group.epoch.epoch, members: members.collect() }
         };
-        self.timeline.now().share_groups().map(info).collect()
+        self.timeline.current().share_groups().map(info).collect()
     }
 }

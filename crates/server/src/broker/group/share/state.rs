@@ -3,7 +3,7 @@
 //! A partition is logged as initializing or deleting before the share coordinator is called. If the group coordinator
 //! fails over in between, its successor knows that the state may exist.
 
-use super::{ShareGroup, find};
+use super::{ShareGroup, find_share_group};
 use crate::base::Sort;
 use crate::broker::group::effect::{Effect, GroupEvent, Turn};
 use crate::broker::group::shard::GroupShard;
@@ -37,7 +37,7 @@ impl StateChange {
         Self { operation: 0, api, group: group.clone(), epoch: 0, topics, error: ErrorCode::NONE, message: None }
     }
 
-    pub(in crate::broker) fn topic(
+    pub(in crate::broker) fn topic_offsets(
         name: &StrBytes,
         topic_id: Uuid,
         indexes: &[i32],
@@ -54,13 +54,13 @@ impl StateChange {
     }
 }
 
-fn has(list: &[NamedPartitions], id: Uuid, index: Option<i32>) -> bool {
+fn contains(list: &[NamedPartitions], id: Uuid, index: Option<i32>) -> bool {
     list.iter().any(|topic| topic.topic_id == id && index.is_none_or(|index| topic.partitions.contains(&index)))
 }
 
 /// Adds a topic to a list, along with its partitions that have no error.
-fn add(list: &mut Vec<NamedPartitions>, topic: &TopicOffsets) {
-    let at = list.iter().position(|known| known.topic_id == topic.topic_id).unwrap_or_else(|| {
+fn add_topic(list: &mut Vec<NamedPartitions>, topic: &TopicOffsets) {
+    let index = list.iter().position(|existing| existing.topic_id == topic.topic_id).unwrap_or_else(|| {
         list.push(NamedPartitions {
             topic_id: topic.topic_id,
             topic_name: topic.topic_name.clone(),
@@ -68,39 +68,38 @@ fn add(list: &mut Vec<NamedPartitions>, topic: &TopicOffsets) {
         });
         list.len() - 1
     });
-    let partitions = &mut list[at].partitions;
+    let partitions = &mut list[index].partitions;
     partitions.extend(topic.partitions.iter().filter(|it| it.error_code == 0).map(|it| it.partition_index));
     partitions.order();
     partitions.dedup();
 }
 
-fn remove(list: &mut Vec<NamedPartitions>, id: Uuid) {
+fn remove_topic(list: &mut Vec<NamedPartitions>, id: Uuid) {
     list.retain(|topic| topic.topic_id != id);
 }
 
-fn record(group: &ShareGroup, partitions: StatePartitions) -> GroupRecord {
+fn partitions_record(group: &ShareGroup, partitions: StatePartitions) -> GroupRecord {
     group.record(&StrBytes::new(), ShareGroupValue::Partitions(Some(partitions)))
 }
 
 impl GroupShard {
-    /// Returns `partitions` without the topics that have been deleted.
-    pub(super) fn existing(&self, partitions: &StatePartitions) -> StatePartitions {
-        let mut all = partitions.clone();
-        for list in [&mut all.initializing, &mut all.initialized, &mut all.deleting] {
-            list.retain(|topic| self.image.partitions(topic.topic_id).is_some());
+    pub(super) fn without_deleted_topics(&self, partitions: &StatePartitions) -> StatePartitions {
+        let mut state = partitions.clone();
+        for list in [&mut state.initializing, &mut state.initialized, &mut state.deleting] {
+            list.retain(|topic| self.image.partition_count(topic.topic_id).is_some());
         }
-        all
+        state
     }
 
-    /// Returns the topics that a share group has state for. Unless `is_settled` is set, this includes those that may
+    /// Returns the topics that a share group has state for. Unless `only_initialized` is set, this includes those that may
     /// have state.
-    pub(in crate::broker) fn share_state_topics(&self, id: &StrBytes, is_settled: bool) -> Vec<TopicOffsets> {
-        let Some(group) = self.timeline.now().share_group(id) else { return Vec::new() };
-        let StatePartitions { initializing, initialized, deleting } = self.existing(&group.partitions);
+    pub(in crate::broker) fn share_state_topics(&self, id: &StrBytes, only_initialized: bool) -> Vec<TopicOffsets> {
+        let Some(group) = self.timeline.current().share_group(id) else { return Vec::new() };
+        let StatePartitions { initializing, initialized, deleting } = self.without_deleted_topics(&group.partitions);
         let mut topics: Vec<TopicOffsets> = Vec::new();
-        for topic in [initialized, initializing, deleting].iter().take(if is_settled { 1 } else { 3 }).flatten() {
-            if topics.iter().all(|known| known.topic_id != topic.topic_id) {
-                topics.push(StateChange::topic(&topic.topic_name, topic.topic_id, &topic.partitions, -1));
+        for topic in [initialized, initializing, deleting].iter().take(if only_initialized { 1 } else { 3 }).flatten() {
+            if topics.iter().all(|existing| existing.topic_id != topic.topic_id) {
+                topics.push(StateChange::topic_offsets(&topic.topic_name, topic.topic_id, &topic.partitions, -1));
             }
         }
         topics
@@ -113,22 +112,22 @@ impl GroupShard {
         group: &ShareGroup,
         records: &mut Vec<GroupRecord>,
     ) -> Option<StateChange> {
-        let (mut state, timer) = (self.existing(&group.partitions), TimerKey::ShareInitialization(group.id.clone()));
+        let (mut state, timer) = (self.without_deleted_topics(&group.partitions), TimerKey::ShareInitialization(group.id.clone()));
         let is_waiting = self.timers.countdown(&timer).is_some();
         let mut topics = Vec::new();
         for name in group.topics().iter() {
             let Some(topic) = self.image.topic(name) else { continue };
             let is_new = |index: &i32| {
-                !(has(&state.initialized, topic.id, Some(*index))
-                    || is_waiting && has(&state.initializing, topic.id, Some(*index)))
+                !(contains(&state.initialized, topic.id, Some(*index))
+                    || is_waiting && contains(&state.initializing, topic.id, Some(*index)))
             };
-            let new: Vec<i32> = topic.partitions.keys().copied().filter(is_new).collect();
-            if !new.is_empty() {
+            let new_partitions: Vec<i32> = topic.partitions.keys().copied().filter(is_new).collect();
+            if !new_partitions.is_empty() {
                 // A partition that is added to one of the group's topics is read from its beginning.
-                let start_offset = if has(&state.initialized, topic.id, None) { 0 } else { -1 };
-                let topic = StateChange::topic(name, topic.id, &new, start_offset);
-                add(&mut state.initializing, &topic);
-                remove(&mut state.deleting, topic.topic_id);
+                let start_offset = if contains(&state.initialized, topic.id, None) { 0 } else { -1 };
+                let topic = StateChange::topic_offsets(name, topic.id, &new_partitions, start_offset);
+                add_topic(&mut state.initializing, &topic);
+                remove_topic(&mut state.deleting, topic.topic_id);
                 topics.push(topic);
             }
         }
@@ -136,7 +135,7 @@ impl GroupShard {
             return None;
         }
         self.timers.schedule(timer, turn.now, INITIALIZE_RETRY_MS, TimerTask::Plain);
-        records.push(record(group, state));
+        records.push(partitions_record(group, state));
         Some(StateChange {
             epoch: group.epoch.epoch,
             ..StateChange::new(ApiKey::InitializeShareGroupState, &group.id, topics)
@@ -145,57 +144,57 @@ impl GroupShard {
 
     /// Logs that an admin is resetting or deleting state, which requires an empty group. A reset creates the group.
     pub(in crate::broker) fn start_state_change(&mut self, turn: &mut Turn<'_>, mut change: StateChange) {
-        let deletes = change.api == ApiKey::DeleteShareGroupState;
-        let group = match find(self.timeline.now(), &change.group, !deletes) {
+        let is_delete = change.api == ApiKey::DeleteShareGroupState;
+        let group = match find_share_group(self.timeline.current(), &change.group, !is_delete) {
             Ok(group) if group.members.is_empty() => group,
             other => {
                 (change.error, change.message) =
-                    other.err().map_or((ErrorCode::NON_EMPTY_GROUP, None), |(error, why)| (error, Some(why.into())));
+                    other.err().map_or((ErrorCode::NON_EMPTY_GROUP, None), |(error, message)| (error, Some(message.into())));
                 return turn.push(Effect::Event(GroupEvent::Share(Box::new(change))));
             }
         };
-        let mut state = self.existing(&group.partitions);
+        let mut state = self.without_deleted_topics(&group.partitions);
         for topic in change.topics.iter_mut().filter(|topic| topic.error_code == 0) {
             let id = topic.topic_id;
-            if !deletes {
-                add(&mut state.initializing, topic);
-                remove(&mut state.deleting, id);
-            } else if [&state.initializing, &state.initialized, &state.deleting].iter().any(|list| has(list, id, None))
+            if !is_delete {
+                add_topic(&mut state.initializing, topic);
+                remove_topic(&mut state.deleting, id);
+            } else if [&state.initializing, &state.initialized, &state.deleting].iter().any(|list| contains(list, id, None))
             {
-                remove(&mut state.initializing, id);
-                remove(&mut state.initialized, id);
-                add(&mut state.deleting, &StateChange::topic(&topic.topic_name, id, &[], -1));
-                let all: Vec<i32> = (0..self.image.partitions(id).unwrap_or(0)).collect();
-                *topic = StateChange::topic(&topic.topic_name, id, &all, -1);
+                remove_topic(&mut state.initializing, id);
+                remove_topic(&mut state.initialized, id);
+                add_topic(&mut state.deleting, &StateChange::topic_offsets(&topic.topic_name, id, &[], -1));
+                let all_partitions: Vec<i32> = (0..self.image.partition_count(id).unwrap_or(0)).collect();
+                *topic = StateChange::topic_offsets(&topic.topic_name, id, &all_partitions, -1);
             } else {
                 topic.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
                 topic.error_message = Some(StrBytes::from_static_str("There is no offset information to delete."));
             }
         }
         change.epoch = group.epoch.epoch;
-        self.append_records(turn, vec![record(&group, state)], Replay::Now, true, Completion::Share(Box::new(change)));
+        self.append_records(turn, vec![partitions_record(&group, state)], Replay::Now, true, Completion::Share(Box::new(change)));
     }
 
     /// Logs the share coordinators' results. The next heartbeat retries a topic that couldn't be initialized.
     pub(in crate::broker) fn finish_state_change(&mut self, turn: &mut Turn<'_>, change: &StateChange) {
-        let Some(group) = self.timeline.now().share_group(&change.group) else { return };
-        let mut state = self.existing(&group.partitions);
+        let Some(group) = self.timeline.current().share_group(&change.group) else { return };
+        let mut state = self.without_deleted_topics(&group.partitions);
         for topic in &change.topics {
             match (change.api, topic.error_code) {
-                (ApiKey::DeleteShareGroupState, 0) => remove(&mut state.deleting, topic.topic_id),
+                (ApiKey::DeleteShareGroupState, 0) => remove_topic(&mut state.deleting, topic.topic_id),
                 (ApiKey::DeleteShareGroupState, _) => {}
-                (_, 0) if has(&state.initializing, topic.topic_id, None) => {
-                    add(&mut state.initialized, topic);
-                    state.initializing.retain_mut(|it| {
-                        it.partitions.retain(|index| !has(&state.initialized, it.topic_id, Some(*index)));
-                        !it.partitions.is_empty()
+                (_, 0) if contains(&state.initializing, topic.topic_id, None) => {
+                    add_topic(&mut state.initialized, topic);
+                    state.initializing.retain_mut(|initializing| {
+                        initializing.partitions.retain(|index| !contains(&state.initialized, initializing.topic_id, Some(*index)));
+                        !initializing.partitions.is_empty()
                     });
                 }
                 _ => self.timers.cancel(&TimerKey::ShareInitialization(change.group.clone())),
             }
         }
         if state != group.partitions {
-            self.append_records(turn, vec![record(group, state)], Replay::Now, true, Completion::Nothing);
+            self.append_records(turn, vec![partitions_record(group, state)], Replay::Now, true, Completion::Nothing);
         }
     }
 }

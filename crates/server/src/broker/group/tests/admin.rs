@@ -7,7 +7,7 @@ impl Lab {
         let context = self.context(&Client::new("admin"), 2);
         let groups: Vec<GroupId> = groups.iter().map(|group| GroupId(text(group))).collect();
         self.turn(|shard, turn| shard.delete_groups(turn, &context, &groups));
-        let GroupResponse::DeleteGroups(results) = self.answer(context.token.0) else {
+        let GroupResponse::DeleteGroups(results) = self.response(context.token.0) else {
             panic!("expected a delete response")
         };
         results.iter().map(|result| ErrorCode(result.error_code)).collect()
@@ -24,7 +24,7 @@ impl Lab {
 fn describing_a_stable_group_includes_member_metadata_and_assignments() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1"), Client::new("c2").with_instance("i2")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     let groups = lab.shard.describe_groups(5, &[GroupId(text("g"))]);
     let group = &groups[0];
     assert_eq!((group.error_code, &*group.group_state, &*group.protocol_data), (0, "Stable", "range"));
@@ -52,8 +52,8 @@ fn describing_an_unknown_group_depends_on_the_version() {
 #[test]
 fn groups_are_listed_by_state_and_type() {
     let mut lab = Lab::new();
-    lab.stable(&mut [Client::new("c1").of_group("a")]);
-    lab.commit_offset(&Client::new("tool").of_group("b"), "t", 1);
+    lab.form_stable_group(&mut [Client::new("c1").with_group("a")]);
+    lab.commit_offset(&Client::new("tool").with_group("b"), "t", 1);
     assert_eq!(lab.list(&[], &[]), ["a", "b"]);
     assert_eq!(lab.list(&["stable"], &[]), ["a"]);
     assert_eq!(lab.list(&["EMPTY ", "nonsense"], &["classic"]), ["b"]);
@@ -65,7 +65,7 @@ fn groups_are_listed_by_state_and_type() {
 fn only_an_empty_group_can_be_deleted_and_its_offsets_are_deleted_too() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     lab.commit_offset(&clients[0], "t", 5);
     let errors = lab.delete(&["g", "no such group"]);
     assert_eq!(errors, [ErrorCode::NON_EMPTY_GROUP, ErrorCode::GROUP_ID_NOT_FOUND]);
@@ -73,6 +73,6 @@ fn only_an_empty_group_can_be_deleted_and_its_offsets_are_deleted_too() {
     assert_eq!(lab.delete(&["g"]), [ErrorCode::NONE]);
     assert_eq!((lab.fetch_offset("g", "t"), lab.list(&[], &[])), (-1, vec![]));
     // Reusing the ID creates a new group.
-    lab.stable(&mut [Client::new("c1")]);
+    lab.form_stable_group(&mut [Client::new("c1")]);
     assert_eq!(lab.group("g").generation(), 1);
 }

@@ -13,16 +13,16 @@ use uuid::Uuid;
 
 /// Builds a cluster with these topics. Topic IDs are derived from the names.
 pub(super) fn cluster(topics: &[(&str, i32)]) -> ClusterImage {
-    let mut known = ReplicationControl::default();
+    let mut control = ReplicationControl::default();
     for (name, partitions) in topics {
-        known.replay_topic(&TopicRecord { name: text(name), topic_id: topic_id(name) });
+        control.replay_topic(&TopicRecord { name: text(name), topic_id: topic_id(name) });
         for partition_id in 0..*partitions {
             let record = PartitionRecord { topic_id: topic_id(name), partition_id, ..Default::default() };
-            known.replay_partition(&record);
+            control.replay_partition(&record);
         }
     }
     // Each topic takes at least one metadata record.
-    ClusterImage::of_topics(known, topics.len() as i64)
+    ClusterImage::of_topics(control, topics.len() as i64)
 }
 
 fn topic_id(name: &str) -> Uuid {
@@ -39,7 +39,7 @@ pub(super) struct Consumer {
     topics: Vec<&'static str>,
     regex: Option<&'static str>,
     /// Whether the next heartbeat must report the owned partitions.
-    acknowledges: bool,
+    must_acknowledge: bool,
 }
 
 impl Consumer {
@@ -51,12 +51,12 @@ impl Consumer {
             owned: SortedSet::new(),
             topics: vec!["t"],
             regex: None,
-            acknowledges: false,
+            must_acknowledge: false,
         }
     }
 
     fn request(&self) -> ConsumerGroupHeartbeatRequest {
-        let joins = self.epoch == 0;
+        let is_joining = self.epoch == 0;
         let owned = self
             .owned
             .iter()
@@ -67,14 +67,14 @@ impl Consumer {
             .with_member_id(self.id.clone())
             .with_member_epoch(self.epoch)
             .with_instance_id(self.instance.clone())
-            .with_rebalance_timeout_ms(if joins { 60_000 } else { -1 })
-            .with_subscribed_topic_names((joins && self.regex.is_none()).then_some(topics))
-            .with_subscribed_topic_regex(self.regex.filter(|_| joins).map(text))
-            .with_topic_partitions((joins || self.acknowledges).then(|| owned.collect()))
+            .with_rebalance_timeout_ms(if is_joining { 60_000 } else { -1 })
+            .with_subscribed_topic_names((is_joining && self.regex.is_none()).then_some(topics))
+            .with_subscribed_topic_regex(self.regex.filter(|_| is_joining).map(text))
+            .with_topic_partitions((is_joining || self.must_acknowledge).then(|| owned.collect()))
     }
 
     /// Returns the partitions of `topic` that this consumer owns.
-    fn has(&self, topic: &str) -> Vec<i32> {
+    fn owned_partitions(&self, topic: &str) -> Vec<i32> {
         self.owned.iter().filter(|(id, _)| *id == topic_id(topic)).map(|(_, index)| *index).collect()
     }
 }
@@ -97,26 +97,26 @@ impl Lab {
         context.token.0
     }
 
-    fn heartbeat_answer(&self, request: u64) -> &ConsumerGroupHeartbeatResponse {
-        let GroupResponse::ConsumerHeartbeat(answer) = self.answer(request) else {
+    fn heartbeat_response(&self, request: u64) -> &ConsumerGroupHeartbeatResponse {
+        let GroupResponse::ConsumerHeartbeat(response) = self.response(request) else {
             panic!("expected a heartbeat response")
         };
-        answer
+        response
     }
 
     /// Sends a heartbeat and applies the response. A fenced consumer drops its partitions and rejoins on its next
     /// heartbeat.
-    pub(super) fn beat(&mut self, consumer: &mut Consumer) -> ErrorCode {
+    pub(super) fn consumer_heartbeat(&mut self, consumer: &mut Consumer) -> ErrorCode {
         let request = self.send(1, &consumer.request());
-        let answer = self.heartbeat_answer(request).clone();
-        let error = ErrorCode(answer.error_code);
+        let response = self.heartbeat_response(request).clone();
+        let error = ErrorCode(response.error_code);
         if !error.is_ok() {
             (consumer.epoch, consumer.owned) = (0, SortedSet::new());
             return error;
         }
-        consumer.epoch = answer.member_epoch;
-        consumer.acknowledges = answer.assignment.is_some();
-        if let Some(assignment) = answer.assignment {
+        consumer.epoch = response.member_epoch;
+        consumer.must_acknowledge = response.assignment.is_some();
+        if let Some(assignment) = response.assignment {
             let topics = assignment.topic_partitions.into_iter();
             consumer.owned = topics.flat_map(|it| it.partitions.into_iter().map(move |p| (it.topic_id, p))).collect();
         }
@@ -124,26 +124,26 @@ impl Lab {
     }
 
     /// Sends heartbeats from all consumers until nothing changes.
-    pub(super) fn settle(&mut self, consumers: &mut [Consumer]) {
+    pub(super) fn heartbeat_until_stable(&mut self, consumers: &mut [Consumer]) {
         for _ in 0..20 {
             consumers.iter_mut().for_each(|consumer| {
-                self.beat(consumer);
+                self.consumer_heartbeat(consumer);
             });
             self.wait(5_000);
-            if self.consumers().state() == ConsumerGroupState::Stable && consumers.iter().all(|it| !it.acknowledges) {
+            if self.consumer_group().state() == ConsumerGroupState::Stable && consumers.iter().all(|it| !it.must_acknowledge) {
                 return;
             }
         }
-        panic!("the group did not converge: {:?}", self.consumers());
+        panic!("the group did not converge: {:?}", self.consumer_group());
     }
 
-    fn consumers(&self) -> &ConsumerGroup {
+    fn consumer_group(&self) -> &ConsumerGroup {
         self.shard.consumer_group(&text("g")).expect("the group exists")
     }
 
     fn leave_with(&mut self, consumer: &Consumer, epoch: i32) -> ErrorCode {
         let request = self.send(1, &consumer.request().with_member_epoch(epoch));
-        ErrorCode(self.heartbeat_answer(request).error_code)
+        ErrorCode(self.heartbeat_response(request).error_code)
     }
 }
 
@@ -153,33 +153,33 @@ impl Lab {
 fn a_partition_is_revoked_before_it_is_reassigned() {
     let mut lab = Lab::in_cluster(&[("t", 3)]);
     let (mut a, mut b) = (Consumer::new("a"), Consumer::new("b"));
-    lab.beat(&mut a);
-    assert_eq!((a.epoch, a.has("t")), (1, vec![0, 1, 2]));
-    lab.beat(&mut b);
-    assert_eq!((b.epoch, b.has("t")), (2, vec![]));
-    lab.beat(&mut a);
-    assert_eq!((a.epoch, a.has("t")), (1, vec![0, 1]), "the member learns what to keep while in its old epoch");
-    assert_eq!(lab.consumers().member(&a.id).unwrap().state, MemberState::UnrevokedPartitions);
-    lab.beat(&mut b);
+    lab.consumer_heartbeat(&mut a);
+    assert_eq!((a.epoch, a.owned_partitions("t")), (1, vec![0, 1, 2]));
+    lab.consumer_heartbeat(&mut b);
+    assert_eq!((b.epoch, b.owned_partitions("t")), (2, vec![]));
+    lab.consumer_heartbeat(&mut a);
+    assert_eq!((a.epoch, a.owned_partitions("t")), (1, vec![0, 1]), "the member learns what to keep while in its old epoch");
+    assert_eq!(lab.consumer_group().member(&a.id).unwrap().state, MemberState::UnrevokedPartitions);
+    lab.consumer_heartbeat(&mut b);
     assert!(b.owned.is_empty(), "the partition has not been revoked yet");
-    lab.beat(&mut a);
+    lab.consumer_heartbeat(&mut a);
     assert_eq!(a.epoch, 2);
-    lab.beat(&mut b);
-    assert_eq!(b.has("t"), [2]);
-    assert_eq!(lab.consumers().state(), ConsumerGroupState::Stable);
+    lab.consumer_heartbeat(&mut b);
+    assert_eq!(b.owned_partitions("t"), [2]);
+    assert_eq!(lab.consumer_group().state(), ConsumerGroupState::Stable);
 }
 
 #[test]
 fn session_timeout_removes_a_member_and_reassigns_its_partitions() {
     let mut lab = Lab::in_cluster(&[("t", 2)]);
-    let mut both = [Consumer::new("a"), Consumer::new("b")];
-    lab.settle(&mut both);
+    let mut consumers = [Consumer::new("a"), Consumer::new("b")];
+    lab.heartbeat_until_stable(&mut consumers);
     for _ in 0..10 {
         lab.wait(5_000);
-        lab.beat(&mut both[0]);
+        lab.consumer_heartbeat(&mut consumers[0]);
     }
-    assert_eq!((lab.consumers().members().len(), both[0].has("t")), (1, vec![0, 1]));
-    assert_eq!(lab.beat(&mut both[1]), ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!((lab.consumer_group().members().len(), consumers[0].owned_partitions("t")), (1, vec![0, 1]));
+    assert_eq!(lab.consumer_heartbeat(&mut consumers[1]), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
 /// The member is told to revoke a partition but never does.
@@ -187,15 +187,15 @@ fn session_timeout_removes_a_member_and_reassigns_its_partitions() {
 fn a_member_that_does_not_revoke_in_time_is_removed() {
     let mut lab = Lab::in_cluster(&[("t", 2)]);
     let (mut a, mut b) = (Consumer::new("a"), Consumer::new("b"));
-    lab.beat(&mut a);
-    lab.beat(&mut b);
-    lab.beat(&mut a);
-    a.acknowledges = false;
+    lab.consumer_heartbeat(&mut a);
+    lab.consumer_heartbeat(&mut b);
+    lab.consumer_heartbeat(&mut a);
+    a.must_acknowledge = false;
     for _ in 0..13 {
         lab.wait(5_000);
-        lab.beat(&mut b);
+        lab.consumer_heartbeat(&mut b);
         if a.epoch != 0 {
-            lab.beat(&mut a);
+            lab.consumer_heartbeat(&mut a);
         }
     }
     let removed = lab.events.iter().any(|event| {
@@ -203,65 +203,65 @@ fn a_member_that_does_not_revoke_in_time_is_removed() {
         matches!(event, GroupEvent::Removed { member_id, why: Removal::DidNotRevoke, .. } if member_id.ends_with(&*a.id))
     });
     assert!(removed, "{:?}", lab.events);
-    assert_eq!(b.has("t"), [0, 1]);
+    assert_eq!(b.owned_partitions("t"), [0, 1]);
 }
 
 #[test]
 fn a_static_member_keeps_its_assignment_while_temporarily_gone() {
     let mut lab = Lab::in_cluster(&[("t", 2)]);
-    let of_instance = |id: &str| Consumer { instance: Some(text("i")), ..Consumer::new(id) };
-    let mut both = [of_instance("a"), Consumer::new("b")];
-    lab.settle(&mut both);
-    let mut again = of_instance("a2");
-    assert_eq!(lab.beat(&mut again), ErrorCode::UNRELEASED_INSTANCE_ID, "the old member has not left");
-    assert_eq!(lab.leave_with(&both[0], -2), ErrorCode::NONE);
-    let epoch = lab.consumers().epoch();
-    assert_eq!(lab.beat(&mut again), ErrorCode::NONE);
-    assert_eq!((again.owned.clone(), lab.consumers().epoch()), (both[0].owned.clone(), epoch), "no rebalance occurs");
-    assert_eq!(lab.beat(&mut both[0]), ErrorCode::FENCED_INSTANCE_ID);
-    assert_eq!(lab.leave_with(&again, -1), ErrorCode::NONE);
-    assert_eq!(lab.consumers().members().len(), 1);
+    let static_consumer = |id: &str| Consumer { instance: Some(text("i")), ..Consumer::new(id) };
+    let mut consumers = [static_consumer("a"), Consumer::new("b")];
+    lab.heartbeat_until_stable(&mut consumers);
+    let mut restarted = static_consumer("a2");
+    assert_eq!(lab.consumer_heartbeat(&mut restarted), ErrorCode::UNRELEASED_INSTANCE_ID, "the old member has not left");
+    assert_eq!(lab.leave_with(&consumers[0], -2), ErrorCode::NONE);
+    let epoch = lab.consumer_group().epoch();
+    assert_eq!(lab.consumer_heartbeat(&mut restarted), ErrorCode::NONE);
+    assert_eq!((restarted.owned.clone(), lab.consumer_group().epoch()), (consumers[0].owned.clone(), epoch), "no rebalance occurs");
+    assert_eq!(lab.consumer_heartbeat(&mut consumers[0]), ErrorCode::FENCED_INSTANCE_ID);
+    assert_eq!(lab.leave_with(&restarted, -1), ErrorCode::NONE);
+    assert_eq!(lab.consumer_group().members().len(), 1);
 }
 
 #[test]
 fn creating_expanding_or_deleting_a_topic_triggers_a_new_assignment() {
     let mut lab = Lab::in_cluster(&[("t", 1)]);
-    let mut all = [Consumer { topics: vec!["t", "u"], ..Consumer::new("a") }];
-    lab.settle(&mut all);
-    assert_eq!((all[0].epoch, all[0].owned.len()), (1, 1));
+    let mut consumers = [Consumer { topics: vec!["t", "u"], ..Consumer::new("a") }];
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!((consumers[0].epoch, consumers[0].owned.len()), (1, 1));
     lab.change_topics(&[("t", 3)], &["t"]);
-    lab.settle(&mut all);
-    assert_eq!((all[0].epoch, all[0].has("t")), (2, vec![0, 1, 2]));
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!((consumers[0].epoch, consumers[0].owned_partitions("t")), (2, vec![0, 1, 2]));
     lab.change_topics(&[("t", 3), ("u", 1)], &["u"]);
-    lab.settle(&mut all);
-    assert_eq!((all[0].epoch, all[0].has("u")), (3, vec![0]));
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!((consumers[0].epoch, consumers[0].owned_partitions("u")), (3, vec![0]));
     lab.change_topics(&[("u", 1)], &["t"]);
-    lab.settle(&mut all);
-    assert_eq!((all[0].epoch, all[0].has("t"), all[0].has("u")), (4, vec![], vec![0]));
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!((consumers[0].epoch, consumers[0].owned_partitions("t"), consumers[0].owned_partitions("u")), (4, vec![], vec![0]));
 }
 
 #[test]
 fn a_regular_expression_is_resolved_in_the_background() {
     let mut lab = Lab::in_cluster(&[("orders", 2), ("others", 1)]);
-    let mut all = [Consumer { regex: Some("ord.*"), ..Consumer::new("a") }];
-    lab.beat(&mut all[0]);
-    assert_eq!(all[0].owned.len(), 0, "the expression is not resolved yet");
-    lab.settle(&mut all);
-    assert_eq!((all[0].has("orders"), all[0].has("others")), (vec![0, 1], vec![]));
+    let mut consumers = [Consumer { regex: Some("ord.*"), ..Consumer::new("a") }];
+    lab.consumer_heartbeat(&mut consumers[0]);
+    assert_eq!(consumers[0].owned.len(), 0, "the expression is not resolved yet");
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!((consumers[0].owned_partitions("orders"), consumers[0].owned_partitions("others")), (vec![0, 1], vec![]));
     lab.wait(10_001);
     lab.change_topics(&[("orders", 2), ("others", 1), ("ordinary", 1)], &["ordinary"]);
-    lab.settle(&mut all);
-    lab.settle(&mut all);
-    assert_eq!(all[0].has("ordinary"), [0]);
+    lab.heartbeat_until_stable(&mut consumers);
+    lab.heartbeat_until_stable(&mut consumers);
+    assert_eq!(consumers[0].owned_partitions("ordinary"), [0]);
     let mut wrong = Consumer { regex: Some("(a"), ..Consumer::new("b") };
     let request = lab.send(1, &wrong.request());
-    let answer = lab.heartbeat_answer(request);
-    assert_eq!(ErrorCode(answer.error_code), ErrorCode::INVALID_REGULAR_EXPRESSION);
+    let response = lab.heartbeat_response(request);
+    assert_eq!(ErrorCode(response.error_code), ErrorCode::INVALID_REGULAR_EXPRESSION);
     let message = "SubscribedTopicRegex `(a` is not a valid regular expression: missing closing ).";
-    assert_eq!(answer.error_message.as_deref(), Some(message));
+    assert_eq!(response.error_message.as_deref(), Some(message));
     wrong.regex = Some("ord.*");
-    lab.beat(&mut wrong);
-    assert_eq!(lab.consumers().members().len(), 2);
+    lab.consumer_heartbeat(&mut wrong);
+    assert_eq!(lab.consumer_group().members().len(), 2);
 }
 
 /// If the log rejects the write, it's rolled back and the member isn't in the group.
@@ -269,21 +269,21 @@ fn a_regular_expression_is_resolved_in_the_background() {
 fn a_heartbeat_whose_write_fails_changes_nothing() {
     let mut lab = Lab::in_cluster(&[("t", 2)]);
     let mut a = Consumer::new("a");
-    lab.beat(&mut a);
-    lab.commits = false;
+    lab.consumer_heartbeat(&mut a);
+    lab.auto_commit = false;
     let request = lab.send(1, &Consumer::new("b").request());
-    assert!(lab.is_waiting(request) && lab.consumers().members().len() == 2);
-    lab.refuse(ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    assert_eq!(lab.heartbeat_answer(request).error_code, ErrorCode::NOT_COORDINATOR.0);
-    assert_eq!((lab.consumers().members().len(), lab.consumers().epoch()), (1, 1));
+    assert!(lab.is_waiting(request) && lab.consumer_group().members().len() == 2);
+    lab.reject_writes(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    assert_eq!(lab.heartbeat_response(request).error_code, ErrorCode::NOT_COORDINATOR.0);
+    assert_eq!((lab.consumer_group().members().len(), lab.consumer_group().epoch()), (1, 1));
 }
 
 #[test]
 fn offset_commits_require_the_current_member_epoch() {
     use crate::wire::messages::offset_commit_request::*;
     let mut lab = Lab::in_cluster(&[("t", 2)]);
-    let mut both = [Consumer::new("a"), Consumer::new("b")];
-    lab.settle(&mut both);
+    let mut consumers = [Consumer::new("a"), Consumer::new("b")];
+    lab.heartbeat_until_stable(&mut consumers);
     let mut commit = |epoch: i32, member: &StrBytes| {
         let topic = OffsetCommitRequestTopic::default().with_name(TopicName(text("t")));
         let request = OffsetCommitRequest::default()
@@ -293,13 +293,13 @@ fn offset_commits_require_the_current_member_epoch() {
             .with_topics(vec![topic.with_partitions(vec![OffsetCommitRequestPartition::default()])]);
         let context = lab.context(&Client::new("c"), 9);
         lab.turn(|shard, turn| shard.commit_offsets(turn, &context, &request));
-        let GroupResponse::OffsetCommit(answer) = lab.answer(context.token.0) else {
+        let GroupResponse::OffsetCommit(response) = lab.response(context.token.0) else {
             panic!("expected a commit response")
         };
-        ErrorCode(answer.topics[0].partitions[0].error_code)
+        ErrorCode(response.topics[0].partitions[0].error_code)
     };
-    assert_eq!(commit(both[0].epoch, &both[0].id), ErrorCode::NONE);
-    assert_eq!(commit(both[0].epoch - 1, &both[0].id), ErrorCode::STALE_MEMBER_EPOCH);
+    assert_eq!(commit(consumers[0].epoch, &consumers[0].id), ErrorCode::NONE);
+    assert_eq!(commit(consumers[0].epoch - 1, &consumers[0].id), ErrorCode::STALE_MEMBER_EPOCH);
     assert_eq!(commit(-1, &StrBytes::new()), ErrorCode::UNKNOWN_MEMBER_ID, "the group has members");
 }
 
@@ -310,26 +310,26 @@ fn a_group_is_upgraded_and_downgraded_with_its_clients() {
     let mut old = [Client::new("old")];
     let join = lab.join_with_id(&mut old[0]);
     lab.wait(3_000);
-    lab.take_joined(&mut old[0], join);
+    lab.apply_join_response(&mut old[0], join);
     // Both partitions of `t`, encoded as a classic assignment.
     const ALL: &[u8] = b"\0\x03\0\0\0\x01\0\x01t\0\0\0\x02\0\0\0\0\0\0\0\x01\xff\xff\xff\xff";
     lab.sync(&old[0], &[(&old[0].member_id, ALL)]);
     let mut new = Consumer::new("new");
-    assert_eq!(lab.beat(&mut new), ErrorCode::NONE);
-    assert!(lab.shard.group(&text("g")).is_none() && lab.consumers().members().len() == 2);
+    assert_eq!(lab.consumer_heartbeat(&mut new), ErrorCode::NONE);
+    assert!(lab.shard.group(&text("g")).is_none() && lab.consumer_group().members().len() == 2);
     assert_eq!(lab.heartbeat(&old[0]), ErrorCode::REBALANCE_IN_PROGRESS);
     let join = lab.join(&old[0]);
-    lab.take_joined(&mut old[0], join);
+    lab.apply_join_response(&mut old[0], join);
     let sync = lab.sync(&old[0], &[]);
     assert_eq!(lab.sync_error(sync), ErrorCode::NONE);
-    lab.beat(&mut new);
+    lab.consumer_heartbeat(&mut new);
     assert_eq!((new.owned.len(), lab.heartbeat(&old[0])), (1, ErrorCode::NONE));
     assert_eq!(lab.leave_with(&new, -1), ErrorCode::NONE);
     assert!(lab.shard.consumer_group(&text("g")).is_none());
     assert_eq!(lab.state("g"), ClassicState::PreparingRebalance);
     assert_eq!(lab.heartbeat(&old[0]), ErrorCode::REBALANCE_IN_PROGRESS);
     let join = lab.join(&old[0]);
-    lab.take_joined(&mut old[0], join);
+    lab.apply_join_response(&mut old[0], join);
     assert_eq!(lab.state("g"), ClassicState::CompletingRebalance);
 }
 
@@ -337,22 +337,22 @@ fn a_group_is_upgraded_and_downgraded_with_its_clients() {
 #[test]
 fn a_group_converges_after_random_events() {
     for seed in 0..60 {
-        let mut dice = Rng::stream(seed, "dice");
-        let mut below = |bound: u64| dice.below(bound) as usize;
+        let mut rng = Rng::stream(seed, "dice");
+        let mut below = |bound: u64| rng.below(bound) as usize;
         let mut topics = vec![("t", 1 + below(6) as i32), ("u", 1 + below(4) as i32), ("v", 2)];
         let mut lab = Lab::in_cluster(&topics);
         let mut consumers = vec![Consumer::new("c0")];
         for step in 1..60 {
-            let at = below(consumers.len() as u64);
+            let index = below(consumers.len() as u64);
             match below(12) {
                 0 | 1 if consumers.len() < 7 => {
                     let subscriptions = [vec!["t"], vec!["t", "u"], vec!["u", "v"]];
                     let new = Consumer::new(&uuid_text(Uuid::from_u128(u128::from(seed) << 64 | step)));
                     consumers.push(Consumer { topics: subscriptions[below(3)].clone(), ..new });
                 }
-                2 if consumers.len() > 1 && consumers[at].epoch > 0 => {
-                    lab.leave_with(&consumers[at], -1);
-                    consumers.remove(at);
+                2 if consumers.len() > 1 && consumers[index].epoch > 0 => {
+                    lab.leave_with(&consumers[index], -1);
+                    consumers.remove(index);
                 }
                 3 => {
                     topics[0].1 += 1;
@@ -360,30 +360,30 @@ fn a_group_converges_after_random_events() {
                 }
                 4 => lab.wait(10_000),
                 // The consumer disappears without leaving the group.
-                5 if consumers.len() > 1 => drop(consumers.remove(at)),
-                _ => drop(lab.beat(&mut consumers[at])),
+                5 if consumers.len() > 1 => drop(consumers.remove(index)),
+                _ => drop(lab.consumer_heartbeat(&mut consumers[index])),
             }
             let owned: Vec<(Uuid, i32)> = consumers.iter().flat_map(|it| it.owned.iter().copied()).collect();
             let distinct: SortedSet<(Uuid, i32)> = owned.iter().copied().collect();
             // A fenced consumer doesn't know yet that its partitions were reassigned.
-            let is_fenced = |it: &Consumer| {
-                it.epoch > 0 && lab.shard.consumer_group(&text("g")).is_none_or(|group| group.member(&it.id).is_none())
+            let is_fenced = |consumer: &Consumer| {
+                consumer.epoch > 0 && lab.shard.consumer_group(&text("g")).is_none_or(|group| group.member(&consumer.id).is_none())
             };
             assert!(owned.len() == distinct.len() || consumers.iter().any(is_fenced), "seed {seed}: {consumers:?}");
         }
         (0..10).for_each(|_| {
             consumers.iter_mut().for_each(|consumer| {
-                lab.beat(consumer);
+                lab.consumer_heartbeat(consumer);
             });
             lab.wait(5_000);
         });
-        lab.settle(&mut consumers);
+        lab.heartbeat_until_stable(&mut consumers);
         for (name, partitions) in &topics {
             let subscribed = consumers.iter().any(|consumer| consumer.topics.contains(name));
-            let owners: usize = consumers.iter().map(|consumer| consumer.has(name).len()).sum();
+            let owners: usize = consumers.iter().map(|consumer| consumer.owned_partitions(name).len()).sum();
             assert_eq!(owners, if subscribed { *partitions as usize } else { 0 }, "seed {seed}: {name}");
         }
-        let again = Lab::loaded(GroupConfig::default(), &lab.log, lab.now);
-        assert_eq!(format!("{:?}", again.consumers()), format!("{:?}", lab.consumers()), "seed {seed}");
+        let reloaded = Lab::loaded(GroupConfig::default(), &lab.log, lab.now);
+        assert_eq!(format!("{:?}", reloaded.consumer_group()), format!("{:?}", lab.consumer_group()), "seed {seed}");
     }
 }

@@ -13,70 +13,70 @@ const VERSIONS: [i16; 4] = [0, 3, 6, 9];
 
 /// How the log handles appends.
 #[derive(Clone, Copy, PartialEq)]
-enum Log {
+enum LogBehavior {
     /// Acknowledges every write after a short delay.
-    Good,
+    Reliable,
     /// May time out or reject writes.
-    Bad,
+    Unreliable,
 }
 
 struct Run {
     lab: Lab,
-    dice: Rng,
+    rng: Rng,
     clients: Vec<Client>,
     /// The client index and request number of each pending JoinGroup.
     joining: Vec<(usize, u64)>,
-    log: Log,
+    log: LogBehavior,
 }
 
 impl Run {
-    fn new(seed: u64, log: Log) -> Self {
-        let mut dice = Rng::stream(seed, "dice");
-        let mut lab = Lab::with(|config| {
-            config.max_size = 3 + dice.below(3) as i32;
-            config.offsets_retention_minutes = 1 + dice.below(30) as i32;
+    fn new(seed: u64, log: LogBehavior) -> Self {
+        let mut rng = Rng::stream(seed, "dice");
+        let mut lab = Lab::with_config(|config| {
+            config.max_size = 3 + rng.below(3) as i32;
+            config.offsets_retention_minutes = 1 + rng.below(30) as i32;
             config.offsets_retention_check_interval_ms = 60_000;
-            config.initial_rebalance_delay_ms = dice.below(4_000) as i32;
+            config.initial_rebalance_delay_ms = rng.below(4_000) as i32;
         });
-        lab.commits = false;
-        Self { lab, dice, clients: Vec::new(), joining: Vec::new(), log }
+        lab.auto_commit = false;
+        Self { lab, rng, clients: Vec::new(), joining: Vec::new(), log }
     }
 
-    fn pick<T: Copy>(&mut self, from: &[T]) -> T {
-        from[self.dice.below(from.len() as u64) as usize]
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.rng.below(choices.len() as u64) as usize]
     }
 
     /// Picks an existing client, a new one, or one that has restarted and lost its state.
-    fn client(&mut self) -> usize {
-        if self.clients.is_empty() || self.clients.len() < 12 && self.dice.below(6) == 0 {
+    fn pick_client(&mut self) -> usize {
+        if self.clients.is_empty() || self.clients.len() < 12 && self.rng.below(6) == 0 {
             let (group, name, version) = (self.pick(&GROUPS), self.pick(&NAMES), self.pick(&VERSIONS));
-            let client = Client { version, ..Client::new(name).of_group(group) };
-            let is_static = self.dice.below(3) == 0;
+            let client = Client { version, ..Client::new(name).with_group(group) };
+            let is_static = self.rng.below(3) == 0;
             self.clients.push(if is_static { client.with_instance(name) } else { client });
             return self.clients.len() - 1;
         }
-        let at = self.dice.below(self.clients.len() as u64) as usize;
-        let (what, protocols, topic) = (self.dice.below(12), self.pick(&PROTOCOLS), self.pick(&TOPICS));
-        let client = &mut self.clients[at];
-        match what {
+        let index = self.rng.below(self.clients.len() as u64) as usize;
+        let (mutation, protocols, topic) = (self.rng.below(12), self.pick(&PROTOCOLS), self.pick(&TOPICS));
+        let client = &mut self.clients[index];
+        match mutation {
             0 => client.member_id = StrBytes::new(),
             1 => client.protocols = protocols.to_vec(),
             2 => client.metadata = subscription(&[topic]),
             3 => client.metadata = Bytes::from_static(&[1, 2, 3]),
             4 => client.generation -= 1,
-            5 => client.rebalance_timeout_ms = 1_000 * (what as i32 + 3),
+            5 => client.rebalance_timeout_ms = 1_000 * (mutation as i32 + 3),
             _ => {}
         }
-        at
+        index
     }
 
     fn step(&mut self) {
-        let at = self.client();
-        let client = self.clients[at].clone();
-        match self.dice.below(14) {
+        let index = self.pick_client();
+        let client = self.clients[index].clone();
+        match self.rng.below(14) {
             0..=4 => {
                 let request = self.lab.join(&client);
-                self.joining.push((at, request));
+                self.joining.push((index, request));
             }
             5 | 6 => {
                 let ids: Vec<StrBytes> = self.clients.iter().map(|client| client.member_id.clone()).collect();
@@ -88,13 +88,13 @@ impl Run {
             9 | 10 => self.send_commit(&client),
             11 => self.send_delete(&client),
             _ => {
-                let ms = [1, 10, 400, 3_000, 11_000, 40_000][self.dice.below(6) as usize];
-                self.pass(ms);
+                let ms = [1, 10, 400, 3_000, 11_000, 40_000][self.rng.below(6) as usize];
+                self.advance_clock(ms);
             }
         }
-        self.settle_log();
-        self.take_answers();
-        self.check();
+        self.commit_or_fail_writes();
+        self.apply_join_responses();
+        self.check_invariants();
     }
 
     fn send_heartbeat(&mut self, client: &Client) {
@@ -122,11 +122,11 @@ impl Run {
 
     fn send_commit(&mut self, client: &Client) {
         use crate::wire::messages::offset_commit_request::*;
-        let partition = OffsetCommitRequestPartition::default().with_committed_offset(self.dice.below(100) as i64);
+        let partition = OffsetCommitRequestPartition::default().with_committed_offset(self.rng.below(100) as i64);
         let topic = self.pick(&TOPICS);
         let topic =
             OffsetCommitRequestTopic::default().with_name(TopicName(text(topic))).with_partitions(vec![partition]);
-        let generation = if self.dice.below(3) == 0 { -1 } else { client.generation };
+        let generation = if self.rng.below(3) == 0 { -1 } else { client.generation };
         let request = OffsetCommitRequest::default()
             .with_group_id(GroupId(client.group.clone()))
             .with_generation_id_or_member_epoch(generation)
@@ -146,8 +146,8 @@ impl Run {
     }
 
     /// Advances the clock. A good log acknowledges writes before their requests time out.
-    fn pass(&mut self, ms: u64) {
-        if self.log == Log::Bad {
+    fn advance_clock(&mut self, ms: u64) {
+        if self.log == LogBehavior::Unreliable {
             return self.lab.wait(ms);
         }
         for _ in 0..ms.div_ceil(1_000) {
@@ -156,11 +156,11 @@ impl Run {
         }
     }
 
-    fn settle_log(&mut self) {
-        match self.dice.below(6) {
+    fn commit_or_fail_writes(&mut self) {
+        match self.rng.below(6) {
             0 | 1 => self.lab.commit(),
-            2 if self.log == Log::Bad && !self.lab.uncommitted.is_empty() => {
-                let from = self.dice.below(self.lab.uncommitted.len() as u64) as usize;
+            2 if self.log == LogBehavior::Unreliable && !self.lab.uncommitted.is_empty() => {
+                let from = self.rng.below(self.lab.uncommitted.len() as u64) as usize;
                 let (first, _) = self.lab.uncommitted[from];
                 self.lab.uncommitted.truncate(from);
                 let error = self.pick(&[ErrorCode::NOT_LEADER_OR_FOLLOWER, ErrorCode::MESSAGE_TOO_LARGE]);
@@ -170,24 +170,23 @@ impl Run {
         }
     }
 
-    fn take_answers(&mut self) {
-        for (at, request) in std::mem::take(&mut self.joining) {
-            match self.lab.answers.get(&request) {
-                None => self.joining.push((at, request)),
-                Some(GroupResponse::Join(answer)) if answer.error_code == 0 => {
-                    self.clients[at].member_id = answer.member_id.clone();
-                    self.clients[at].generation = answer.generation_id;
+    fn apply_join_responses(&mut self) {
+        for (index, request) in std::mem::take(&mut self.joining) {
+            match self.lab.responses.get(&request) {
+                None => self.joining.push((index, request)),
+                Some(GroupResponse::Join(response)) if response.error_code == 0 => {
+                    self.clients[index].member_id = response.member_id.clone();
+                    self.clients[index].generation = response.generation_id;
                 }
-                Some(GroupResponse::Join(answer)) if answer.error_code == ErrorCode::MEMBER_ID_REQUIRED.0 => {
-                    self.clients[at].member_id = answer.member_id.clone();
+                Some(GroupResponse::Join(response)) if response.error_code == ErrorCode::MEMBER_ID_REQUIRED.0 => {
+                    self.clients[index].member_id = response.member_id.clone();
                 }
                 Some(_) => {}
             }
         }
     }
 
-    /// Checks the invariants that must always be true.
-    fn check(&self) {
+    fn check_invariants(&self) {
         for group in self.lab.shard.groups() {
             let waiting = group.members().filter(|member| member.is_awaiting_join()).count();
             assert_eq!(waiting, group.awaiting_join());
@@ -207,7 +206,7 @@ impl Run {
 }
 
 /// Returns the part of a group that the log stores: all of it when stable, or its existence and generation when empty.
-fn durable(group: &ClassicGroup) -> Option<String> {
+fn durable_state(group: &ClassicGroup) -> Option<String> {
     let head = (group.group_id(), group.generation(), group.protocol_type(), group.protocol_name(), group.leader());
     match group.state() {
         ClassicState::Empty => Some(format!("{head:?}")),
@@ -224,28 +223,28 @@ fn durable(group: &ClassicGroup) -> Option<String> {
     }
 }
 
-fn same_offsets(lab: &Lab, again: &Lab) {
+fn assert_same_offsets(lab: &Lab, reloaded: &Lab) {
     for group in GROUPS.map(text) {
-        let of = |lab: &Lab| format!("{:?}", lab.shard.offsets(&group).collect::<Vec<_>>());
-        assert_eq!(of(lab), of(again));
+        let offsets = |lab: &Lab| format!("{:?}", lab.shard.offsets(&group).collect::<Vec<_>>());
+        assert_eq!(offsets(lab), offsets(reloaded));
     }
 }
 
 /// Loads the log into a new shard and compares that with the live one.
 fn compare_with_log(run: &mut Run) {
     run.lab.commit();
-    let again = Lab::loaded(GroupConfig::default(), &run.lab.log, run.lab.now);
-    same_offsets(&run.lab, &again);
+    let reloaded = Lab::loaded(GroupConfig::default(), &run.lab.log, run.lab.now);
+    assert_same_offsets(&run.lab, &reloaded);
     for group in run.lab.shard.groups() {
-        let loaded = again
+        let loaded = reloaded
             .shard
             .group(group.group_id())
             .unwrap_or_else(|| panic!("group {} is missing after loading", group.group_id()));
-        if let Some(is) = durable(group) {
-            assert_eq!(Some(is), durable(loaded));
+        if let Some(state) = durable_state(group) {
+            assert_eq!(Some(state), durable_state(loaded));
         }
     }
-    for group in again.shard.groups() {
+    for group in reloaded.shard.groups() {
         assert!(run.lab.shard.group(group.group_id()).is_some(), "group {} exists only in the log", group.group_id());
     }
 }
@@ -254,7 +253,7 @@ fn compare_with_log(run: &mut Run) {
 fn the_log_matches_the_coordinator_state() {
     let mut states = SortedSet::new();
     for seed in 0..60 {
-        let mut run = Run::new(seed, Log::Good);
+        let mut run = Run::new(seed, LogBehavior::Reliable);
         for step in 0..300 {
             run.step();
             if step % 25 == 0 {
@@ -269,12 +268,12 @@ fn the_log_matches_the_coordinator_state() {
 #[test]
 fn invariants_survive_a_slow_or_failing_log() {
     for seed in 0..60 {
-        let mut run = Run::new(seed, Log::Bad);
+        let mut run = Run::new(seed, LogBehavior::Unreliable);
         (0..300).for_each(|_| run.step());
         run.lab.commit();
         // Rejected writes must leave no trace.
-        let again = Lab::loaded(GroupConfig::default(), &run.lab.log, run.lab.now);
-        same_offsets(&run.lab, &again);
+        let reloaded = Lab::loaded(GroupConfig::default(), &run.lab.log, run.lab.now);
+        assert_same_offsets(&run.lab, &reloaded);
         let shard = run.lab.shard.clone();
         run.lab.turn(|_, turn| shard.unload(turn));
     }
@@ -284,9 +283,9 @@ fn invariants_survive_a_slow_or_failing_log() {
 #[test]
 fn runs_are_deterministic() {
     let run = || {
-        let mut run = Run::new(5, Log::Bad);
+        let mut run = Run::new(5, LogBehavior::Unreliable);
         (0..300).for_each(|_| run.step());
-        format!("{:?} {:?} {:?}", run.lab.answers, run.lab.log, run.lab.events)
+        format!("{:?} {:?} {:?}", run.lab.responses, run.lab.log, run.lab.events)
     };
     assert_eq!(run(), run());
 }

@@ -4,7 +4,7 @@ mod admin;
 mod consumer_groups;
 mod fuzz;
 mod joining;
-mod life;
+mod failover;
 mod offsets;
 mod static_members;
 mod syncing;
@@ -72,7 +72,7 @@ impl Client {
         }
     }
 
-    fn of_group(self, group: &str) -> Self {
+    fn with_group(self, group: &str) -> Self {
         Self { group: text(group), ..self }
     }
 
@@ -80,7 +80,7 @@ impl Client {
         Self { instance: Some(text(instance)), ..self }
     }
 
-    fn offering(self, protocols: &[&'static str]) -> Self {
+    fn with_protocols(self, protocols: &[&'static str]) -> Self {
         Self { protocols: protocols.to_vec(), ..self }
     }
 }
@@ -90,25 +90,25 @@ struct Lab {
     shard: GroupShard,
     now: SimTime,
     rng: Rng,
-    answers: SortedMap<u64, GroupResponse>,
+    responses: SortedMap<u64, GroupResponse>,
     next_request: u64,
     /// Writes that are appended but not yet acknowledged.
     uncommitted: Vec<(WriteId, Vec<GroupRecord>)>,
     /// Acknowledged records.
     log: Vec<GroupRecord>,
     /// Whether the log acknowledges writes immediately.
-    commits: bool,
+    auto_commit: bool,
     events: Vec<GroupEvent>,
 }
 
 impl Lab {
     fn new() -> Self {
-        Self::with(|_| {})
+        Self::with_config(|_| {})
     }
 
-    fn with(set: impl FnOnce(&mut GroupConfig)) -> Self {
+    fn with_config(configure: impl FnOnce(&mut GroupConfig)) -> Self {
         let mut config = GroupConfig::default();
-        set(&mut config);
+        configure(&mut config);
         Self::loaded(config, &[], SimTime::ZERO)
     }
 
@@ -118,11 +118,11 @@ impl Lab {
             shard: GroupShard::new(config),
             now,
             rng: Rng::stream(7, "coordinator"),
-            answers: SortedMap::new(),
+            responses: SortedMap::new(),
             next_request: 0,
             uncommitted: Vec::new(),
             log: log.to_vec(),
-            commits: true,
+            auto_commit: true,
             events: Vec::new(),
         };
         log.iter().for_each(|record| lab.shard.replay(record));
@@ -140,13 +140,13 @@ impl Lab {
             match effect {
                 Effect::Append { write, records, .. } => self.uncommitted.push((write, records)),
                 Effect::Respond { request, response } => {
-                    let before = self.answers.insert(request.0, response);
+                    let before = self.responses.insert(request.0, response);
                     assert!(before.is_none(), "request {} got two responses", request.0);
                 }
                 Effect::Event(event) => self.events.push(event),
             }
         }
-        if self.commits {
+        if self.auto_commit {
             self.commit();
         }
         result
@@ -161,7 +161,7 @@ impl Lab {
     }
 
     /// Rejects all pending writes.
-    fn refuse(&mut self, error: ErrorCode) {
+    fn reject_writes(&mut self, error: ErrorCode) {
         let first = self.uncommitted.first().expect("a write is pending").0;
         self.uncommitted.clear();
         self.turn(|shard, turn| shard.failed(turn, first, error));
@@ -208,9 +208,9 @@ impl Lab {
     /// Joins like the Java client, retrying with the member ID that the coordinator assigns.
     fn join_with_id(&mut self, client: &mut Client) -> u64 {
         let request = self.join(client);
-        match self.answers.get(&request) {
-            Some(GroupResponse::Join(answer)) if answer.error_code == ErrorCode::MEMBER_ID_REQUIRED.0 => {
-                client.member_id = answer.member_id.clone();
+        match self.responses.get(&request) {
+            Some(GroupResponse::Join(response)) if response.error_code == ErrorCode::MEMBER_ID_REQUIRED.0 => {
+                client.member_id = response.member_id.clone();
                 self.join(client)
             }
             _ => request,
@@ -246,10 +246,10 @@ impl Lab {
             .with_group_instance_id(client.instance.clone());
         let context = self.context(client, 4);
         self.turn(|shard, turn| shard.heartbeat(turn, &context, &request));
-        let GroupResponse::Heartbeat(answer) = self.answer(context.token.0) else {
+        let GroupResponse::Heartbeat(response) = self.response(context.token.0) else {
             panic!("expected a heartbeat response")
         };
-        ErrorCode(answer.error_code)
+        ErrorCode(response.error_code)
     }
 
     /// Sends a LeaveGroup and returns the member's error code.
@@ -261,42 +261,41 @@ impl Lab {
             LeaveGroupRequest::default().with_group_id(GroupId(client.group.clone())).with_members(vec![member]);
         let context = self.context(client, 5);
         self.turn(|shard, turn| shard.leave_group(turn, &context, &request));
-        let GroupResponse::Leave(answer) = self.answer(context.token.0) else { panic!("expected a leave response") };
-        ErrorCode(answer.members[0].error_code)
+        let GroupResponse::Leave(response) = self.response(context.token.0) else { panic!("expected a leave response") };
+        ErrorCode(response.members[0].error_code)
     }
 
-    fn answer(&self, request: u64) -> &GroupResponse {
-        self.answers.get(&request).unwrap_or_else(|| panic!("request {request} has no response"))
+    fn response(&self, request: u64) -> &GroupResponse {
+        self.responses.get(&request).unwrap_or_else(|| panic!("request {request} has no response"))
     }
 
     fn is_waiting(&self, request: u64) -> bool {
-        !self.answers.contains_key(&request)
+        !self.responses.contains_key(&request)
     }
 
-    fn joined(&self, request: u64) -> &JoinGroupResponse {
-        let GroupResponse::Join(answer) = self.answer(request) else { panic!("expected a join response") };
-        answer
+    fn join_response(&self, request: u64) -> &JoinGroupResponse {
+        let GroupResponse::Join(response) = self.response(request) else { panic!("expected a join response") };
+        response
     }
 
     fn join_error(&self, request: u64) -> ErrorCode {
-        ErrorCode(self.joined(request).error_code)
+        ErrorCode(self.join_response(request).error_code)
     }
 
-    fn synced(&self, request: u64) -> &SyncGroupResponse {
-        let GroupResponse::Sync(answer) = self.answer(request) else { panic!("expected a sync response") };
-        answer
+    fn sync_response(&self, request: u64) -> &SyncGroupResponse {
+        let GroupResponse::Sync(response) = self.response(request) else { panic!("expected a sync response") };
+        response
     }
 
     fn sync_error(&self, request: u64) -> ErrorCode {
-        ErrorCode(self.synced(request).error_code)
+        ErrorCode(self.sync_response(request).error_code)
     }
 
-    /// Applies a JoinGroup response to its client.
-    fn take_joined(&self, client: &mut Client, request: u64) {
-        let answer = self.joined(request);
-        assert_eq!(answer.error_code, 0, "{}", ErrorCode(answer.error_code));
-        client.member_id = answer.member_id.clone();
-        client.generation = answer.generation_id;
+    fn apply_join_response(&self, client: &mut Client, request: u64) {
+        let response = self.join_response(request);
+        assert_eq!(response.error_code, 0, "{}", ErrorCode(response.error_code));
+        client.member_id = response.member_id.clone();
+        client.generation = response.generation_id;
     }
 
     fn group(&self, group: &str) -> &ClassicGroup {
@@ -308,20 +307,20 @@ impl Lab {
     }
 
     /// Forms a stable group from these clients. The first is the leader, and each one's assignment is its index.
-    fn stable(&mut self, clients: &mut [Client]) {
+    fn form_stable_group(&mut self, clients: &mut [Client]) {
         let joins: Vec<u64> = clients.iter_mut().map(|client| self.join_with_id(client)).collect();
         while self.is_waiting(joins[0]) {
             self.wait(1_000);
         }
-        clients.iter_mut().zip(&joins).for_each(|(client, join)| self.take_joined(client, *join));
-        assert_eq!(self.joined(joins[0]).leader, clients[0].member_id);
+        clients.iter_mut().zip(&joins).for_each(|(client, join)| self.apply_join_response(client, *join));
+        assert_eq!(self.join_response(joins[0]).leader, clients[0].member_id);
         self.sync_all(clients);
     }
 
     /// Sends a SyncGroup from every client, with the first as the leader.
     fn sync_all(&mut self, clients: &[Client]) {
-        const PLACES: [&[u8]; 4] = [&[0], &[1], &[2], &[3]];
-        let assigned: Vec<_> = clients.iter().zip(PLACES).map(|(client, place)| (&client.member_id, place)).collect();
+        const ASSIGNMENTS: [&[u8]; 4] = [&[0], &[1], &[2], &[3]];
+        let assigned: Vec<_> = clients.iter().zip(ASSIGNMENTS).map(|(client, assignment)| (&client.member_id, assignment)).collect();
         let mut syncs: Vec<u64> = clients[1..].iter().map(|client| self.sync(client, &[])).collect();
         syncs.push(self.sync(&clients[0], &assigned));
         syncs.iter().for_each(|sync| assert_eq!(self.sync_error(*sync), ErrorCode::NONE));

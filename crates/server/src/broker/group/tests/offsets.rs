@@ -12,10 +12,10 @@ impl Lab {
         let request = commit_request(client, topic, offset, metadata);
         let context = self.context(client, client.version);
         self.turn(|shard, turn| shard.commit_offsets(turn, &context, &request));
-        let GroupResponse::OffsetCommit(answer) = self.answer(context.token.0) else {
+        let GroupResponse::OffsetCommit(response) = self.response(context.token.0) else {
             panic!("expected a commit response")
         };
-        ErrorCode(answer.topics[0].partitions[0].error_code)
+        ErrorCode(response.topics[0].partitions[0].error_code)
     }
 
     pub(super) fn commit_offset(&mut self, client: &Client, topic: &str, offset: i64) -> ErrorCode {
@@ -24,8 +24,8 @@ impl Lab {
 
     /// Returns the committed offset for partition 0 of `topic`, or -1 if there is none.
     pub(super) fn fetch_offset(&self, group: &str, topic: &str) -> i64 {
-        let answer = self.shard.fetch_offsets(&fetch_request(group, topic));
-        answer.topics[0].partitions[0].committed_offset
+        let response = self.shard.fetch_offsets(&fetch_request(group, topic));
+        response.topics[0].partitions[0].committed_offset
     }
 
     /// Sends the same fetch with `requireStable`, and returns the request number.
@@ -43,11 +43,11 @@ impl Lab {
         let request = OffsetDeleteRequest::default().with_group_id(GroupId(text(group))).with_topics(vec![topic]);
         let context = self.context(&Client::new("admin"), 0);
         self.turn(|shard, turn| shard.delete_offsets(turn, &context, &request));
-        let GroupResponse::OffsetDelete(answer) = self.answer(context.token.0) else {
+        let GroupResponse::OffsetDelete(response) = self.response(context.token.0) else {
             panic!("expected a delete response")
         };
-        let of_partition = answer.topics.first().map_or(0, |topic| topic.partitions[0].error_code);
-        (ErrorCode(answer.error_code), ErrorCode(of_partition))
+        let partition_error = response.topics.first().map_or(0, |topic| topic.partitions[0].error_code);
+        (ErrorCode(response.error_code), ErrorCode(partition_error))
     }
 }
 
@@ -76,18 +76,18 @@ pub(super) const DAY_MS: u64 = 24 * 3_600_000;
 fn a_member_can_only_commit_in_the_current_generation() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1"), Client::new("c2")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     assert_eq!(lab.commit_offset(&clients[0], "t", 5), ErrorCode::NONE);
     assert_eq!(lab.fetch_offset("g", "t"), 5);
-    let commits = |lab: &mut Lab, client: Client| lab.commit_offset(&client, "t", 6);
+    let commit = |lab: &mut Lab, client: Client| lab.commit_offset(&client, "t", 6);
     let stale = Client { generation: 0, ..clients[0].clone() };
-    assert_eq!(commits(&mut lab, stale), ErrorCode::ILLEGAL_GENERATION);
+    assert_eq!(commit(&mut lab, stale), ErrorCode::ILLEGAL_GENERATION);
     let unknown = Client { member_id: text("nobody"), ..clients[0].clone() };
-    assert_eq!(commits(&mut lab, unknown), ErrorCode::UNKNOWN_MEMBER_ID);
-    let stranger = Client { generation: -1, member_id: text(""), ..clients[0].clone() };
-    assert_eq!(commits(&mut lab, stranger), ErrorCode::UNKNOWN_MEMBER_ID);
-    let no_instance = clients[0].clone().with_instance("i1");
-    assert_eq!(commits(&mut lab, no_instance), ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!(commit(&mut lab, unknown), ErrorCode::UNKNOWN_MEMBER_ID);
+    let non_member = Client { generation: -1, member_id: text(""), ..clients[0].clone() };
+    assert_eq!(commit(&mut lab, non_member), ErrorCode::UNKNOWN_MEMBER_ID);
+    let unknown_instance = clients[0].clone().with_instance("i1");
+    assert_eq!(commit(&mut lab, unknown_instance), ErrorCode::UNKNOWN_MEMBER_ID);
     assert_eq!(lab.fetch_offset("g", "t"), 5);
 }
 
@@ -96,11 +96,11 @@ fn a_member_can_only_commit_in_the_current_generation() {
 fn a_member_can_commit_during_a_rebalance_until_it_rejoins() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1"), Client::new("c2")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     lab.join_with_id(&mut Client::new("c3"));
     assert_eq!(lab.commit_offset(&clients[0], "t", 5), ErrorCode::NONE);
     let joins = clients.each_ref().map(|client| lab.join(client));
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.take_joined(client, join));
+    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
     // In the new generation, no member knows its assignment yet.
     assert_eq!(lab.commit_offset(&clients[0], "t", 6), ErrorCode::REBALANCE_IN_PROGRESS);
     let old = Client { generation: 1, ..clients[0].clone() };
@@ -111,7 +111,7 @@ fn a_member_can_commit_during_a_rebalance_until_it_rejoins() {
 fn an_offset_commit_counts_as_a_heartbeat() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     for _ in 0..3 {
         lab.wait(9_000);
         assert_eq!(lab.commit_offset(&clients[0], "t", 5), ErrorCode::NONE);
@@ -125,7 +125,7 @@ fn a_non_member_can_commit_to_an_empty_group() {
     let simple = Client::new("tool");
     assert_eq!(lab.commit_offset(&simple, "t", 5), ErrorCode::NONE);
     assert_eq!((lab.state("g"), lab.group("g").protocol_type()), (ClassicState::Empty, None));
-    let member = Client { generation: 3, ..Client::new("c1").of_group("other") };
+    let member = Client { generation: 3, ..Client::new("c1").with_group("other") };
     assert_eq!(lab.commit_offset(&member, "t", 5), ErrorCode::GROUP_ID_NOT_FOUND);
     assert_eq!(lab.commit_offset(&Client { version: 8, ..member }, "t", 5), ErrorCode::ILLEGAL_GENERATION);
 }
@@ -133,7 +133,7 @@ fn a_non_member_can_commit_to_an_empty_group() {
 /// The limit is in UTF-16 code units, as in Java. A treble clef counts as two and `a` as one.
 #[test]
 fn offset_metadata_has_a_size_limit() {
-    let mut lab = Lab::with(|config| config.offset_metadata_max_bytes = 4);
+    let mut lab = Lab::with_config(|config| config.offset_metadata_max_bytes = 4);
     let simple = Client::new("tool");
     assert_eq!(lab.commit_offset_with(&simple, "t", 1, "\u{1d11e}\u{1d11e}"), ErrorCode::NONE);
     let too_large = lab.commit_offset_with(&simple, "t", 2, "\u{1d11e}\u{1d11e}a");
@@ -148,7 +148,7 @@ fn a_fetch_never_returns_an_uncommitted_write() {
     let mut lab = Lab::new();
     let simple = Client::new("tool");
     lab.commit_offset(&simple, "t", 1);
-    lab.commits = false;
+    lab.auto_commit = false;
     let context = lab.context(&simple, 9);
     let request = commit_request(&simple, "t", 2, "");
     lab.turn(|shard, turn| shard.commit_offsets(turn, &context, &request));
@@ -157,8 +157,8 @@ fn a_fetch_never_returns_an_uncommitted_write() {
     assert!(lab.is_waiting(stable) && lab.is_waiting(context.token.0));
     lab.commit();
     assert_eq!(lab.fetch_offset("g", "t"), 2);
-    let GroupResponse::OffsetFetch(answer) = lab.answer(stable) else { panic!("expected a fetch response") };
-    let partition = &answer.topics[0].partitions[0];
+    let GroupResponse::OffsetFetch(response) = lab.response(stable) else { panic!("expected a fetch response") };
+    let partition = &response.topics[0].partitions[0];
     assert_eq!((partition.committed_offset, partition.committed_leader_epoch), (2, 4));
 }
 
@@ -169,8 +169,8 @@ fn all_offsets_of_a_group_can_be_fetched() {
     lab.commit_offset(&simple, "t", 1);
     lab.commit_offset(&simple, "u", 2);
     let request = fetch_request("g", "t").with_topics(None);
-    let names = |answer: offset_fetch_response::OffsetFetchResponseGroup| {
-        answer.topics.iter().map(|topic| topic.name.to_string()).collect::<Vec<_>>()
+    let names = |response: offset_fetch_response::OffsetFetchResponseGroup| {
+        response.topics.iter().map(|topic| topic.name.to_string()).collect::<Vec<_>>()
     };
     assert_eq!(names(lab.shard.fetch_offsets(&request)), ["t", "u"]);
     assert_eq!(lab.fetch_offset("g", "v"), -1);
@@ -200,7 +200,7 @@ fn an_offset_belongs_to_one_topic_id() {
 fn offsets_of_subscribed_topics_cannot_be_deleted() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     lab.commit_offset(&clients[0], "t", 5);
     lab.commit_offset(&clients[0], "u", 5);
     assert_eq!(lab.delete_offset("g", "t"), (ErrorCode::NONE, ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC));
@@ -217,7 +217,7 @@ fn offsets_of_subscribed_topics_cannot_be_deleted() {
 fn offsets_of_a_non_consumer_group_cannot_be_deleted_while_it_has_members() {
     let mut lab = Lab::new();
     let mut clients = [Client { protocol_type: text("connect"), ..Client::new("w1") }];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     assert_eq!(lab.delete_offset("g", "t").0, ErrorCode::NON_EMPTY_GROUP);
 }
 
@@ -226,7 +226,7 @@ fn offsets_of_a_non_consumer_group_cannot_be_deleted_while_it_has_members() {
 fn offsets_expire_after_the_group_is_empty_for_the_retention_period() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     lab.commit_offset(&clients[0], "t", 5);
     for _ in 0..10 * DAY_MS / 8_000 {
         lab.wait(8_000);
@@ -245,9 +245,9 @@ fn offsets_expire_after_the_group_is_empty_for_the_retention_period() {
 /// In a stable group, only offsets of unsubscribed topics expire, measured from their commit time.
 #[test]
 fn offsets_of_unsubscribed_topics_expire() {
-    let mut lab = Lab::with(|config| config.offsets_retention_minutes = 60);
+    let mut lab = Lab::with_config(|config| config.offsets_retention_minutes = 60);
     let mut clients = [Client::new("c1")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     lab.commit_offset(&clients[0], "t", 5);
     lab.commit_offset(&clients[0], "u", 5);
     for _ in 0..3_600 {
@@ -261,7 +261,7 @@ fn offsets_of_unsubscribed_topics_expire() {
 /// version 4).
 #[test]
 fn simple_consumer_offsets_expire_based_on_commit_time() {
-    let mut lab = Lab::with(|config| config.offsets_retention_minutes = 60);
+    let mut lab = Lab::with_config(|config| config.offsets_retention_minutes = 60);
     let simple = Client::new("tool");
     lab.commit_offset(&simple, "t", 5);
     let request = commit_request(&simple, "u", 5, "").with_retention_time_ms(600_000);
@@ -281,7 +281,7 @@ fn simple_consumer_offsets_expire_based_on_commit_time() {
 fn deleting_a_partition_deletes_its_offsets() {
     let mut lab = Lab::new();
     lab.commit_offset(&Client::new("tool"), "t", 5);
-    lab.commit_offset(&Client::new("tool").of_group("h"), "t", 6);
+    lab.commit_offset(&Client::new("tool").with_group("h"), "t", 6);
     lab.commit_offset(&Client::new("tool"), "u", 7);
     let deleted = [TopicPartition::new("t", 0), TopicPartition::new("t", 1)];
     lab.turn(|shard, turn| shard.partitions_deleted(turn, &deleted));

@@ -7,7 +7,7 @@ fn joined_pair(lab: &mut Lab) -> [Client; 2] {
     let mut clients = [Client::new("c1"), Client::new("c2")];
     let joins = clients.each_mut().map(|client| lab.join_with_id(client));
     lab.wait(6_000);
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.take_joined(client, join));
+    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
     clients
 }
 
@@ -15,16 +15,16 @@ fn joined_pair(lab: &mut Lab) -> [Client; 2] {
 fn sync_waits_until_the_leaders_assignment_is_committed() {
     let mut lab = Lab::new();
     let [leader, follower] = joined_pair(&mut lab);
-    lab.commits = false;
+    lab.auto_commit = false;
     let waiting = lab.sync(&follower, &[]);
     let leading = lab.sync(&leader, &[(&follower.member_id, &[7])]);
     assert!(lab.is_waiting(waiting) && lab.is_waiting(leading));
     assert_eq!(lab.state("g"), ClassicState::CompletingRebalance);
     lab.commit();
-    assert_eq!(lab.synced(waiting).assignment[..], [7]);
+    assert_eq!(lab.sync_response(waiting).assignment[..], [7]);
     // A member that the leader leaves out gets an empty assignment.
-    assert!(lab.synced(leading).assignment.is_empty());
-    assert_eq!(lab.synced(leading).protocol_name, Some(text("range")));
+    assert!(lab.sync_response(leading).assignment.is_empty());
+    assert_eq!(lab.sync_response(leading).protocol_name, Some(text("range")));
     assert_eq!(lab.state("g"), ClassicState::Stable);
 }
 
@@ -33,26 +33,26 @@ fn a_late_sync_gets_its_assignment_immediately() {
     let mut lab = Lab::new();
     let [leader, follower] = joined_pair(&mut lab);
     lab.sync(&leader, &[(&follower.member_id, &[7])]);
-    lab.commits = false;
+    lab.auto_commit = false;
     let sync = lab.sync(&follower, &[]);
-    assert_eq!(lab.synced(sync).assignment[..], [7]);
+    assert_eq!(lab.sync_response(sync).assignment[..], [7]);
 }
 
 #[test]
 fn invalid_syncs_are_rejected() {
     let mut lab = Lab::new();
     let [leader, follower] = joined_pair(&mut lab);
-    let mut refused = |client: Client| {
+    let mut sync_error = |client: Client| {
         let request = lab.sync(&client, &[]);
         lab.sync_error(request)
     };
-    assert_eq!(refused(leader.clone().of_group("")), ErrorCode::INVALID_GROUP_ID);
-    assert_eq!(refused(leader.clone().of_group("no such group")), ErrorCode::UNKNOWN_MEMBER_ID);
-    assert_eq!(refused(Client { member_id: text("nobody"), ..leader.clone() }), ErrorCode::UNKNOWN_MEMBER_ID);
-    assert_eq!(refused(Client { generation: 2, ..leader.clone() }), ErrorCode::ILLEGAL_GENERATION);
-    assert_eq!(refused(leader.clone().offering(&["sticky"])), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+    assert_eq!(sync_error(leader.clone().with_group("")), ErrorCode::INVALID_GROUP_ID);
+    assert_eq!(sync_error(leader.clone().with_group("no such group")), ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!(sync_error(Client { member_id: text("nobody"), ..leader.clone() }), ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!(sync_error(Client { generation: 2, ..leader.clone() }), ErrorCode::ILLEGAL_GENERATION);
+    assert_eq!(sync_error(leader.clone().with_protocols(&["sticky"])), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
     let other_type = Client { protocol_type: text("connect"), ..leader.clone() };
-    assert_eq!(refused(other_type), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+    assert_eq!(sync_error(other_type), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
     lab.join_with_id(&mut Client::new("c3"));
     let request = lab.sync(&follower, &[]);
     assert_eq!(lab.sync_error(request), ErrorCode::REBALANCE_IN_PROGRESS);
@@ -101,7 +101,7 @@ fn a_member_that_does_not_sync_in_time_is_removed() {
     assert_eq!(lab.sync_error(waiting), ErrorCode::REBALANCE_IN_PROGRESS);
     assert_eq!(lab.heartbeat(&leader), ErrorCode::UNKNOWN_MEMBER_ID);
     let request = lab.join(&follower);
-    assert_eq!((lab.joined(request).generation_id, &lab.joined(request).leader), (2, &follower.member_id));
+    assert_eq!((lab.join_response(request).generation_id, &lab.join_response(request).leader), (2, &follower.member_id));
 }
 
 /// This also applies in a stable group, where the leader has sent the assignment but a follower never requests it.

@@ -12,10 +12,10 @@ impl Lab {
         let request = commit_request(client, topic, offset, "");
         let context = self.context(client, 5);
         self.turn(|shard, turn| shard.commit_offsets_in_transaction(turn, &context, &request, (producer_id, 0)));
-        let GroupResponse::OffsetCommit(answer) = self.answer(context.token.0) else {
+        let GroupResponse::OffsetCommit(response) = self.response(context.token.0) else {
             panic!("expected a commit response")
         };
-        ErrorCode(answer.topics[0].partitions[0].error_code)
+        ErrorCode(response.topics[0].partitions[0].error_code)
     }
 
     /// Writes and commits a producer's transaction marker.
@@ -27,8 +27,8 @@ impl Lab {
     /// Returns the offset or error from a fetch with `requireStable`.
     fn stable_offset(&mut self, topic: &str) -> Result<i64, ErrorCode> {
         let request = self.fetch_stable("g", topic);
-        let GroupResponse::OffsetFetch(answer) = self.answer(request) else { panic!("expected a fetch response") };
-        let partition = &answer.topics[0].partitions[0];
+        let GroupResponse::OffsetFetch(response) = self.response(request) else { panic!("expected a fetch response") };
+        let partition = &response.topics[0].partitions[0];
         match ErrorCode(partition.error_code) {
             ErrorCode::NONE => Ok(partition.committed_offset),
             error => Err(error),
@@ -80,7 +80,7 @@ fn a_later_non_transactional_commit_wins() {
 fn a_transactional_commit_also_requires_the_current_generation() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1"), Client::new("c2")];
-    lab.stable(&mut clients);
+    lab.form_stable_group(&mut clients);
     let member = clients[0].clone();
     let mut commit = |client: Client| lab.commit_in_transaction(&client, ("t", 5), PRODUCER);
     assert_eq!(commit(member.clone()), ErrorCode::NONE);
@@ -88,12 +88,12 @@ fn a_transactional_commit_also_requires_the_current_generation() {
     assert_eq!(commit(Client { member_id: text("nobody"), ..member.clone() }), ErrorCode::UNKNOWN_MEMBER_ID);
     // An older producer doesn't identify the member that it commits for.
     assert_eq!(commit(Client { generation: -1, member_id: text(""), ..member.clone() }), ErrorCode::NONE);
-    let elsewhere = Client { generation: 3, ..Client::new("c1").of_group("other") };
-    assert_eq!(commit(elsewhere), ErrorCode::ILLEGAL_GENERATION);
+    let other_group = Client { generation: 3, ..Client::new("c1").with_group("other") };
+    assert_eq!(commit(other_group), ErrorCode::ILLEGAL_GENERATION);
     // A transactional commit is allowed even before the member knows its new assignment.
     lab.join_with_id(&mut Client::new("c3"));
     let joins = clients.each_ref().map(|client| lab.join(client));
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.take_joined(client, join));
+    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
     assert_eq!(lab.commit_in_transaction(&clients[0], ("t", 6), PRODUCER), ErrorCode::NONE);
 }
 
@@ -120,25 +120,25 @@ fn pending_offsets_survive_coordinator_failover() {
 fn offsets_rejected_by_the_log_are_not_left_pending() {
     let mut lab = Lab::new();
     lab.commit_offset(&Client::new("tool"), "t", 1);
-    lab.commits = false;
+    lab.auto_commit = false;
     let context = lab.context(&Client::new("tool"), 5);
     let request = commit_request(&Client::new("tool"), "t", 5, "");
     lab.turn(|shard, turn| shard.commit_offsets_in_transaction(turn, &context, &request, (PRODUCER, 0)));
-    lab.refuse(ErrorCode::INVALID_PRODUCER_EPOCH);
-    let GroupResponse::OffsetCommit(answer) = lab.answer(context.token.0) else { panic!("expected a commit response") };
-    assert_eq!(answer.topics[0].partitions[0].error_code, ErrorCode::INVALID_PRODUCER_EPOCH.0);
-    lab.commits = true;
+    lab.reject_writes(ErrorCode::INVALID_PRODUCER_EPOCH);
+    let GroupResponse::OffsetCommit(response) = lab.response(context.token.0) else { panic!("expected a commit response") };
+    assert_eq!(response.topics[0].partitions[0].error_code, ErrorCode::INVALID_PRODUCER_EPOCH.0);
+    lab.auto_commit = true;
     assert_eq!(lab.stable_offset("t"), Ok(1));
 }
 
 /// An open transaction keeps both its group and the offset it will replace from expiring.
 #[test]
 fn an_open_transaction_prevents_expiration() {
-    let mut lab = Lab::with(|config| config.offsets_retention_minutes = 60);
+    let mut lab = Lab::with_config(|config| config.offsets_retention_minutes = 60);
     lab.commit_offset(&Client::new("tool"), "t", 1);
     lab.commit_offset(&Client::new("tool"), "u", 1);
     lab.commit_in_transaction(&Client::new("tool"), ("t", 5), PRODUCER);
-    lab.commit_in_transaction(&Client::new("tool").of_group("h"), ("t", 5), PRODUCER);
+    lab.commit_in_transaction(&Client::new("tool").with_group("h"), ("t", 5), PRODUCER);
     lab.wait(DAY_MS);
     assert_eq!((lab.fetch_offset("g", "t"), lab.fetch_offset("g", "u")), (1, -1));
     assert!(lab.shard.group(&text("h")).is_some());

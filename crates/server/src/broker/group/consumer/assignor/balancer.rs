@@ -22,9 +22,9 @@ impl Balancer {
     pub(super) fn new(subscribers: &[usize], loads: &[i64]) -> Self {
         let mut order = subscribers.to_vec();
         order.order_by_key(|member| (loads[*member], *member));
-        let (least, most) = (loads[order[0]], loads[order[order.len() - 1]]);
-        let all = order.len();
-        Self { order, low: (least - 1, 0, 0), high: most + 1, high_range: (all, all), high_next: all }
+        let (min_load, max_load) = (loads[order[0]], loads[order[order.len() - 1]]);
+        let count = order.len();
+        Self { order, low: (min_load - 1, 0, 0), high: max_load + 1, high_range: (count, count), high_next: count }
     }
 
     /// Returns `true` if the highest and lowest loads differ by at most one.
@@ -33,7 +33,7 @@ impl Balancer {
     }
 
     /// Returns the next member to gain a partition.
-    pub(super) fn taker(&mut self, loads: &[i64]) -> usize {
+    pub(super) fn next_least_loaded(&mut self, loads: &[i64]) -> usize {
         let (load, end, next) = &mut self.low;
         if *next >= *end {
             *load += 1;
@@ -45,7 +45,7 @@ impl Balancer {
     }
 
     /// Returns the next member to lose a partition, or `None` if there are no candidates left.
-    pub(super) fn giver(&mut self, loads: &[i64]) -> Option<usize> {
+    pub(super) fn next_most_loaded(&mut self, loads: &[i64]) -> Option<usize> {
         let (start, end) = &mut self.high_range;
         if self.high_next <= *start {
             // If no member at this load has a partition to give, skip to the next lower load.
@@ -58,7 +58,7 @@ impl Balancer {
     }
 
     /// Excludes the most recent giver from later rounds, because it has no partitions to give.
-    pub(super) fn leave_out(&mut self) {
+    pub(super) fn exclude_most_loaded(&mut self) {
         self.high_range.1 -= 1;
         self.order.swap(self.high_next, self.high_range.1);
     }

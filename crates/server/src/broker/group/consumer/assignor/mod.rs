@@ -5,7 +5,7 @@
 mod balancer;
 mod range;
 mod uniform;
-mod uniform_mixed;
+mod uniform_heterogeneous;
 
 use super::partitions::Partitions;
 use crate::base::SortedSet;
@@ -39,7 +39,7 @@ impl ServerAssignor {
         name: "uniform",
         assign: |members, is_homogeneous, counts| match is_homogeneous {
             true => uniform::assign(members, counts),
-            false => uniform_mixed::assign(members, counts),
+            false => uniform_heterogeneous::assign(members, counts),
         },
     };
 
@@ -75,7 +75,7 @@ pub struct MemberSpec<'a> {
 pub type PartitionCounts<'a> = &'a dyn Fn(Uuid) -> Option<i32>;
 
 /// Returns the partition count of a subscribed topic.
-fn count_of(topic: Uuid, counts: PartitionCounts<'_>) -> Result<i32, String> {
+fn partition_count(topic: Uuid, counts: PartitionCounts<'_>) -> Result<i32, String> {
     let missing = || {
         let topic = crate::base::uuid_text(topic);
         format!("Members are subscribed to topic {topic} which doesn't exist in the topic metadata.")

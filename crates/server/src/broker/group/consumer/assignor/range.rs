@@ -30,20 +30,20 @@ pub(super) fn assign(members: &[MemberSpec<'_>], counts: PartitionCounts<'_>) ->
     }
     topics.values_mut().for_each(|topic| topic.extra = topic.partitions % topic.subscribers);
     let mut order: Vec<usize> = (0..members.len()).collect();
-    order.order_by_key(|at| {
-        let member = &members[*at];
+    order.order_by_key(|index| {
+        let member = &members[*index];
         (member.instance.is_none(), member.instance.unwrap_or(member.member_id))
     });
     let mut assigned = vec![Partitions::default(); members.len()];
-    for at in order {
-        let ranges = members[at].topics.iter().map(|id| {
+    for index in order {
+        let ranges = members[index].topics.iter().map(|id| {
             let topic = topics.get_mut(id).expect("every subscribed topic was inserted above");
             let first = topic.next;
             topic.next += topic.partitions / topic.subscribers + i32::from(topic.extra > 0);
             topic.extra -= 1;
             (*id, (first..topic.next).collect::<SortedSet<i32>>())
         });
-        assigned[at] = ranges.collect();
+        assigned[index] = ranges.collect();
     }
     Ok(assigned)
 }

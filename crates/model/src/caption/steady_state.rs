@@ -1,0 +1,161 @@
+//! Captions for steady states: an ongoing problem, or a summary of a healthy cluster.
+
+use super::events::rejecting_writes;
+use super::phrases::{brokers, brokers_are, is_internal, name, spelled_count, selection_for_broker, rebalancing_headline};
+use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
+use crate::base::TopicPartition;
+use crate::scene::{BrokerView, PartitionView, Process, Scene, is_recording};
+use crate::stage::Selection;
+use crate::text::capitalize;
+use crate::timeline::MarkKind;
+use std::sync::Arc;
+
+pub(super) const REASSIGNMENT_DETAIL: &str = "Reads and writes continue while the records are copied.";
+
+pub(super) fn reassignment_headline(tp: &TopicPartition, view: &PartitionView) -> String {
+    match (&view.adding[..], &view.removing[..]) {
+        ([], from) => format!("{} is *moving off* {}.", name(tp), brokers(from)),
+        (to, []) => format!("{} is *being replicated* to {}.", name(tp), brokers(to)),
+        (to, _) => format!("{} is *moving* to {}.", name(tp), brokers(to)),
+    }
+}
+
+/// Returns the caption for an ongoing problem, if there is one.
+pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
+    let scene = context.scene;
+    let new_caption = |headline: String, detail: String| Some(Caption::new(CaptionWeight::State, headline, detail));
+    if let Some(cluster) = scene.dead_cluster() {
+        return new_caption(
+            format!("Cluster {cluster} is *down*."),
+            "The other cluster has only what was already mirrored.".into(),
+        );
+    }
+    if scene.clusters.as_ref().is_some_and(|clusters| clusters.is_cut) {
+        return new_caption(
+            "The link between the clusters is *cut*.".into(),
+            "Both keep running, but nothing is mirrored.".into(),
+        );
+    }
+    if let Some((tp, _)) = scene.partitions.iter().find(|(tp, _)| !is_internal(tp) && scene.hw_held(tp)) {
+        return Some(rejecting_writes(context, tp, CaptionWeight::State));
+    }
+    let rebalancing = scene.groups.iter().find(|(_, group)| group.state.rebalances());
+    if let Some((id, _)) = rebalancing {
+        return Some(new_caption(rebalancing_headline(scene, id), String::new())?.about(Some(Selection::Group(id.clone()))));
+    }
+    // The session has timed out, but the controller's decision is still in flight.
+    let is_unresponsive = |(id, view): &(&i32, &BrokerView)| {
+        !view.fenced && matches!(scene.broker_process(**id), Process::Crashed | Process::Paused)
+    };
+    let unresponsive: Vec<i32> = scene.brokers.iter().filter(is_unresponsive).map(|(id, _)| *id).collect();
+    if let Some(first) = unresponsive.first() {
+        let caption = new_caption(format!("{} *not responding*.", brokers_are(&unresponsive)), String::new())?;
+        return Some(caption.about(Some(selection_for_broker(scene, *first))));
+    }
+    let down: Vec<i32> = scene.brokers.keys().filter(|id| !scene.broker_process(**id).is_up()).copied().collect();
+    if let Some(first) = down.first() {
+        let caption = new_caption(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down))?;
+        return Some(caption.about(Some(selection_for_broker(scene, *first))));
+    }
+    if let Some(caption) = zookeeper::ongoing_problem(context) {
+        return Some(caption);
+    }
+    if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && view.is_moving()) {
+        let caption = new_caption(reassignment_headline(tp, view), REASSIGNMENT_DETAIL.into())?;
+        return Some(caption.about(Some(Selection::Partition(tp.clone()))));
+    }
+    let is_under_replicated = |view: &PartitionView| view.leader.is_some() && view.isr.len() < view.replication_factor();
+    if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && is_under_replicated(view)) {
+        let (in_sync, replicas) = (view.isr.len(), view.replicas.len());
+        let caption = new_caption(format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)), String::new())?;
+        return Some(caption.about(Some(Selection::Partition(tp.clone()))));
+    }
+    let total = scene.controllers.len();
+    let down: Vec<i32> =
+        scene.controllers.keys().filter(|id| !scene.controller_process(**id).is_up()).copied().collect();
+    if let [first, ..] = down[..] {
+        let subject =
+            if down.len() == 1 { format!("Controller {first} is") } else { format!("{} controllers are", down.len()) };
+        let remaining = total - down.len();
+        return new_caption(
+            format!("{subject} *down*."),
+            format!("{remaining} of {total} {} still up.", if remaining == 1 { "is" } else { "are" }),
+        );
+    }
+    if let Some(host) = scene.hosts.values().find(|host| host.process == Process::Paused) {
+        return new_caption(format!("{} is *paused*.", capitalize(&host.name)), String::new());
+    }
+    let unusual: Vec<_> = scene.links.iter().filter(|(_, link)| !link.is_usual()).collect();
+    let ((from, to), link) = unusual.first()?;
+    let (from, to) = (scene.host_name(*from), scene.host_name(*to));
+    new_caption(format!("The link between {from} and {to} is *{}*.", if link.cut { "cut" } else { "slow" }), String::new())
+}
+
+/// Describes how many replicas the partitions have left while the brokers in `down` are down.
+fn describe_remaining_replicas(scene: &Scene, down: &[i32]) -> String {
+    let user_partitions = scene.partitions.iter().filter(|(tp, _)| !is_internal(tp));
+    let affected: Vec<_> = user_partitions.filter(|(_, view)| view.replicas.iter().any(|id| down.contains(id))).collect();
+    match affected[..] {
+        [] => String::new(),
+        [(tp, view)] => {
+            let remaining = view.replicas.iter().filter(|id| !down.contains(id)).count();
+            format!("{} has {remaining} of {} replicas left.", name(tp), view.replicas.len())
+        }
+        _ => format!("{} partitions are missing replicas.", affected.len()),
+    }
+}
+
+/// Returns the caption for a healthy cluster.
+pub(super) fn healthy_summary(context: &CaptionContext<'_>) -> Caption {
+    let scene = context.scene;
+    let new_caption = |headline: String, detail: String| Caption::new(CaptionWeight::Calm, headline, detail);
+    if is_recording(scene) {
+        let mut past_marks = context.timeline.marks().iter().filter(|mark| mark.at <= context.at);
+        let fault = past_marks.rfind(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+        let detail = fault.map(|mark| format!("Last fault, at {}: {}", mark.at, mark.text));
+        return new_caption("This is *a recording* of real clients.".into(), detail.unwrap_or_default());
+    }
+    let mut topics: Vec<&Arc<str>> =
+        scene.topics.keys().filter(|topic| !crate::scene::is_system_topic(topic)).collect();
+    // Leave out topics that no producer writes to. An application, such as a mirror, may be writing to those.
+    let producers = active_producers(context);
+    let is_written = |topic: &&Arc<str>| producers.iter().any(|name| scene.producers[*name].topic == **topic);
+    if topics.iter().any(is_written) {
+        topics.retain(is_written);
+    }
+    let brokers = capitalize(&spelled_count(scene.brokers.len(), "broker"));
+    let are = if scene.brokers.len() == 1 { "is" } else { "are" };
+    let Some(topic) = topics.first() else {
+        return match scene.brokers.len() {
+            0 => new_caption("There are no brokers yet.".into(), String::new()),
+            _ => new_caption(format!("{brokers} {are} ready."), "There are no topics yet.".into()),
+        };
+    };
+    let topics_text = if topics.len() == 1 { name(topic) } else { spelled_count(topics.len(), "topic") };
+    let headline = match &producers[..] {
+        // Applications also write, but they aren't listed as producers.
+        [] if !scene.applications().is_empty() => format!("The cluster stores {topics_text}."),
+        [] => format!("No producer is writing to {topics_text}."),
+        [producer] => format!("{} is writing to {topics_text}.", name(producer)),
+        [first, second] => format!("{} and {} are writing to {topics_text}.", name(first), name(second)),
+        all => format!("{} are writing to {topics_text}.", capitalize(&spelled_count(all.len(), "producer"))),
+    };
+    let replication_factor = scene.topics.get(*topic).map_or(1, |view| usize::from(view.replication_factor.unsigned_abs()));
+    let share_group = scene.groups.iter().find(|(_, group)| group.is_share() && !group.members.is_empty());
+    let detail = match (replication_factor, scene.brokers.len()) {
+        _ if let Some((id, _)) = share_group => format!("In share group {}, each record goes to one member.", name(id)),
+        (1, 1) => "One broker stores the records.".into(),
+        (1, _) => "Each partition is stored on one broker.".into(),
+        (n, broker_count) if n == broker_count => format!("{brokers} each store a replica."),
+        (n, _) => format!("{} store a replica of each partition.", capitalize(&spelled_count(n, "broker"))),
+    };
+    let about = scene.partitions.keys().find(|tp| tp.topic == **topic).cloned().map(Selection::Partition);
+    new_caption(headline, detail).about(about)
+}
+
+/// Returns the running producers that have had at least one record acknowledged.
+fn active_producers<'a>(context: &CaptionContext<'a>) -> Vec<&'a Arc<str>> {
+    let is_up = |host: u32| context.scene.hosts.get(&host).is_some_and(|host| host.process.is_up());
+    let running = context.scene.producers.iter().filter(|(_, view)| is_up(view.host));
+    running.filter(|(_, view)| view.acked > 0 || view.oldest.is_some()).map(|(name, _)| name).collect()
+}

@@ -1,0 +1,150 @@
+//! Opens scenarios, scripts, and files. Only the sandbox does that, so every other cluster passes the request on.
+
+use super::{Action, Cluster};
+use crate::browser::{files, url};
+use crate::store::custom_lessons;
+use crate::widgets::dialog::{self, script::ScriptSource};
+use crate::widgets::shell::Shell;
+use gloo::file::File;
+use terrarium_model::link::{Parse, Parsed, SaveStatus};
+use terrarium_model::route::{Dialog, Route, View};
+use terrarium_model::scenarios::Scenario;
+use yew::prelude::*;
+
+/// Something to open.
+pub(crate) enum OpenRequest {
+    Scenario(&'static Scenario),
+    /// A script. If it's invalid, the dialog shows what's wrong with it.
+    Script(ScriptSource),
+    /// Pasted text. If it's a valid script, the dialog offers to open it.
+    MaybeScript(ScriptSource),
+    /// A script that is known to be valid.
+    ValidScript(ScriptSource),
+    /// The dialog with a script.
+    EditScript(ScriptSource),
+    /// The import dialog.
+    Import,
+    /// The session in the page's URL.
+    Link,
+    /// A save file, which joins the saved sessions.
+    SaveFile(File),
+    LessonFile(File),
+    /// A detour's title and save, which joins the saved sessions.
+    Detour(String, Vec<u8>),
+}
+
+/// A script's title, or its first error.
+type ScriptCheck = Result<Option<String>, (u32, String)>;
+
+impl Shell {
+    /// Has the sandbox open something.
+    pub(crate) fn open(&self, request: OpenRequest) {
+        self.inboxes.sandbox.send(request.into());
+    }
+
+    /// Handles a file input that also accepts scripts. Any other file is opened as `fallback`.
+    pub(crate) fn file_chooser(&self, fallback: fn(File) -> OpenRequest) -> Callback<Event> {
+        let shell = self.clone();
+        Callback::from(move |event: Event| match files::take_chosen_file(&event) {
+            Some(file) if dialog::script::is_script_name(&file.name()) => dialog::script::read(file.into(), &shell),
+            Some(file) => shell.open(fallback(file.into())),
+            None => {}
+        })
+    }
+}
+
+impl Cluster {
+    pub(super) fn load(&mut self, request: OpenRequest) {
+        match request {
+            _ if !self.is_sandbox => self.shell.open(request),
+            OpenRequest::Scenario(scenario) => {
+                self.show_sandbox();
+                self.session.start_new_session(Some(scenario.script.into()), scenario.seed());
+            }
+            OpenRequest::Script(source) => self.check_script(source, |source, parsed| {
+                Some(match parsed {
+                    Ok(title) => OpenRequest::ValidScript(if title.is_some() { source.without_name() } else { source }),
+                    Err(_) => OpenRequest::EditScript(source),
+                })
+            }),
+            // Commands without a `cluster` line may not be meant to replace the session, so ask first.
+            OpenRequest::MaybeScript(source) => {
+                self.check_script(source, |source, parsed| parsed.ok().map(|_| OpenRequest::EditScript(source)));
+            }
+            OpenRequest::ValidScript(source) => {
+                self.show_sandbox();
+                let seed = source.seed();
+                self.session.open_script(source.text, seed, source.name);
+            }
+            OpenRequest::EditScript(source) => {
+                self.show_sandbox();
+                self.dialog.script = source;
+                self.apply(Action::Step(dialog::Step::Script));
+            }
+            OpenRequest::Import => {
+                self.show_sandbox();
+                self.apply(Action::Step(dialog::Step::Import));
+            }
+            OpenRequest::Link => {
+                if let Some(link) = url::session_link() {
+                    self.session.open_link(link);
+                }
+            }
+            OpenRequest::SaveFile(file) => {
+                self.show_sandbox();
+                self.apply(Action::Open(Dialog::Sessions));
+                let title = file.name().trim_end_matches(".save").to_owned();
+                self.shell.read_file(file, |shell, bytes| shell.inboxes.sandbox.send(Action::Import { bytes, title }));
+            }
+            OpenRequest::LessonFile(file) => self.open_lesson(file),
+            OpenRequest::Detour(title, bytes) => self.save_detour(title, bytes),
+        }
+    }
+
+    /// Shows the sandbox without a dialog, whichever view was on screen.
+    fn show_sandbox(&mut self) {
+        self.route.dialog = None;
+        if !self.is_shown || !matches!(self.route.view, View::Sandbox | View::Lab(_)) {
+            self.route = Route { embed: self.route.embed, ..View::Sandbox.into() };
+            self.shell.visit(self.route.clone());
+            self.reported.clone_from(&self.route);
+        }
+    }
+
+    /// Has the worker parse a script, and opens what `then` returns for the result.
+    fn check_script(&self, source: ScriptSource, then: fn(ScriptSource, ScriptCheck) -> Option<OpenRequest>) {
+        let sender = self.sender.clone();
+        self.session.parse(Parse::Script(source.text.clone()), move |parsed| {
+            if let Parsed::Script(result) = parsed
+                && let Some(request) = then(source, result)
+            {
+                sender.send_message(request);
+            }
+        });
+    }
+
+    fn open_lesson(&self, file: File) {
+        let (session, name) = (self.session.clone(), file.name());
+        self.shell.read_file(file, move |shell, bytes| {
+            let shell = shell.clone();
+            session.parse(Parse::Lesson(bytes), move |parsed| match parsed {
+                Parsed::Lesson(Ok(text)) => shell.visit(View::Lesson(custom_lessons::receive(&text))),
+                Parsed::Lesson(Err(reason)) => shell.show_error(format!("Cannot open {name}: {reason}.")),
+                _ => {}
+            });
+        });
+    }
+
+    fn save_detour(&self, title: String, bytes: Vec<u8>) {
+        let shell = self.shell.clone();
+        self.session.import(bytes, move |result| {
+            let text = match result {
+                Ok(SaveStatus::Saved) => format!("Saved “{title}” with your sessions."),
+                Ok(_) => format!("Added “{title}” to your sessions. This tab can’t save it, so export it to keep it."),
+                Err(reason) => return shell.show_error(format!("Cannot save the detour: {reason}.")),
+            };
+            let sessions = Route { dialog: Some(Dialog::Sessions), ..View::Sandbox.into() };
+            shell.notify(text, "Show sessions", shell.callback(move |shell| shell.visit(sessions.clone())));
+        });
+    }
+}

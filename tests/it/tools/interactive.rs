@@ -1,0 +1,65 @@
+//! Tests interactive console tools, which take typed input while they run.
+
+use kafka_terrarium::base::SimDuration;
+use kafka_terrarium::script::{CommandResult, Line, Reply, Runner, Script};
+use kafka_terrarium::tools::ToolOutput;
+
+struct Terminal(Runner);
+
+impl Terminal {
+    fn new(script: &str) -> Self {
+        let mut runner = Runner::new(Script::parse(script).expect("a script"), 1);
+        runner.finish();
+        Self(runner)
+    }
+
+    /// Types a line, then advances the simulation by a few seconds.
+    fn type_line(&mut self, line: &str) -> Reply {
+        let line = Line::parse(line).expect("a command");
+        let reply = self.0.type_line(&line).expect("it can be done");
+        let until = self.0.world().now() + SimDuration::from_secs(8);
+        self.0.advance_to(until);
+        reply
+    }
+
+    fn final_output(&self, reply: &Reply) -> Option<ToolOutput> {
+        let Reply::Waits(origin) = reply else { panic!("a tool runs: {reply:?}") };
+        self.0.outputs().iter().find(|output| output.origin == *origin).map(|output| match &output.said {
+            CommandResult::Tool(output) => output.clone(),
+            other => panic!("a tool's output, and not {other:?}"),
+        })
+    }
+}
+
+#[test]
+fn a_running_consumer_prints_what_is_typed_into_a_producer() {
+    let mut terminal = Terminal::new("cluster --brokers 1\nkafka-topics.sh --create --topic chat --partitions 1\n");
+    let consumer = terminal.type_line("kafka-console-consumer.sh --topic chat");
+    let consumer_host = terminal.0.tool_in_front().expect("the consumer");
+    let producer = terminal.type_line("kafka-console-producer.sh --topic chat");
+    assert_eq!(terminal.type_line("input it's  # no comment, \"and"), Reply::Done);
+    let printed = |terminal: &Terminal| terminal.0.world().tool_printed(consumer_host).expect("a tool").stdout.clone();
+    assert_eq!(printed(&terminal), "it's  # no comment, \"and\n");
+    assert_eq!((terminal.final_output(&producer), terminal.final_output(&consumer)), (None, None));
+
+    // End of input stops the producer, so Ctrl+C then goes to the consumer.
+    terminal.type_line("input");
+    terminal.type_line("input --end");
+    assert_eq!(terminal.final_output(&producer), Some(ToolOutput::default()));
+    assert_eq!(terminal.final_output(&consumer), None);
+    terminal.type_line("interrupt");
+    let stdout = "it's  # no comment, \"and\n\n".to_owned();
+    let stderr = "Processed a total of 2 messages\n".to_owned();
+    assert_eq!(terminal.final_output(&consumer), Some(ToolOutput { stdout, stderr, exit: 130 }));
+    let error = terminal.0.type_line(&Line::parse("input x").expect("a command")).expect_err("nobody reads it");
+    assert_eq!(error.message, "cannot send input: no tool is running");
+}
+
+#[test]
+fn a_tool_that_waits_for_a_cluster_can_be_interrupted() {
+    let mut terminal = Terminal::new("cluster --brokers 1\ncrash broker 1\n");
+    let list = terminal.type_line("kafka-topics.sh --list");
+    assert_eq!(terminal.final_output(&list), None);
+    terminal.type_line("interrupt");
+    assert_eq!(terminal.final_output(&list), Some(ToolOutput { exit: 130, ..ToolOutput::default() }));
+}
